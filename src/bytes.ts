@@ -9,8 +9,10 @@ export function concat (...parts: Uint8Array[]): Uint8Array {
 }
 
 const SHARED_BYTES = 64 * 1024
-let shared = new Uint8Array(0)
-let used = 0
+/** Longest array that shares its buffer. */
+const MAX_SHARED = SHARED_BYTES / 16
+let shared: ArrayBufferLike = new ArrayBuffer(0)
+let used = SHARED_BYTES
 
 /**
  * Returns an array to be filled by the caller, whose bytes are not set to 0. Small arrays are views of a buffer that they share, because
@@ -18,13 +20,21 @@ let used = 0
  * kept also keeps the others in memory.
  */
 export function allocateShared (length: number): Uint8Array {
-  if (length > SHARED_BYTES / 16) return new Uint8Array(length)
-  if (used + length > shared.length) {
-    shared = new Uint8Array(Buffer.allocUnsafeSlow(SHARED_BYTES).buffer)
+  if (length > MAX_SHARED) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer)
+  if (used + length >= SHARED_BYTES) {
+    shared = Buffer.allocUnsafeSlow(SHARED_BYTES).buffer
     used = 0
   }
   used += length
-  return shared.subarray(used - length, used)
+  return new Uint8Array(shared, used - length, length)
+}
+
+/**
+ * Returns the bytes in a form that can be kept without keeping a much larger buffer in memory. This is a copy, unless they are long and
+ * fill most of their buffer. So nobody may write into `bytes` afterwards.
+ */
+export function unshared<T extends Uint8Array> (bytes: T): T | Uint8Array<ArrayBuffer> {
+  return bytes.length > MAX_SHARED && 2 * bytes.length > bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
 }
 
 const utf8 = new TextEncoder()
@@ -44,8 +54,23 @@ export function utf8Bytes (text: string): Uint8Array {
   return bytes
 }
 
+const scratch = Buffer.alloc(SHORT_TEXT)
+
 /** Returns a string with one character for each byte. It works as a key of a Map, and `<` orders two of them as it orders the bytes. */
-export const byteString = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
+export function byteString (bytes: Uint8Array): string {
+  const { length } = bytes
+  if (length > SHORT_TEXT) return Buffer.from(bytes.buffer, bytes.byteOffset, length).toString('latin1')
+  // V8 keeps short arrays in its heap. Reading `bytes.buffer` would move them out of it, which costs much more than this copy.
+  for (let i = 0; i < length; i++) scratch[i] = bytes[i]
+  return scratch.toString('latin1', 0, length)
+}
+
+/** Returns the bytes that {@link byteString} has made a string of. They may share their buffer; see {@link allocateShared}. */
+export function fromByteString (text: string): Uint8Array {
+  const bytes = allocateShared(text.length)
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
+  return bytes
+}
 
 /** Returns the bytes as hexadecimal digits, in lower case. */
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex')

@@ -1,4 +1,5 @@
 import { systemClock } from '../async/clock.js'
+import { byteString } from '../bytes.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../async/fifo.js'
 import { Cooling } from './cooling.js'
@@ -19,7 +20,6 @@ import type { EngineInit, EngineLog, EngineOptions, GroupInit } from './options.
 import type { GroupHandle } from './types.js'
 
 const silent: EngineLog = Object.assign(() => {}, { error: () => {} })
-const keyOf = (id: Uint8Array): string => Buffer.from(id.buffer, id.byteOffset, id.byteLength).toString('latin1')
 
 export interface EngineStats {
   readonly turns: number
@@ -142,7 +142,7 @@ export class Engine implements GroupHost {
     if (identity === undefined) {
       throw new InvalidArgumentError(`${init.namespace} has no identity on this node: form or join the group first`)
     }
-    const key = keyOf(identity.clusterId)
+    const key = byteString(identity.clusterId)
     if (this.#groups.has(key) || this.#opening.has(key)) {
       throw new InvalidArgumentError(`${init.namespace} is open on this node already: close it first`)
     }
@@ -165,7 +165,7 @@ export class Engine implements GroupHost {
     this.#schedule()
   }
 
-  groupClosed (group: OpenGroup): void { this.#groups.delete(keyOf(group.clusterId)) }
+  groupClosed (group: OpenGroup): void { this.#groups.delete(byteString(group.clusterId)) }
 
   async #load (group: OpenGroup): Promise<void> {
     const { namespace, storage, machine } = group.init
@@ -234,7 +234,7 @@ export class Engine implements GroupHost {
   }
 
   #groupFor (clusterId: Uint8Array): OpenGroup | undefined {
-    const group = this.#stopped ? undefined : this.#groups.get(keyOf(clusterId))
+    const group = this.#stopped ? undefined : this.#groups.get(byteString(clusterId))
     return group?.ended === false ? group : undefined
   }
 

@@ -61,7 +61,7 @@ export interface GroupLimits {
   readonly maxUncommittedBytes: number
   /** Maximum size of the committed entries that the state machine gets at a time. Default 1 MiB. */
   readonly maxCommittedBytes: number
-  /** Size of the part of the log that is kept in memory. Default 16 MiB. */
+  /** Size of the end of the log that stays in memory after it is applied, for followers that are behind. Default 1 MiB. */
   readonly maxCachedBytes: number
   /**
    * Number of received messages that may wait to be processed. More appends are dropped, and the leader sends them again. Other messages
@@ -90,7 +90,7 @@ export const defaultGroupLimits: GroupLimits = {
   maxInflightBytes: 16 << 20,
   maxUncommittedBytes: 64 << 20,
   maxCommittedBytes: 1 << 20,
-  maxCachedBytes: 16 << 20,
+  maxCachedBytes: 1 << 20,
   maxInbox: 4_096,
   maxApplyLag: 65_536,
   maxApplyLagBytes: 64 << 20,

@@ -1,3 +1,4 @@
+import { unshared } from '../bytes.js'
 import { decodeChanges, encodeChanges, refersTo } from './kv-change.js'
 import type { LoggedCommand } from './kv-change.js'
 import type { KvChange } from './kv-types.js'
@@ -13,7 +14,7 @@ export class ChangeList {
   /** Revision of the last change. */
   readonly last: number
   /** The changes, encoded. Values may be references to the log entry `logged`. */
-  readonly encoded: Uint8Array
+  encoded: Uint8Array
   #entry: LoggedCommand | undefined
   #decoded: WeakRef<readonly KvChange[]> | undefined
 
@@ -37,13 +38,12 @@ export class ChangeList {
   get size (): number { return this.bytes + OVERHEAD }
 
   /**
-   * Copies the log entry if it is a view of a much larger buffer: a follower may have got it in one message with those of other groups. All
-   * of that would stay in memory with this list.
+   * Copies the parts that are views of much larger buffers, which would otherwise stay in memory with this list. Call it before the list is
+   * kept.
    */
   detach (): void {
-    if (this.#entry === undefined) return
-    const { index, data } = this.#entry
-    if (data.buffer.byteLength > 2 * data.length) this.#entry = { index, data: data.slice() }
+    this.encoded = unshared(this.encoded)
+    if (this.#entry !== undefined) this.#entry = { index: this.#entry.index, data: unshared(this.#entry.data) }
   }
 
   get changes (): readonly KvChange[] {

@@ -6,7 +6,7 @@ import type { ChangeList } from './change-list.js'
 import type { KvChange, KvEvent } from './kv-types.js'
 import type { KeySpan } from './types.js'
 
-/** Bytes of stored changes that are also kept in memory, because most watches read the newest ones. */
+/** Bytes of the newest changes that are kept in memory while watches read the history. */
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Maximum number of changes that one call looks through for matching ones. */
 const MAX_SCANNED_CHANGES = 10_000
@@ -22,17 +22,22 @@ export interface Frame {
   readonly logged?: { readonly first: number, readonly last: number }
 }
 
-/** Tracks where the history of changes is: frames in the store, oldest first, and a copy of the newest changes in memory (the window). */
+/**
+ * Tracks where the history of changes is: frames in the store, oldest first, and a copy of the newest changes in memory (the window). The
+ * window is empty unless a watch has read the history lately.
+ */
 export class History {
   /** The last compacted revision. */
   compacted = 0
   readonly #namespace: string
   #frames: Frame[] = []
   #bytes = 0
+  #stored = 0
   #window: ChangeList[] = []
   #windowBytes = 0
-  /** The window and the changes that are not in the store yet have all changes from this revision on. */
   #windowFrom = 1
+  /** Bytes of changes since the history was last read. */
+  #unreadBytes = Infinity
 
   constructor (namespace: string) {
     this.#namespace = namespace
@@ -40,6 +45,9 @@ export class History {
 
   /** Size of all frames in the store. */
   get bytes (): number { return this.#bytes }
+  /** The store has all changes up to this revision. */
+  get stored (): number { return this.#stored }
+  /** The window has all changes from this revision on. */
   get windowFrom (): number { return this.#windowFrom }
 
   /** Returns the changes of the window, oldest first, without most of those before `revision`. */
@@ -63,29 +71,47 @@ export class History {
   reset (frames: readonly Frame[], revision: number, compacted: number): void {
     this.#frames = [...frames]
     this.#bytes = bytesOf(frames)
-    this.#window = []
-    this.#windowBytes = 0
+    this.#stored = revision
+    this.clearWindow()
     this.#windowFrom = revision + 1
     this.compacted = compacted
   }
 
-  /** Adds changes that have reached the store, and the frames there that have them. */
-  landed (lists: readonly ChangeList[], frames: readonly Frame[]): void {
+  /** Notes that a watch reads the history, so that the next changes are kept in the window. */
+  markRead (): void { this.#unreadBytes = 0 }
+
+  /** Adds changes that were just applied. */
+  add (list: ChangeList): void {
+    this.#unreadBytes += list.size
+    if (this.#unreadBytes > WINDOW_BYTES) {
+      this.clearWindow()
+      this.#windowFrom = list.last + 1
+      return
+    }
+    list.detach()
+    this.#window.push(list)
+    this.#windowBytes += list.size
+    // An eighth at a time, because each removal moves all other lists.
+    if (this.#windowBytes > WINDOW_BYTES) this.#shrinkWindow(WINDOW_BYTES * 7 / 8)
+  }
+
+  clearWindow (): void { this.#shrinkWindow(0) }
+
+  #shrinkWindow (maxBytes: number): void {
+    let out = 0
+    while (this.#windowBytes > maxBytes) this.#windowBytes -= this.#window[out++].size
+    if (out === 0) return
+    this.#windowFrom = this.#window[out - 1].last + 1
+    this.#window = this.#window.slice(out)
+  }
+
+  /** Adds frames that have reached the store. */
+  landed (frames: readonly Frame[]): void {
     for (const frame of frames) {
       this.#frames.push(frame)
       this.#bytes += frame.bytes
+      this.#stored = frame.last
     }
-    for (const list of lists) {
-      this.#window.push(list)
-      this.#windowBytes += list.size
-    }
-    let out = 0
-    while (this.#windowBytes > WINDOW_BYTES) this.#windowBytes -= this.#window[out++].size
-    if (out > 0) {
-      this.#windowFrom = this.#window[out - 1].last + 1
-      this.#window.splice(0, out)
-    }
-    for (let i = Math.max(0, this.#window.length - lists.length); i < this.#window.length; i++) this.#window[i].detach()
   }
 
   /** Forgets the frames that end at or before `revision`. Returns whether there were any. */

@@ -1,4 +1,5 @@
-import { CodecError, Reader, readU32, writeU32, writeU64 } from '../storage/index.js'
+import { allocateShared } from '../bytes.js'
+import { CodecError, Reader, writeU32, writeU64 } from '../storage/index.js'
 import type { KvChange, KvEvent } from './kv-types.js'
 import type { Entry } from '../raft/types.js'
 
@@ -11,6 +12,8 @@ const LOGGED_PUT = 3
 const TIMED_LOGGED_PUT = 4
 /** Bytes of a reference to the log: index of the entry, and offset and length of the value in its data. */
 const REFERENCE = 16
+/** Encoded changes begin with their number, which takes this many bytes. */
+export const COUNT_BYTES = 4
 /** Estimated bytes of a change or an event, besides its keys and values. */
 const CHANGE_OVERHEAD = 64
 
@@ -132,31 +135,15 @@ function readEvent (input: Reader, modRevision: number, readValue?: ReadValue): 
 
 /**
  * Encodes changes as one value, because LevelDB's cost depends on the number of operations, not on the bytes. Values that are in the data
- * of `entry` become references to the log.
+ * of `entry` become references to the log. The result may share its buffer; see {@link allocateShared}.
  */
 export function encodeChanges (changes: readonly KvChange[], entry?: LoggedCommand): Uint8Array {
-  let size = 4
+  let size = COUNT_BYTES
   for (const change of changes) size += changeSize(change, entry)
-  const out = new Uint8Array(size)
+  const out = allocateShared(size)
   writeU32(out, 0, changes.length)
-  let offset = 4
+  let offset = COUNT_BYTES
   for (const change of changes) offset = writeChange(out, offset, change, entry)
-  return out
-}
-
-/** Returns the number of changes in a value of {@link encodeChanges}, without decoding them. */
-const countChanges = (encoded: Uint8Array): number => readU32(encoded, 0)
-
-/** Joins values of {@link encodeChanges}. */
-export function joinChanges (parts: readonly Uint8Array[]): Uint8Array {
-  if (parts.length === 1) return parts[0]
-  const out = new Uint8Array(parts.reduce((size, part) => size + part.length - 4, 4))
-  writeU32(out, 0, parts.reduce((count, part) => count + countChanges(part), 0))
-  let offset = 4
-  for (const part of parts) {
-    out.set(part.subarray(4), offset)
-    offset += part.length - 4
-  }
   return out
 }
 

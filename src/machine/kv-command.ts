@@ -1,3 +1,4 @@
+import { allocateShared } from '../bytes.js'
 import { Input, lengthBytes, Output, writeLength } from './kv-bytes.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
 import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET } from './kv-types.js'
@@ -94,9 +95,12 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
   }
 }
 
-/** Encodes a put without a lease. This is the most frequent command, and an `Output` would be slower. */
+/**
+ * Encodes a put without a lease. This is the most frequent command, and an `Output` would be slower. The result may share its buffer,
+ * because it is mostly copied into a bundle at once.
+ */
 function encodePut (key: Uint8Array, value: Uint8Array): Uint8Array {
-  const out = new Uint8Array(1 + lengthBytes(key.length) + key.length + value.length)
+  const out = allocateShared(1 + lengthBytes(key.length) + key.length + value.length)
   out[0] = PUT
   const start = writeLength(out, 1, key.length)
   out.set(key, start)

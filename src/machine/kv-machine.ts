@@ -196,7 +196,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   leasesOf (owner: string): number { return this.#leases.ownedBy(owner) }
 
   cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
-    const pending = this.#writes.get(name)
+    const pending = this.#writes.get(name, key)
     if (pending !== undefined) return pending
     const at = this.#tables.storeKey({ table, key })
     const stored = this.#store.getNow(at)
@@ -204,14 +204,12 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
-    const pending = this.#writes.get(name)
-    if (pending !== undefined) return pending.row
-    const known = this.#rows.metadata(name)
-    return known !== undefined ? known.row : this.cell(name, 'row', key)?.row
+    return (this.#writes.metadata(name) ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
   }
 
   dropCache (): void {
     this.#rows.clear()
+    this.#history.clearWindow()
     this.#tables.dropCache()
     this.#madeReads = undefined
   }
@@ -222,7 +220,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       history: this.#history,
       tables: () => this.#tables,
       layers: () => this.#writes.layers,
-      pending: name => this.#writes.get(name),
+      pending: (name, key) => this.#writes.get(name, key),
       revision: () => this.#revision,
       holdLog: () => this.#logUse.hold(this.durableIndex)
     })
@@ -248,6 +246,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   addChanges (changes: readonly KvChange[], entry: Entry): void {
     const list = changes.length === 0 ? undefined : new ChangeList(changes, this.#log === undefined ? undefined : entry)
     this.#writes.newest.change(list, entry.data.length)
+    if (list !== undefined) this.#history.add(list)
   }
 
   #setLease (id: number, record: Uint8Array | undefined): void {
@@ -268,9 +267,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   rowNow (key: Uint8Array): KvRow | undefined {
     const name = cellName('row', key)
-    const pending = this.#writes.get(name)
-    if (pending !== undefined) return pending.row
-    const known = this.#rows.whole(name)
+    const known = this.#writes.get(name, key) ?? this.#rows.whole(name, key)
     if (known !== undefined) return known.row
     const row = this.cell(name, 'row', key)?.row
     this.#rows.read(name, row)
@@ -302,7 +299,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#assertUsable()
     // The layers must be copied now, because later commands change them while the store is being read.
     const moment = { snapshot: this.#store.snapshot(), layers: this.#writes.layers.map(layer => new Map(layer)) }
-    const recent = this.#writes.layers.flatMap(({ changes }) => changes)
+    const recent = this.#writes.layers.flatMap(({ history }) => [...history.frames()])
     const items = this.#tables.items(moment, { compacted: this.compacted, revision: this.#revision }, recent)
     const releaseLog = this.#logUse.hold(this.durableIndex)
     const close = async (): Promise<void> => {
@@ -393,19 +390,19 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   /** Returns the operations of a write, and adds its frames of history to `frames`. */
   * #opsOf (changes: Overlay, meta: StoreOp, frames: Frame[]): Generator<StoreOp> {
-    for (const cell of changes.cells()) yield this.#tables.put(cell)
-    const history = this.#tables.putFrames(changes.changes)
-    frames.push(...history.frames)
-    yield * history.ops
+    for (const [, cell] of changes) yield this.#tables.put(cell)
+    for (const encoded of changes.history.frames()) {
+      frames.push(encoded.frame)
+      yield this.#tables.putFrame(encoded)
+    }
     yield meta
   }
 
   async #pause (): Promise<void> { await new Promise<void>(resolve => { this.clock.setImmediate(resolve) }) }
 
-  /** Not a closure, which V8 would compile again for each write, because of its loop. */
   #landed (changes: Overlay, frames: readonly Frame[], compacted: number): void {
-    this.#history.landed(changes.changes, frames)
-    for (const [name, { table, row }] of changes) if (table === 'row') this.#rows.written(name, row)
+    this.#history.landed(frames)
+    changes.forEachRow((name, row) => { this.#rows.written(name, row) })
     this.#deleteHistory(compacted)
   }
 

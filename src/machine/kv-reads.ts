@@ -1,10 +1,10 @@
 import { prefixEnd, u64 } from '../storage/index.js'
-import { changesFrom } from './change-list.js'
 import { selectChanges } from './history.js'
 import { changeBytes } from './kv-change.js'
 import { rowWithoutValue } from './kv-tables.js'
 import { cellName } from './overlay.js'
 import type { RangeRequest } from './command-view.js'
+import type { EncodedFrame } from './frame-builder.js'
 import type { Changes, ChangesOptions, History } from './history.js'
 import type { KvTables, TableSnapshot } from './kv-tables.js'
 import type { KvChange, KvRow } from './kv-types.js'
@@ -27,7 +27,7 @@ export interface ReadSource {
   /** Returns the changes that are not in the store yet, oldest first. */
   readonly layers: () => readonly Overlay[]
   /** Returns the newest cell of that name in the layers. */
-  readonly pending: (name: string) => Cell | undefined
+  readonly pending: (name: string, key: Uint8Array) => Cell | undefined
   /** Returns the last applied revision. */
   readonly revision: () => number
   /** Keeps the log entries that the stored history refers to, until the returned function is called. */
@@ -43,7 +43,7 @@ export class KvReads {
   }
 
   async row (key: Uint8Array): Promise<KvRow | undefined> {
-    const pending = this.#source.pending(cellName('row', key))
+    const pending = this.#source.pending(cellName('row', key), key)
     if (pending !== undefined) return pending.row
     const tables = this.#source.tables()
     const at = tables.storeKey({ table: 'row', key })
@@ -67,20 +67,15 @@ export class KvReads {
     const { from } = options
     const { history } = this.#source
     history.assertAvailable(from)
-    const { windowFrom } = history
-    if (from >= windowFrom) {
-      const layers = this.#source.layers()
-      const lists = function * (): Generator<readonly KvChange[]> {
-        yield * history.recent(from)
-        for (const { changes } of layers) yield * changesFrom(changes, from)
-      }
-      return selectChanges(lists(), options, Math.max(from, this.#source.revision() + 1))
-    }
+    history.markRead()
+    if (from >= history.windowFrom) return selectChanges(history.recent(from), options, Math.max(from, this.#source.revision() + 1))
     const tables = this.#source.tables()
     const releaseLog = this.#source.holdLog()
-    let found: Awaited<ReturnType<typeof readFrames>>
+    let found: HistoryPart
     try {
-      found = await readFrames(tables, from, windowFrom)
+      found = from > history.stored
+        ? await readPendingFrames(tables, pendingFrames(this.#source.layers(), from))
+        : await readStoredFrames(tables, from, history.stored + 1)
     } catch (error) {
       if (tables === this.#source.tables()) throw error
       return await this.changes(options)
@@ -144,17 +139,41 @@ export class KvReads {
   }
 }
 
-/** Reads frames of the history from revision `from` on, up to about {@link HISTORY_BYTES}. They have all changes before revision `end`. */
-async function readFrames (tables: KvTables, from: number, windowFrom: number): Promise<{ frames: KvChange[][], end: number }> {
+/** Frames of the history. They have all requested changes before revision `end`. */
+interface HistoryPart { readonly frames: KvChange[][], readonly end: number }
+
+/** Returns frames that are not in the store yet, from revision `from` on, up to about {@link HISTORY_BYTES}. */
+function pendingFrames (layers: readonly Overlay[], from: number): EncodedFrame[] {
+  const found: EncodedFrame[] = []
+  let bytes = 0
+  for (const { history } of layers) {
+    for (const encoded of history.frames(from)) {
+      found.push(encoded)
+      bytes += encoded.frame.bytes
+      if (bytes >= HISTORY_BYTES) return found
+    }
+  }
+  return found
+}
+
+/** Decodes frames that are not in the store yet. There must be at least one. */
+async function readPendingFrames (tables: KvTables, pending: readonly EncodedFrame[]): Promise<HistoryPart> {
+  const frames: KvChange[][] = []
+  for (const encoded of pending) frames.push(await tables.decodePending(encoded))
+  return { frames, end: pending[pending.length - 1].frame.last + 1 }
+}
+
+/** Reads stored frames from revision `from` to before `end`, up to about {@link HISTORY_BYTES}. */
+async function readStoredFrames (tables: KvTables, from: number, end: number): Promise<HistoryPart> {
   const frames: KvChange[][] = []
   let bytes = 0
   for await (const frame of tables.frames(from)) {
     frames.push(frame)
     const { revision } = frame[frame.length - 1]
     for (const change of frame) bytes += changeBytes(change)
-    // The last frame may overlap with the window.
-    if (revision >= windowFrom) break
+    // More frames may have landed since the read began.
+    if (revision >= end) break
     if (bytes >= HISTORY_BYTES) return { frames, end: revision + 1 }
   }
-  return { frames, end: windowFrom }
+  return { frames, end }
 }

@@ -1,6 +1,5 @@
 import { changeBytes } from './kv-change.js'
 import { LeaseTable } from './lease-table.js'
-import { completeLists } from './kv-tables.js'
 import { decodeLease, leaseIdOf } from './leases.js'
 import type { Frame } from './history.js'
 import type { KvTables } from './kv-tables.js'
@@ -30,7 +29,7 @@ export async function restoreInto (
   let changed = 0
   const endFrame = (): void => {
     if (changes.length === 0) return
-    const put = tables.putFrames(completeLists(changes))
+    const put = tables.putChanges(changes)
     ops.push(...put.ops)
     frames.push(...put.frames)
     bytes += changed

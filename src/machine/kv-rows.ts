@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib'
 import {
   byteString, CodecError, concat, machinePrefix, prefixEnd, Reader, readU32, seal, unseal, Writer, writeU32, writeU64
 } from '../storage/index.js'
+import { allocateShared } from '../bytes.js'
 import { StoreCorruptError } from '../errors.js'
 import type { ByteRange } from '../storage/index.js'
 import type { KvRow, RecordTable } from './kv-types.js'
@@ -24,7 +25,7 @@ const TIMED_HEADER = 45
  */
 export function encodeRow ({ key, value, createRevision, modRevision, version, lease, modTime }: KvRow): Uint8Array {
   const header = modTime === undefined ? HEADER : TIMED_HEADER
-  const out = new Uint8Array(header + value.length)
+  const out = allocateShared(header + value.length)
   out[0] = modTime === undefined ? ROW : TIMED_ROW
   writeU64(out, 5, modRevision)
   writeU64(out, 13, createRevision)
@@ -48,7 +49,7 @@ export function decodeRow (namespace: string, key: Uint8Array, stored: Uint8Arra
     const body = new Reader(unseal(isTimed ? TIMED_ROW : ROW, key, sealed))
     const [modRevision, createRevision, version, lease] = [body.u64(), body.u64(), body.u64(), body.u64()]
     const modTime = isTimed ? body.u64() : undefined
-    return { key, modRevision, createRevision, version, lease, modTime, value: body.raw(body.left) }
+    return { key, value: body.raw(body.left), createRevision, modRevision, version, lease, modTime }
   })
 }
 

@@ -1,30 +1,26 @@
+import { allocateShared } from '../bytes.js'
 import { concat, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
-import { changeSize, decodeChanges, joinChanges } from './kv-change.js'
+import { changeSize, decodeChanges } from './kv-change.js'
 import { decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys, RECORD_TABLES } from './kv-rows.js'
 import { cellName, isDeleted, pendingCells } from './overlay.js'
 import { RareMap } from '../rare-collections.js'
-import { ChangeList, changesFrom } from './change-list.js'
+import { ChangeList } from './change-list.js'
+import { FRAME_BYTES, FrameBuilder } from './frame-builder.js'
 import { loadValues } from './logged-values.js'
+import type { EncodedFrame } from './frame-builder.js'
+import type { ReadValue } from './kv-change.js'
 import type { Frame } from './history.js'
 import type { ReadableLog } from './logged-values.js'
 import type { KvMeta, Table } from './kv-rows.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange, KvRow } from './kv-types.js'
-import type { Cell, NamedCell, TableSpan } from './overlay.js'
+import type { Cell, Layer, NamedCell, SpanRead } from './overlay.js'
 import type { ByteRange, OrderedStore, StoreOp, StoreSnapshot, Vault } from '../storage/index.js'
 
-/** Approximate size of a frame. When an encryption key is replaced, this is the smallest unit. */
-const FRAME_BYTES = 64 * 1024
-/** Approximate size of a frame with the log entries that it refers to. A watch that reads old history reads all of it. */
-const FRAME_BYTES_WITH_LOG = 256 * 1024
-
-/** Options of a scan. `limit`: number of cells that the caller reads at most, so that the store reads no more than necessary. */
-interface ScanOptions extends TableSpan {
-  readonly reverse?: boolean, readonly limit?: number, readonly keysOnly?: boolean, readonly withoutValues?: boolean
-}
+interface ScanOptions extends SpanRead { readonly keysOnly?: boolean, readonly withoutValues?: boolean }
 
 /** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
-export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: ReadonlyArray<Iterable<[string, Cell]>> }
+export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: readonly Layer[] }
 
 /** Parts that all generations of the tables share. Without `log`, the history must not refer to log entries. */
 export interface KvTablesParts {
@@ -65,7 +61,7 @@ export class KvTables {
   /** Returns the key in the store of a table's key. */
   storeKey ({ table, key }: Pick<Cell, 'table' | 'key'>): Uint8Array {
     const prefix = this.#prefix(table)
-    const at = new Uint8Array(prefix.length + key.length)
+    const at = allocateShared(prefix.length + key.length)
     at.set(prefix)
     at.set(key, prefix.length)
     return at
@@ -82,21 +78,17 @@ export class KvTables {
     return this.#vault.put(this.keys.meta, encodeMeta({ generation: this.generation, ...meta }))
   }
 
-  /** Returns the operations that write changes as frames. */
-  putFrames (lists: readonly ChangeList[]): { ops: StoreOp[], frames: Frame[] } {
-    const parts = [...splitIntoFrames(lists)].map(part => this.#putFrame(part))
-    return { ops: parts.map(({ op }) => op), frames: parts.map(({ frame }) => frame) }
+  /** Returns the operations that write changes as frames that have all values themselves, and these frames. */
+  putChanges (changes: readonly KvChange[]): { ops: StoreOp[], frames: Frame[] } {
+    const builder = new FrameBuilder()
+    for (const list of completeLists(changes)) builder.add(list)
+    const all = [...builder.frames()]
+    return { ops: all.map(encoded => this.putFrame(encoded)), frames: all.map(({ frame }) => frame) }
   }
 
-  #putFrame (lists: readonly ChangeList[]): { op: StoreOp, frame: Frame } {
-    const logged = lists.map(list => list.logged).filter(index => index !== undefined)
-    const frame: Frame = {
-      last: lists[lists.length - 1].last,
-      bytes: lists.reduce((sum, { bytes }) => sum + bytes, 0),
-      ...(logged.length === 0 ? {} : { logged: { first: logged[0], last: logged[logged.length - 1] } })
-    }
+  putFrame ({ frame, body }: EncodedFrame): StoreOp {
     const at = this.#frameAt(frame)
-    return { op: this.#vault.put(at, encodeFrame(at, joinChanges(lists.map(({ encoded }) => encoded)))), frame }
+    return this.#vault.put(at, encodeFrame(at, body))
   }
 
   /** Returns the start of the key of the frame that ends with `revision`. */
@@ -123,10 +115,17 @@ export class KvTables {
     }
   }
 
-  async #readFrame (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
-    const { logged } = this.#frameOf(at)
+  /** Returns the changes of a frame that is not in the store yet. */
+  async decodePending ({ frame, body }: EncodedFrame): Promise<KvChange[]> { return decodeChanges(body, await this.#valuesOf(frame)) }
+
+  /** Loads the log entries that a frame refers to, if there are any. */
+  async #valuesOf ({ logged }: Frame): Promise<ReadValue | undefined> {
     const { log } = this.#parts
-    const readValue = logged === undefined || log === undefined ? undefined : await loadValues(log, this.#namespace, logged)
+    return logged === undefined || log === undefined ? undefined : await loadValues(log, this.#namespace, logged)
+  }
+
+  async #readFrame (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
+    const readValue = await this.#valuesOf(this.#frameOf(at))
     return decodeFrame(this.#namespace, at, stored, body => decodeChanges(body, readValue), bytes => this.#vault.open(at, bytes))
   }
 
@@ -138,7 +137,7 @@ export class KvTables {
     const at = this.#frameAt(frame)
     const stored = await this.#store.get(at)
     if (stored === undefined) return undefined
-    const { ops, frames } = this.putFrames(completeLists(await this.#readFrame(at, stored)))
+    const { ops, frames } = this.putChanges(await this.#readFrame(at, stored))
     return { ops: [{ type: 'del', key: at }, ...ops], frames }
   }
 
@@ -173,7 +172,6 @@ export class KvTables {
   async * pages ({ snapshot, layers }: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell[]> {
     const { table, from, to, reverse, limit, keysOnly, withoutValues } = options
     const pending = pendingCells(layers, options)
-    if (reverse === true) pending.reverse()
     const prefix = this.#prefix(table)
     const range = { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
     if (Buffer.compare(range.gte, range.lt) >= 0) return
@@ -202,7 +200,7 @@ export class KvTables {
 
   /** Returns the whole state as items of a KV snapshot, in lists. `recent`: changes that may not be in the store yet. */
   async * items (
-    moment: TableSnapshot, { compacted, revision }: Pick<KvMeta, 'compacted' | 'revision'>, recent: readonly ChangeList[]
+    moment: TableSnapshot, { compacted, revision }: Pick<KvMeta, 'compacted' | 'revision'>, recent: readonly EncodedFrame[]
   ): AsyncGenerator<KvItem[]> {
     yield [{ type: 'head', compacted, revision }]
     for (const table of ['row', ...RECORD_TABLES] as const) {
@@ -215,7 +213,9 @@ export class KvTables {
       last = Math.max(last, changes.at(-1)?.revision ?? 0)
     }
     // The snapshot of the store may already have some of the recent changes.
-    for (const changes of changesFrom(recent, last + 1)) yield fresh(changes).map(change => ({ type: 'change', change }))
+    for (const encoded of recent) {
+      if (encoded.frame.last > last) yield fresh(await this.decodePending(encoded)).map(change => ({ type: 'change', change }))
+    }
   }
 
   #prefix (table: Table): Uint8Array {
@@ -232,21 +232,8 @@ function itemOf ({ table, key, row, value }: Cell): KvItem {
   return table === 'row' ? { type: 'row', row: row as KvRow } : { type: 'record', table, key, value: value as Uint8Array }
 }
 
-function * splitIntoFrames (lists: readonly ChangeList[]): Generator<readonly ChangeList[]> {
-  let from = 0
-  let [encoded, bytes] = [0, 0]
-  for (const [i, list] of lists.entries()) {
-    encoded += list.encoded.length
-    bytes += list.bytes
-    if (encoded < FRAME_BYTES && bytes < FRAME_BYTES_WITH_LOG && i < lists.length - 1) continue
-    yield lists.slice(from, i + 1)
-    from = i + 1
-    encoded = bytes = 0
-  }
-}
-
 /** Returns the changes as lists that have all values themselves, of about the size of a frame. */
-export function completeLists (changes: readonly KvChange[]): ChangeList[] {
+function completeLists (changes: readonly KvChange[]): ChangeList[] {
   const lists: ChangeList[] = []
   let from = 0
   let bytes = 0

@@ -3,7 +3,7 @@ import type { ReadValue } from './kv-change.js'
 import type { GroupStorage } from '../storage/index.js'
 
 /** Maximum bytes that one read of the log returns. */
-const PAGE_BYTES = 1024 * 1024
+const PAGE_BYTES = 128 * 1024
 
 /** The log of the group, as the key-value machine reads it. */
 export type ReadableLog = Pick<GroupStorage, 'read'>

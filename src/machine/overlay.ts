@@ -1,7 +1,11 @@
-import { byteString } from '../storage/index.js'
+import { byteString, copyOf, fromByteString } from '../bytes.js'
 import { RareMap } from '../rare-collections.js'
+import { Arena } from '../arena.js'
+import { FrameBuilder } from './frame-builder.js'
+import { MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
 import type { ChangeList } from './change-list.js'
 import type { KvRow, RecordTable } from './kv-types.js'
+import type { KnownRow } from './row-cache.js'
 
 /** The value of one key in a table: a row, a record, or neither if the key was deleted. */
 export interface Cell {
@@ -28,38 +32,90 @@ export const cellName = (table: Cell['table'], key: Uint8Array): string => PREFI
 
 export const isDeleted = (cell: Cell): boolean => cell.row === undefined && cell.value === undefined
 
+/** Cells by their names. */
+export interface Layer {
+  keys: () => Iterable<string>
+  get: (name: string) => Cell | undefined
+}
+
 /** Changes that are applied and not in the store yet: the newest cell of each key, and the history of changes. */
-export class Overlay {
-  readonly #cells = new RareMap<string, Cell>()
-  readonly changes: ChangeList[] = []
+export class Overlay implements Layer {
+  readonly history = new FrameBuilder()
+  /** Most cells are small rows. These are packed, and the map has their offset in `#rows`. */
+  readonly #cells = new RareMap<string, Cell | number>()
+  readonly #rows = new Arena()
+  /** Size of everything but the packed rows. */
   #bytes = 0
 
   get size (): number { return this.#cells.size }
-  get bytes (): number { return this.#bytes }
+  get bytes (): number { return this.#bytes + this.#rows.used }
 
-  get (name: string): Cell | undefined { return this.#cells.get(name) }
+  keys (): Iterable<string> { return this.#cells.keys() }
 
-  [Symbol.iterator] (): IterableIterator<[string, Cell]> { return this.#cells.entries() }
-  cells (): IterableIterator<Cell> { return this.#cells.values() }
+  /** Returns a cell, which later changes do not affect. `key`: the cell's key, if the caller has it. */
+  get (name: string, key?: Uint8Array): Cell | undefined {
+    const cell = this.#cells.get(name)
+    return typeof cell === 'number' ? this.#unpack(cell, key ?? fromByteString(name)) : cell
+  }
+
+  /** Returns a row whose key and value may be missing, or undefined if the row has not changed. */
+  metadata (name: string): KnownRow | undefined {
+    const cell = this.#cells.get(name)
+    return typeof cell === 'number' ? { row: unpackMetadata(this.#rows, cell) } : cell
+  }
+
+  * [Symbol.iterator] (): Generator<[string, Cell]> {
+    for (const [name, cell] of this.#cells) yield [name, typeof cell === 'number' ? this.#unpack(cell, fromByteString(name)) : cell]
+  }
+
+  /** Calls `visit` with the metadata of each changed row, or with undefined if it was deleted. */
+  forEachRow (visit: (name: string, row: KvRow | undefined) => void): void {
+    for (const [name, cell] of this.#cells) {
+      if (typeof cell === 'number') visit(name, unpackMetadata(this.#rows, cell))
+      else if (cell.table === 'row') visit(name, cell.row)
+    }
+  }
 
   set (name: string, cell: Cell): void {
     const before = this.#cells.get(name)
-    if (before !== undefined) this.#bytes -= sizeOf(before)
-    this.#cells.set(name, cell)
-    this.#bytes += sizeOf(cell)
+    if (typeof before === 'object') this.#bytes -= sizeOf(before)
+    const { row } = cell
+    if (row !== undefined && row.value.length <= MAX_PACKED_VALUE) {
+      const at = packRow(this.#rows, row, row.value, typeof before === 'number' ? before : undefined)
+      if (at !== before) this.#cells.set(name, at)
+    } else {
+      this.#cells.set(name, keptCell(cell))
+      this.#bytes += sizeOf(cell)
+    }
   }
 
   /**
-   * Adds what a log entry has changed. `bytes`: size of the entry, which stays in memory, because cells and changes are views of it. So a
-   * million writes to one key count, although they are only one cell.
+   * Adds the changes of a log entry. `bytes`: size of the entry. It counts, because a restart must replay the entry, and because cells that
+   * are not packed are views of it.
    */
   change (changes: ChangeList | undefined, bytes: number): void {
     if (changes !== undefined) {
-      this.changes.push(changes)
+      this.history.add(changes)
       this.#bytes += changes.encoded.length
     }
     this.#bytes += bytes
   }
+
+  /** Forgets all changes, and keeps the memory for the next ones. */
+  clear (): void {
+    this.history.clear()
+    this.#cells.clear()
+    this.#rows.clear()
+    this.#bytes = 0
+  }
+
+  #unpack (at: number, key: Uint8Array): Cell { return { table: 'row', key, row: unpackRow(this.#rows, at, key) } }
+}
+
+/** Returns a cell with a copy of its key. A key that was read from a range is a view, and would keep its whole buffer in memory. */
+function keptCell ({ table, key: view, row, value }: Cell): Cell {
+  const key = copyOf(view)
+  return { table, key, row: row === undefined ? undefined : { ...row, key }, value }
 }
 
 const sizeOf = ({ key, row, value }: Cell): number => key.length + (row?.value.length ?? value?.length ?? 0) + CELL_OVERHEAD
@@ -69,12 +125,24 @@ export interface NamedCell { readonly name: string, readonly cell: Cell }
 /** The keys of a table from `from` (inclusive) to `to` (exclusive). Without `to`: to the end of the table. */
 export interface TableSpan { readonly table: Cell['table'], readonly from: Uint8Array, readonly to?: Uint8Array }
 
-/** Returns the cells of a span from all layers, in key order. Layers come oldest first, and newer ones win. */
-export function pendingCells (layers: ReadonlyArray<Iterable<[string, Cell]>>, { table, from, to }: TableSpan): NamedCell[] {
+/** A span, and how it is read. `limit`: maximum number of cells that the caller reads, not counting deleted ones. */
+export interface SpanRead extends TableSpan { readonly reverse?: boolean, readonly limit?: number }
+
+/** Returns the cells of a span from all layers, in the order of the read. Layers come oldest first, and newer ones win. */
+export function pendingCells (layers: readonly Layer[], { table, from, to, reverse, limit = Infinity }: SpanRead): NamedCell[] {
   const first = cellName(table, from)
   // After all names of the table, because no byte is over 0xff.
   const end = to === undefined ? `${PREFIXES[table]}\u0100` : cellName(table, to)
-  const found = new Map<string, Cell>()
-  for (const layer of layers) for (const [name, cell] of layer) if (name >= first && name < end) found.set(name, cell)
-  return [...found].map(([name, cell]) => ({ name, cell })).sort((a, b) => a.name < b.name ? -1 : 1)
+  const layerOf = new Map<string, Layer>()
+  for (const layer of layers) for (const name of layer.keys()) if (name >= first && name < end) layerOf.set(name, layer)
+  const names = [...layerOf.keys()].sort()
+  if (reverse === true) names.reverse()
+  const cells: NamedCell[] = []
+  let left = limit
+  for (const name of names) {
+    const cell = layerOf.get(name)?.get(name) as Cell
+    cells.push({ name, cell })
+    if (!isDeleted(cell) && --left <= 0) break
+  }
+  return cells
 }

@@ -1,68 +1,70 @@
-import { RareMap } from '../rare-collections.js'
+import { Arena } from '../arena.js'
+import { hasValue, MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
 import type { KvRow } from './kv-types.js'
 
-/** Entries in each of the two halves. Their metadata takes about 5 MB together. */
-const HALF = 16_384
-/** Maximum bytes of the values in each half. */
-const HALF_BYTES = 4 * 1024 * 1024
-/** Largest value to keep, in bytes. With larger ones, the read from the store is a small part of the cost. */
-const MAX_VALUE = 4_096
-const NOTHING = new Uint8Array(0)
+/** Maximum number of rows in each of the two halves. */
+const HALF_ROWS = 16_384
+/** Size at which a half is full, in bytes. With its last row, it stays below 4 MiB. */
+const HALF_BYTES = 4 * 1024 * 1024 - 2 * MAX_PACKED_VALUE
+/** The offset of a row that the store does not have. */
+const ABSENT = -1
 
-/** A cached row. `row` is undefined if the store has no such row. */
-export interface CachedRow { readonly row: KvRow | undefined }
+/** A row that is known without a read from the store. `row` is undefined if the key does not exist. */
+export interface KnownRow { readonly row?: KvRow | undefined }
+
+interface Half { readonly offsets: Map<string, number>, readonly arena: Arena }
 
 /**
- * Caches stored rows. A row that was read is kept whole. Of a row that was written, only the metadata is kept, which is all that the next
- * put needs. Its key and value are views that would keep whole blocks of the log in memory.
+ * Caches stored rows. A row that was read is kept whole. For a row that was written, only the metadata is kept, which is all that the next
+ * put needs.
  *
  * When the newer half is full, the older half is dropped.
  */
 export class RowCache {
-  #young = new RareMap<string, KvRow | undefined>()
-  #old = new RareMap<string, KvRow | undefined>()
-  /** Bytes of the values in the newer half. */
-  #bytes = 0
+  #young: Half | undefined
+  #old: Half | undefined
 
-  /** Returns a row whose key and value may be missing, or undefined if nothing is known. */
-  metadata (name: string): CachedRow | undefined {
-    const row = this.#young.get(name)
-    if (row !== undefined || this.#young.has(name)) return { row }
-    if (!this.#old.has(name)) return undefined
-    const older = this.#old.get(name)
-    this.#set(name, older)
-    return { row: older }
+  /** Returns a row without its key and value, or undefined if it is not cached. */
+  metadata (name: string): KnownRow | undefined {
+    const young = this.#young?.offsets.get(name)
+    const at = young ?? this.#old?.offsets.get(name)
+    if (at === undefined) return undefined
+    const { arena } = (young === undefined ? this.#old : this.#young) as Half
+    return { row: at === ABSENT ? undefined : unpackMetadata(arena, at) }
   }
 
-  /** Returns a whole row, or undefined if it is not known. */
-  whole (name: string): CachedRow | undefined {
-    const known = this.metadata(name)
-    return known?.row?.value === NOTHING ? undefined : known
+  /** Returns a whole row, or undefined if it is not cached. */
+  whole (name: string, key: Uint8Array): KnownRow | undefined {
+    const young = this.#young?.offsets.get(name)
+    const at = young ?? this.#old?.offsets.get(name)
+    if (at === undefined) return undefined
+    const { arena } = (young === undefined ? this.#old : this.#young) as Half
+    if (at !== ABSENT && !hasValue(arena, at)) return undefined
+    const row = at === ABSENT ? undefined : unpackRow(arena, at, key)
+    if (young === undefined) this.read(name, row)
+    return { row }
   }
 
   /** Keeps the metadata of a row that was written, or the fact that it was deleted. */
-  written (name: string, row: KvRow | undefined): void {
-    this.#set(name, row === undefined ? undefined : { ...row, key: NOTHING, value: NOTHING })
-  }
+  written (name: string, row: KvRow | undefined): void { this.#set(name, row, undefined) }
 
   /** Keeps a row that was read from the store. */
   read (name: string, row: KvRow | undefined): void {
-    if (row !== undefined && row.value.length > MAX_VALUE) return
-    this.#set(name, row === undefined ? undefined : { ...row, key: row.key.slice() })
+    if (row === undefined || row.value.length <= MAX_PACKED_VALUE) this.#set(name, row, row?.value)
   }
 
-  clear (): void {
-    this.#young.clear()
-    this.#old.clear()
-    this.#bytes = 0
-  }
+  clear (): void { this.#young = this.#old = undefined }
 
-  #set (name: string, row: KvRow | undefined): void {
-    this.#young.set(name, row)
-    this.#bytes += row?.value.length ?? 0
-    if (this.#young.size < HALF && this.#bytes < HALF_BYTES) return
-    this.#old = this.#young
-    this.#young = new RareMap()
-    this.#bytes = 0
+  #set (name: string, row: KvRow | undefined, value: Uint8Array | undefined): void {
+    const young = this.#young ??= { offsets: new Map<string, number>(), arena: new Arena() }
+    const { offsets, arena } = young
+    const previous = offsets.get(name)
+    const at = row === undefined ? ABSENT : packRow(arena, row, value, previous === ABSENT ? undefined : previous)
+    if (at !== previous) offsets.set(name, at)
+    if (offsets.size < HALF_ROWS && arena.used < HALF_BYTES) return
+    this.#young = this.#old
+    this.#young?.offsets.clear()
+    this.#young?.arena.clear()
+    this.#old = young
   }
 }

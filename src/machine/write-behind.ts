@@ -4,6 +4,7 @@ import type { Timer } from '../async/clock.js'
 import type { FlushOptions } from './flush-plan.js'
 import type { MachineClock } from './kv-machine.js'
 import type { Cell } from './overlay.js'
+import type { KnownRow } from './row-cache.js'
 
 /** The part of the key-value machine that {@link WriteBehind} uses. */
 export interface WriteBehindHost {
@@ -26,6 +27,8 @@ export class WriteBehind {
   #newest = new Overlay()
   /** Changes that are being written. Reads use them until they are in the store. */
   #landing: Overlay | undefined
+  /** An empty overlay that has been used before, and still has its memory. */
+  #spare: Overlay | undefined
   #writing: Promise<void> | undefined
   #timer: Timer | undefined
   #held = false
@@ -44,10 +47,12 @@ export class WriteBehind {
   get held (): boolean { return this.#held }
   /** The changes that commands are adding to. */
   get newest (): Overlay { return this.#newest }
-  /** All changes that are not in the store, oldest first. */
+  /** All changes that are not in the store, oldest first. Read them at once, because overlays are cleared and used again. */
   get layers (): Overlay[] { return this.#landing !== undefined ? [this.#landing, this.#newest] : [this.#newest] }
 
-  get (name: string): Cell | undefined { return this.#newest.get(name) ?? this.#landing?.get(name) }
+  get (name: string, key: Uint8Array): Cell | undefined { return this.#newest.get(name, key) ?? this.#landing?.get(name, key) }
+
+  metadata (name: string): KnownRow | undefined { return this.#newest.metadata(name) ?? this.#landing?.metadata(name) }
 
   /** Starts again without changes. `index`: last index in the store. */
   reset (index: number): void {
@@ -74,7 +79,8 @@ export class WriteBehind {
     const index = this.#host.appliedIndex
     if (this.#durable === index) return
     const landing = this.#newest
-    this.#newest = new Overlay()
+    this.#newest = this.#spare ?? new Overlay()
+    this.#spare = undefined
     this.#landing = landing
     this.#plan.next()
     const { durable, landed } = this.#host.write(landing)
@@ -84,6 +90,7 @@ export class WriteBehind {
         this.#landing = undefined
         this.#writing = undefined
         landed()
+        this.#recycle(landing)
         this.#continue()
       },
       (error: Error) => {
@@ -106,6 +113,16 @@ export class WriteBehind {
   release (): void { this.#held = false }
 
   close (): void { this.#stopTimer() }
+
+  /** Keeps the memory of an overlay that has landed if more changes have come meanwhile. Otherwise, frees that of both overlays. */
+  #recycle (landed: Overlay): void {
+    if (this.#host.appliedIndex === this.#durable && !this.#host.isPartial) {
+      this.#newest = new Overlay()
+      return
+    }
+    landed.clear()
+    this.#spare = landed
+  }
 
   get #mustWait (): boolean { return !this.#held && this.#plan.isFull(this.#newest) }
 

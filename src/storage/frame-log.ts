@@ -1,7 +1,8 @@
 import { blockHeader, decodeBlock, encodeBlock } from '../raft/block.js'
 import { decodeConfiguration } from '../raft/configuration.js'
-import { allocateShared, concat, prefixRange } from '../bytes.js'
-import { readU32, readU64, seal, u32, unseal } from './codec.js'
+import { Arena } from '../arena.js'
+import { allocateShared, prefixRange } from '../bytes.js'
+import { readU32, readU64, seal, unseal, writeU32 } from './codec.js'
 import { corruptError, decodeStored } from './damage.js'
 import { deleteRange } from './delete-range.js'
 import { decodeLogStart, encodeLogStart } from './records.js'
@@ -35,7 +36,15 @@ export interface LogPosition { readonly index: number, readonly term: number }
  * Returns the data that a frame's checksum covers besides its block: the frame's key, and the checksum of the previous frame. Without the
  * latter, a frame that replaced the end of the log could vanish unnoticed and bring the old end back, because no entry would be missing.
  */
-const context = (key: Uint8Array, previousChecksum: number): Uint8Array => concat(key, u32(previousChecksum))
+function context (key: Uint8Array, previousChecksum: number): Uint8Array {
+  const bytes = allocateShared(key.length + 4)
+  bytes.set(key)
+  writeU32(bytes, key.length, previousChecksum)
+  return bytes
+}
+
+/** Holds a block of entries until it is copied into its frame. */
+const blocks = new Arena(2 * 1024 * 1024)
 
 const lastOf = (frame: Frame): number => frame.first + frame.count - 1
 
@@ -128,7 +137,8 @@ export class FrameLog {
     if (truncates) this.#truncate(ops, first)
     const key = this.#keys.frame(first)
     const previousChecksum = this.#lastChecksum
-    const value = seal(FRAME, context(key, previousChecksum), encodeBlock(entries, allocateShared))
+    const value = seal(FRAME, context(key, previousChecksum), encodeBlock(entries, length => blocks.allocate(length)))
+    blocks.clear()
     ops.push(this.#vault.put(key, value))
     const end = this.#end + value.length
     this.#frames.push({ first, count: entries.length, end, checksum: readU32(value, 1), previousChecksum, landed: false })

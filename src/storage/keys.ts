@@ -57,7 +57,13 @@ const LOG_KEYS = ['log/', 'stable/raft/hard-state', 'stable/raft/identity', 'sta
 /** Returns whether a key belongs to the log of a group: a frame, the start of the log, the vote, or the group's identity. */
 export function isOfLog (key: Uint8Array): boolean {
   const at = key.indexOf(0) + 1
-  return at > 0 && LOG_KEYS.some(name => name.every((byte, i) => key[at + i] === byte))
+  if (at > 0) for (const name of LOG_KEYS) if (hasAt(key, at, name)) return true
+  return false
+}
+
+function hasAt (key: Uint8Array, at: number, name: Uint8Array): boolean {
+  for (let i = 0; i < name.length; i++) if (key[at + i] !== name[i]) return false
+  return true
 }
 
 /** Returns whether a range may have keys of logs. */

@@ -1,9 +1,11 @@
 import { ClosedError, StoreCorruptError, StorePoisonedError } from '../errors.js'
 import { checkOps } from './check-ops.js'
 import { erase } from './erase.js'
+import { LevelBatchPool } from './level-batch.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
 import type { ByteRange } from '../bytes.js'
+import type { LevelBatch } from './level-batch.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from './types.js'
 import type { Level } from 'level'
 
@@ -14,7 +16,6 @@ interface CompactableLevel {
   compactRange: (start: Uint8Array, end: Uint8Array, options: { keyEncoding: 'view' }) => Promise<void>
   getProperty: (name: string) => string
 }
-type ChainedBatch = ReturnType<RootLevel['batch']>
 
 /** Maximum bytes of one page of a range, which a slow reader holds in memory. */
 const PAGE_BYTES = 256 * 1024
@@ -28,10 +29,11 @@ const GATHER_BYTES = 4 * 1024 * 1024
 
 /** Batches that are gathered while another write is running. They become one LevelDB write with one sync. */
 interface Gathered {
-  readonly chain: ChainedBatch
-  /** Adds the operations to the chain just before it is written. No other batches join this write. */
+  readonly chain: LevelBatch
+  /** Adds the operations to the chain just before it is written. */
   readonly fill?: () => void
-  bytes: number
+  /** Whether other batches may join this write. */
+  isOpen: boolean
   sync: boolean
   readonly done: Promise<void>
   readonly resolve: () => void
@@ -59,6 +61,9 @@ class LevelStoreSnapshot implements StoreSnapshot {
  */
 export class LevelOrderedStore implements OrderedStore {
   readonly #level: RootLevel
+  readonly #batches: LevelBatchPool
+  /** A pool of its own, so that only one batch keeps megabytes of memory. */
+  readonly #largeBatches: LevelBatchPool
   readonly #listeners: Array<(error: Error) => void> = []
   #failure: StorePoisonedError | undefined
   #closed = false
@@ -71,6 +76,8 @@ export class LevelOrderedStore implements OrderedStore {
 
   constructor (level: RootLevel) {
     this.#level = level
+    this.#batches = new LevelBatchPool(level, 2)
+    this.#largeBatches = new LevelBatchPool(level, 1)
   }
 
   get failure (): Error | undefined { return this.#failure }
@@ -85,10 +92,11 @@ export class LevelOrderedStore implements OrderedStore {
       checkOps(ops)
       this.#preloads.changed(ops)
       const gathered = this.#gather()
-      gathered.bytes += addTo(gathered.chain, ops)
+      gathered.chain.add(ops)
+      gathered.isOpen = gathered.chain.bytes < GATHER_BYTES
       gathered.sync ||= sync
       // An empty batch has nothing that LevelDB could sync, so this adds the deletion of a key that never exists.
-      if (gathered.sync && gathered.chain.length === 0) gathered.chain.del(SYNC_MARK)
+      if (gathered.sync && gathered.chain.bytes === 0) gathered.chain.del(SYNC_MARK)
       if (!this.#writing) void this.#writeAll()
       return gathered.done
     } catch (error) {
@@ -98,13 +106,11 @@ export class LevelOrderedStore implements OrderedStore {
 
   async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
     this.#assertUsable()
-    const chain = this.#level.batch()
+    const chain = this.#largeBatches.take()
     let part: StoreOp[] = []
-    const keys: Array<{ key: Uint8Array }> = []
     const add = (): void => {
       checkOps(part)
-      addTo(chain, part)
-      for (const { key } of part) keys.push({ key })
+      chain.add(part)
       part = []
     }
     try {
@@ -116,13 +122,12 @@ export class LevelOrderedStore implements OrderedStore {
       }
       add()
     } catch (error) {
-      await chain.close()
+      await chain.release()
       throw error
     }
-    this.#preloads.changed(keys)
+    // Cheaper than to remember all keys of the batch.
+    this.#preloads.clear()
     const gathered = this.#push(chain)
-    // It takes no other batches.
-    gathered.bytes = GATHER_BYTES
     gathered.sync = sync
     if (!this.#writing) void this.#writeAll()
     await gathered.done
@@ -261,7 +266,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   /** Writes the operations that `fill` adds to the chain, after all earlier batches have landed. */
-  #inTurn (fill: (chain: ChainedBatch) => void, { sync }: { sync: boolean }): Promise<void> {
+  #inTurn (fill: (chain: LevelBatch) => void, { sync }: { sync: boolean }): Promise<void> {
     try {
       this.#assertUsable()
       const gathered = this.#push(undefined, fill)
@@ -276,15 +281,15 @@ export class LevelOrderedStore implements OrderedStore {
   #gather (): Gathered {
     // While #writing, the first in the queue is being written, and only the others accept operations.
     const last = this.#queue.length > (this.#writing ? 1 : 0) ? this.#queue[this.#queue.length - 1] : undefined
-    return last !== undefined && last.fill === undefined && last.bytes < GATHER_BYTES ? last : this.#push()
+    return last?.isOpen === true ? last : this.#push()
   }
 
-  #push (chain = this.#level.batch(), fill?: (chain: ChainedBatch) => void): Gathered {
+  #push (chain = this.#batches.take(), fill?: (chain: LevelBatch) => void): Gathered {
     let resolve: () => void = () => {}
     let reject: (error: Error) => void = () => {}
     const done = new Promise<void>((_resolve, _reject) => { resolve = _resolve; reject = _reject })
     const gathered: Gathered = {
-      chain, bytes: 0, sync: false, done, resolve, reject, ...(fill !== undefined ? { fill: () => { fill(chain) } } : {})
+      chain, isOpen: false, sync: false, done, resolve, reject, ...(fill !== undefined ? { fill: () => { fill(chain) } } : {})
     }
     this.#queue.push(gathered)
     return gathered
@@ -295,7 +300,7 @@ export class LevelOrderedStore implements OrderedStore {
     while (this.#queue.length > 0) {
       const gathered = this.#queue[0]
       if (!isFilled(gathered)) {
-        await gathered.chain.close()
+        await gathered.chain.release()
         this.#queue.shift()
         continue
       }
@@ -305,6 +310,7 @@ export class LevelOrderedStore implements OrderedStore {
         this.#poison(error as Error)
         return
       }
+      await gathered.chain.release()
       this.#queue.shift()
       gathered.resolve()
     }
@@ -338,29 +344,12 @@ export function poisonedError (path: string, cause: Error): StorePoisonedError {
     { cause })
 }
 
-/** Returns the size of the operations in bytes. */
-function addTo (chain: ChainedBatch, ops: readonly StoreOp[]): number {
-  let bytes = 0
-  for (const op of ops) {
-    bytes += op.key.length
-    if (op.type === 'put') {
-      // Reading the value may seal it.
-      const { value } = op
-      chain.put(op.key, value)
-      bytes += value.length
-    } else {
-      chain.del(op.key)
-    }
-  }
-  return bytes
-}
-
 /** Fills the chain of a write, if it has a `fill`. Returns false if there is nothing to write. The caller's promise is settled by then. */
 function isFilled ({ fill, chain, resolve, reject }: Gathered): boolean {
   if (fill === undefined) return true
   try {
     fill()
-    if (chain.length > 0) return true
+    if (chain.bytes > 0) return true
     resolve()
   } catch (error) {
     reject(readError(error) as Error)

@@ -35,6 +35,8 @@ export class Preloads {
     return undefined
   }
 
+  clear (): void { this.#all.clear() }
+
   /** Forgets the ranges that a write changes. */
   changed (ops: ReadonlyArray<Pick<StoreOp, 'key'>>): void {
     if (this.#all.size === 0) return

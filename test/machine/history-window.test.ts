@@ -18,6 +18,9 @@ async function open (options: Partial<KvMachineOptions> = {}): Promise<KvMachine
 
 const all = async (machine: KvMachine): Promise<KvChange[]> => (await machine.changes({ span: { from: new Uint8Array(0) }, from: 1, maxBytes: MIB })).changes
 
+/** Reads the history, so that the next changes are kept in the window. */
+const watch = all
+
 /** Returns the size of all buffers that the changes reference. A view keeps its whole buffer in memory. */
 function keptAlive (changes: readonly KvChange[]): number {
   const buffers = new Set<ArrayBufferLike>()
@@ -50,6 +53,7 @@ it.each([
   ['a follower', inOneBlock]
 ])('the history window of %s contains the changes, and no other parts of the commands', async (_, arrive) => {
   const machine = await open()
+  await watch(machine)
   const log = arrive(Array.from({ length: 20 }, (_, i) => small(i + 1)))
   for (const one of log) await machine.apply([one])
   await machine.flush()
@@ -62,13 +66,18 @@ it.each([
 it('the history is the same from pending changes, from the window and from the store', async () => {
   const store = new MemoryOrderedStore()
   const machine = await open({ store })
-  await machine.apply([
+  const watched = await open()
+  await watch(watched)
+  const log = [
     entry(1, { type: 'grant', ttl: 1_000 }), entry(2, { type: 'put', key: bytes('a'), value: bytes('1'), lease: 1 }), entry(3, kvPut('a', '2')),
     entry(4, { type: 'txn', compare: [], then: [kvPut('b', ''), { type: 'append', prefix: bytes('log/'), value: bytes('x') }, { type: 'delete-range', from: bytes('a'), to: bytes('b') }], else: [] })
-  ])
+  ]
+  await machine.apply(log)
+  await watched.apply(log)
   const pending = await all(machine)
   await machine.flush()
   const plain = (changes: readonly KvChange[]): unknown => structuredClone(changes)
+  expect(plain(await all(watched))).toEqual(plain(pending))
   expect(plain(await all(machine))).toEqual(plain(pending))
   await machine.close()
   expect(plain(await all(await open({ store })))).toEqual(plain(pending))

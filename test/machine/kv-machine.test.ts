@@ -58,7 +58,7 @@ describe('KvMachine', () => {
     const cache = new RowCache()
     cache.written('kx', { key: new Uint8Array(block, 0, 1), value: new Uint8Array(block, 1, 9), createRevision: 1, modRevision: 2, version: 3, lease: 4 })
     const row = cache.metadata('kx')?.row
-    expect(cache.whole('kx')).toBeUndefined()
+    expect(cache.whole('kx', bytes('kx'))).toBeUndefined()
     expect(row).toMatchObject({ createRevision: 1, version: 3, lease: 4 })
     expect([row?.key.buffer, row?.value.buffer]).not.toContain(block)
   })

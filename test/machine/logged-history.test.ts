@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { defer } from '../../src/async/deferred.js'
 import { UnavailableError } from '../../src/errors.js'
 import { encodeBundle } from '../../src/machine/bundle.js'
 import { encodeKvCommand } from '../../src/machine/kv-command.js'
@@ -19,14 +20,14 @@ async function open (options: Partial<KvMachineOptions> & { store: OrderedStore 
   return machine
 }
 
-/** Writes `count` more entries of ten puts each, and flushes after each. */
-async function write (machine: KvMachine, log: TestLog, count: number): Promise<void> {
+/** Writes `count` more entries of ten puts each, and by default flushes after each. */
+async function write (machine: KvMachine, log: TestLog, count: number, { flush = true } = {}): Promise<void> {
   for (let i = 0; i < count; i++) {
     const index = machine.appliedIndex + 1
     const puts = Array.from({ length: 10 }, (_, k) => encodeKvCommand(kvPut(`k${k}`, `${index}.${k} ${VALUE}`)))
     log.entries.push(entry(index, encodeBundle(puts)))
     await machine.apply(log.entries.slice(-1))
-    await machine.flush()
+    if (flush) await machine.flush()
   }
 }
 
@@ -139,4 +140,60 @@ it('tells what to do if the log was replaced and the restore is not finished yet
   log.deleted = 3
   await expect(valuesOf(machine)).rejects.toThrow(UnavailableError)
   await expect(valuesOf(machine)).rejects.toThrow('try again')
+})
+
+it('watches and snapshots get the changes that are stored, being written, and pending', async () => {
+  const store = new MemoryOrderedStore()
+  const log = new TestLog()
+  const machine = await open({ store, log })
+  await write(machine, log, 3)
+  await write(machine, log, 120, { flush: false })
+  const disk = defer()
+  const batch = store.batch.bind(store)
+  store.batch = async (ops, options) => {
+    await disk.promise
+    await batch(ops, options)
+  }
+  const flushed = machine.flush()
+  await write(machine, log, 30, { flush: false })
+  expect(await valuesOf(machine)).toEqual(expected(153))
+  expect(await valuesOf(machine, 1_001)).toEqual(expected(153, 101))
+  const state = await stateOf(machine)
+  disk.resolve()
+  await flushed
+  await machine.flush()
+  expect(await stateOf(machine) === state).toBe(true)
+})
+
+it('the memory of written changes is used again without their old contents', async () => {
+  const store = new MemoryOrderedStore()
+  const log = new TestLog()
+  const machine = await open({ store, log })
+  for (let round = 0; round < 6; round++) {
+    const flushed = machine.flush()
+    await write(machine, log, 1, { flush: false })
+    await flushed
+  }
+  await machine.close()
+  expect(await valuesOf(await open({ store, log }))).toEqual(expected(6))
+})
+
+it('log entries stay in memory only while the history is watched and the group is busy', async () => {
+  const log = new TestLog()
+  const machine = await open({ store: new MemoryOrderedStore(), log })
+  const read = vi.spyOn(log, 'read')
+  const isInMemory = async (): Promise<boolean> => {
+    read.mockClear()
+    expect(await valuesOf(machine, machine.revision)).toEqual([`${machine.appliedIndex}.9`])
+    return read.mock.calls.length === 0
+  }
+  await write(machine, log, 1, { flush: false })
+  expect(await isInMemory()).toBe(false)
+  await write(machine, log, 1, { flush: false })
+  expect(await isInMemory()).toBe(true)
+  machine.dropCache()
+  expect(await isInMemory()).toBe(false)
+  // More than the window holds.
+  await write(machine, log, 900, { flush: false })
+  expect(await isInMemory()).toBe(false)
 })

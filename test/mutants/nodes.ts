@@ -74,8 +74,8 @@ export const engine = [
     {
       name: 'foreign-cluster-accepted',
       bug: 'A frame for an unknown group is delivered to another group',
-      find: 'this.#groups.get(keyOf(clusterId))\n',
-      replace: 'this.#groups.get(keyOf(clusterId)) ?? [...this.#groups.values()][0]\n',
+      find: 'this.#groups.get(byteString(clusterId))\n',
+      replace: 'this.#groups.get(byteString(clusterId)) ?? [...this.#groups.values()][0]\n',
       caughtBy: 'nodes',
       seeds: 40
     }

@@ -21,6 +21,24 @@ export const recipes = [
       seeds: 60
     }
   ]),
+  ...inFile('src/machine/packed-row.ts', [
+    {
+      name: 'row-is-view-of-arena',
+      bug: 'A value that was read changes when its key is written again',
+      find: 'arena.copy(at + VALUE, ',
+      replace: 'arena.bytes.subarray(at + VALUE, at + VALUE + ',
+      caughtBy: 'test/machine/overlay.test.ts'
+    }
+  ]),
+  ...inFile('src/machine/frame-builder.ts', [
+    {
+      name: 'frame-keeps-old-count',
+      bug: 'A frame of history also counts the changes that were in its memory before',
+      find: 'writeU32(this.#arena.bytes, draft.offset, 0)',
+      replace: '',
+      caughtBy: 'test/machine/logged-history.test.ts'
+    }
+  ]),
   ...inFile('src/machine/kv-reads.ts', [
     {
       name: 'watch-skips-a-revision',
@@ -32,10 +50,9 @@ export const recipes = [
     {
       name: 'landing-history-unseen',
       bug: 'The history lacks changes that are being written to the store',
-      find: 'of layers) yield * changesFrom',
-      replace: 'of layers.slice(-1)) yield * changesFrom',
-      caughtBy: 'nodes',
-      seeds: 100
+      find: '{ history } of layers)',
+      replace: '{ history } of layers.slice(-1))',
+      caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
   ...inFile('src/machine/log-use.ts', [

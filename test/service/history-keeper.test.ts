@@ -59,6 +59,17 @@ describe('history', () => {
     expect([asked.length, clock.pending]).toEqual([2, 0])
   })
 
+  it('is compacted at once if it grows fast, by revisions or by bytes', async () => {
+    keeper({ revisions: 100, bytes: 1_000 }).update(true)
+    state.history.compactionRevision = () => state.revision
+    for (const [revision, bytes] of [[1_000, 0], [30_000, 0], [31_000, 0], [31_001, 20e6], [31_002, 0], [31_003, 20e6]]) {
+      state.history.bytes = bytes
+      state.revision = revision
+      await clock.advance(1)
+    }
+    expect(asked).toEqual([29_900, 31_001, 31_003])
+  })
+
   it('is compacted when it is older than the maximum age, as measured by this leader', async () => {
     const made = keeper({ age: 30_000 })
     made.update(true)

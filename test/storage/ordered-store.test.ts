@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { LevelBatch } from '../../src/storage/level-batch.js'
 import { ClosedError, StorePoisonedError } from '../../src/errors.js'
 import { LevelOrderedStore } from '../../src/storage/level-store.js'
 import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
@@ -26,14 +27,11 @@ describe('LevelOrderedStore', () => {
   })
 
   it('writes the batches of one turn together', async () => {
-    const level = await openLevel(await temporaryDirectory())
-    const store = new LevelOrderedStore(level)
-    let writes = 0
-    const batch = level.batch.bind(level) as () => unknown
-    level.batch = (() => { writes++; return batch() }) as typeof level.batch
+    const store = await levelStore(await temporaryDirectory())
+    using write = vi.spyOn(LevelBatch.prototype, 'write')
     await Promise.all(Array.from({ length: 500 }, async (_, i) => { await store.batch([put(`k${i}`, 'v')], { sync: true }) }))
     // The first batch is written at once. All others are written together after it.
-    expect(writes).toBe(2)
+    expect(write).toHaveBeenCalledTimes(2)
     expect(await dump(store)).toHaveLength(500)
   })
 
@@ -41,17 +39,35 @@ describe('LevelOrderedStore', () => {
     const level = await openLevel(await temporaryDirectory())
     const store = new LevelOrderedStore(level)
     const synced: boolean[] = []
-    const batch = level.batch.bind(level) as () => ReturnType<typeof level.batch>
+    const batch = level.batch.bind(level) as unknown as () => { _write: (options: { sync: boolean }) => Promise<void> }
     level.batch = (() => {
-      const chain = batch()
-      const write = chain.write.bind(chain)
-      chain.write = (async (options: { sync: boolean }) => { synced.push(options.sync); await write(options as never) }) as typeof chain.write
-      return chain
-    }) as typeof level.batch
+      const native = batch()
+      const write = native._write.bind(native)
+      native._write = async options => { synced.push(options.sync); await write(options) }
+      return native
+    }) as unknown as typeof level.batch
     await Promise.all([false, false, true, false].map(async (sync, i) => { await store.batch([put(`k${i}`, 'v')], { sync }) }))
     await store.batch([put('later', 'v')], { sync: false })
     await store.batch([], { sync: true })
     expect(synced).toEqual([false, true, false, true])
+  })
+
+  it('uses the same native batches again, without the operations of earlier writes', async () => {
+    const level = await openLevel(await temporaryDirectory())
+    const store = new LevelOrderedStore(level)
+    const created = vi.spyOn(level, 'batch')
+    const options = { sync: false, pause: async () => {} }
+    const givenUp = function * (): Generator<ReturnType<typeof put>> {
+      for (let i = 0; i < 300; i++) yield put(`lost${i}`, 'v')
+      throw new Error('given up')
+    }
+    await store.batch([put('a', 'old')], options)
+    await store.largeBatch([put('a', 'new'), put('b', 'old')], options)
+    await store.batch([put('b', 'new')], options)
+    await expect(store.largeBatch(givenUp(), options)).rejects.toThrow('given up')
+    await store.largeBatch([put('c', 'new')], options)
+    expect(await dump(store)).toEqual([['a', 'new'], ['b', 'new'], ['c', 'new']])
+    expect(created).toHaveBeenCalledTimes(2)
   })
 
   it('writes nothing after a failed write, and reports the failure once', async () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../src/errors.js'
-import { FrameDecoder, encodedLengthBytes, joinFrames } from '../../src/wire/stream/frames.js'
+import { FrameDecoder, encodedLengthBytes, joinFrames, packFrames } from '../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */
 function read (bytes: Uint8Array, cuts: readonly number[], max = 1 << 20): Uint8Array[] {
@@ -20,7 +20,7 @@ describe('frames', () => {
   it('are decoded from pieces of any size', () => {
     const frame = fc.oneof(fc.uint8Array({ minLength: 1, maxLength: 20 }), fc.uint8Array({ minLength: 120, maxLength: 140 }), fc.nat(70_000).map(n => new Uint8Array(n + 1).fill(n)))
     fc.assert(fc.property(fc.array(frame, { maxLength: 6 }), fc.array(fc.integer({ min: 1, max: 40_000 }), { minLength: 1, maxLength: 5 }), (frames, cuts) => {
-      const got = read(joinFrames(frames), cuts)
+      const got = read(packFrames(frames).subarray(), cuts)
       expect(got.length).toBe(frames.length)
       // Not toEqual, which takes seconds for arrays of this size.
       expect(got.every((f, i) => Buffer.compare(f, frames[i]) === 0)).toBe(true)

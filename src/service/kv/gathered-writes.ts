@@ -1,3 +1,4 @@
+import { unshared } from '../../bytes.js'
 import { UnknownOutcomeError } from '../../errors.js'
 import { Gatherer } from '../../async/gatherer.js'
 import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
@@ -54,7 +55,7 @@ export class GatheredWrites {
 
   async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
     const [{ what, command }] = writes
-    if (writes.length === 1) return [await this.init.send(what, command, options)]
+    if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
     const { index, result, refused } = await this.init.send(name, encodeBundle(writes.map(({ command }) => command)), options)
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)

@@ -14,12 +14,18 @@ export interface HistoryKeeperInit {
 const LOOK_MS = 10_000
 /** Compact only when history is 10 % over its limit, not at every check. */
 const SLACK = 0.1
+/**
+ * History that has grown by this many revisions or bytes is checked at once. Under heavy load, ten seconds of it are several times the
+ * default limits, and each snapshot would have to copy all that.
+ */
+const BURST_REVISIONS = 25_000
+const BURST_BYTES = 16 * 1024 * 1024
 /** Maximum number of marks. There is one for each such part of the maximum age. */
 const MAX_MARKS = 256
 
 /**
  * Keeps the history of the KV within its limits. While there are writes, the leader checks it every 10 s, and has the group compact what is
- * too much. Without writes, it checks only when a revision becomes too old.
+ * too much. Under heavy load, it checks more often. Without writes, it checks only when a revision becomes too old.
  *
  * The leader knows the age of a revision only from its own checks, because revisions carry no time. A new leader starts to measure anew, so
  * after a change of leader, history may become older than its limit. It may always be over its limits by 10 %, and by the writes of 10 s.
@@ -30,12 +36,15 @@ export class HistoryKeeper {
   /** No check is due before the next write, except for the age of revisions. */
   #isIdle = false
   #isCompacting = false
+  /** The revision and the size of history at which the next check is due, whatever the time. */
+  #dueRevision = BURST_REVISIONS
+  #dueBytes = BURST_BYTES
   readonly #stopObserving: () => void
   /** The newest revision at the time of earlier checks, oldest first. */
   #marks: Array<{ readonly at: number, readonly revision: number }> = []
 
   constructor (private readonly init: HistoryKeeperInit) {
-    const onWrite = (): void => { if (this.#isIdle) this.#plan(LOOK_MS) }
+    const onWrite = (): void => { this.#onWrite() }
     this.#stopObserving = init.state.observe({ changed: onWrite, replaced: onWrite })
   }
 
@@ -52,6 +61,18 @@ export class HistoryKeeper {
   close (): void {
     this.update(false)
     this.#stopObserving()
+  }
+
+  #onWrite (): void {
+    if (!this.#leading) return
+    const { revision, history: { bytes } } = this.init.state
+    // A compaction makes history smaller.
+    this.#dueBytes = Math.min(this.#dueBytes, bytes + BURST_BYTES)
+    if (revision >= this.#dueRevision || bytes >= this.#dueBytes) {
+      this.#dueRevision = revision + BURST_REVISIONS
+      this.#dueBytes = bytes + BURST_BYTES
+      this.#plan(0)
+    } else if (this.#isIdle) this.#plan(LOOK_MS)
   }
 
   #plan (ms: number): void {

@@ -1,3 +1,4 @@
+import { unshared } from '../../bytes.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
 } from '../../errors.js'
@@ -273,7 +274,7 @@ function copyBytes (request: Request): Request {
     span.to = span.to?.slice()
   }
   if (publish !== undefined) publish.data = publish.data.slice()
-  if (request.propose !== undefined) request.propose.command = request.propose.command.slice()
+  if (request.propose !== undefined) request.propose.command = unshared(request.propose.command)
   if (request.formation !== undefined) request.formation.message = request.formation.message.slice()
   if (request.join !== undefined) {
     const { body, publicKey, signature } = request.join

@@ -1,4 +1,5 @@
-import { allocateShared } from '../../bytes.js'
+import { Arena } from '../../arena.js'
+import { unshared } from '../../bytes.js'
 import { MalformedFrameError, RaftMeshError } from '../../errors.js'
 import { blockHeader, decodeBlock, encodeBlock } from '../../raft/block.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
@@ -47,9 +48,12 @@ type WireType = keyof typeof kinds
 const byKind = new Map<number, WireType>(Object.entries(kinds).map(([type, kind]) => [kind, type as WireType]))
 
 const noBytes = new Uint8Array(0)
+/** Holds blocks of entries until they are copied into their frame. */
+const blocks = new Arena(2 * 1024 * 1024)
 
 /** Encodes the messages of one member to another as the body of a GroupBatch. Throws if a message cannot be sent. */
 export function encodeGroupMessages (from: MemberId, to: MemberId, messages: readonly Message[]): Uint8Array {
+  blocks.clear()
   return encodeFrame(GroupMessages.codec(), {
     fromIncarnation: incarnationOf(from),
     toIncarnation: incarnationOf(to),
@@ -91,7 +95,7 @@ function toWire (m: Message): RaftMessage {
       wire.index = m.prevIndex
       wire.logTerm = m.prevTerm
       wire.commit = m.commit
-      if (m.entries.length > 0) wire.block = encodeBlock(m.entries, allocateShared)
+      if (m.entries.length > 0) wire.block = encodeBlock(m.entries, length => blocks.allocate(length))
       break
     case 'append-reply':
       wire.index = m.index
@@ -134,7 +138,7 @@ export interface DecodedGroup {
 
 /**
  * Decodes the body of a GroupBatch. `fromPeer` is the authenticated peer id of the connection and `toPeer` that of this node. Neither is
- * read from the frame. All groups of a frame share one `budget`. The result has its own copy of all bytes. Throws MalformedFrameError.
+ * read from the frame. All groups of a frame share one `budget`. Large entries may be views of `body`. Throws MalformedFrameError.
  */
 export function decodeGroupMessages (
   body: Uint8Array, fromPeer: string, toPeer: string, budget: EntryBudget = { entries: MAX_FRAME_ENTRIES }
@@ -219,8 +223,8 @@ function decodeAppend (m: RaftMessage, base: { from: MemberId, to: MemberId, ter
     budget.entries -= decoding('the entries of an append', () => blockHeader(m.block).count)
     if (budget.entries < 0) throw new MalformedFrameError(`a frame has more than ${MAX_FRAME_ENTRIES} log entries`)
   }
-  // Copy the block, because it is a view of a socket's buffer and the log keeps its entries in memory.
-  const entries = m.block.byteLength > 0 ? decoding('the entries of an append', () => decodeBlock(m.block.slice())) : []
+  // The block is a view of a socket's buffer, and the log keeps its entries in memory.
+  const entries = m.block.byteLength > 0 ? decoding('the entries of an append', () => decodeBlock(unshared(m.block))) : []
   checkEntries(entries, prevIndex, prevTerm, base.term)
   return { type: 'append', ...base, prevIndex, prevTerm, entries, commit }
 }

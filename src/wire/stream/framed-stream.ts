@@ -1,4 +1,4 @@
-import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, joinFrames } from './frames.js'
+import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
 import { addReadShortcut } from './shortcuts.js'
 import type { PartialFrames } from './partial-frames.js'
@@ -53,7 +53,7 @@ export class FramedStream {
    */
   send (frames: readonly Uint8Array[]): boolean {
     if (this.#over || frames.length === 0) return !this.#over
-    const bytes = joinFrames(frames)
+    const bytes = packFrames(frames)
     try {
       this.stream.send(bytes)
     } catch (err) {

@@ -1,8 +1,12 @@
 import { Uint8ArrayList } from 'uint8arraylist'
+import { allocateShared } from '../../bytes.js'
 import { MalformedFrameError } from '../../errors.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
+
+/** Size from which copying a frame costs more than the queues that a list has to pass. */
+const LARGE_FRAME_BYTES = 12 * 1024
 
 // 4 bytes can encode lengths up to 2^28 - 1, which is more than any frame may have.
 const MAX_PREFIX_BYTES = 4
@@ -97,17 +101,31 @@ export class FrameDecoder {
 export function joinFrames (frames: readonly Uint8Array[]): Uint8Array {
   let size = 0
   for (const f of frames) size += encodedLengthBytes(f.byteLength) + f.byteLength
-  const out = new Uint8Array(size)
+  const out = allocateShared(size)
   let at = 0
   for (const f of frames) {
-    let length = f.byteLength
-    while (length >= 0x80) {
-      out[at++] = (length & 0x7f) | 0x80
-      length >>>= 7
-    }
-    out[at++] = length
+    at = writeLength(out, at, f.byteLength)
     out.set(f, at)
     at += f.byteLength
   }
   return out
+}
+
+/**
+ * Returns the data to send for these frames. A single large frame becomes a list, which yamux and noise pass on without a copy. They would
+ * copy an array three times.
+ */
+export function packFrames (frames: readonly Uint8Array[]): Uint8Array | Uint8ArrayList {
+  const [frame] = frames
+  if (frames.length !== 1 || frame.byteLength < LARGE_FRAME_BYTES) return joinFrames(frames)
+  const prefix = allocateShared(encodedLengthBytes(frame.byteLength))
+  writeLength(prefix, 0, frame.byteLength)
+  return new Uint8ArrayList(prefix, frame)
+}
+
+/** Writes the length of a frame. Returns the offset after it. */
+function writeLength (out: Uint8Array, at: number, length: number): number {
+  for (; length >= 0x80; length >>>= 7) out[at++] = (length & 0x7f) | 0x80
+  out[at] = length
+  return at + 1
 }

@@ -26,6 +26,8 @@ export function encodeFrame<T> (codec: Codec<T>, message: T): Uint8Array {
 
 /** Size of the buffer that frames share. Longer frames get one of their own. */
 const SHARED_BYTES = 64 * 1024
+/** Room for the few bytes that usually follow a large field, which would otherwise double the buffer. */
+const TAIL_BYTES = 256
 const NO_BUFFER = Buffer.alloc(0)
 
 class FrameWriter {
@@ -148,7 +150,7 @@ class FrameWriter {
   #reserve (bytes: number): void {
     if (this.#pos + bytes <= this.#buf.byteLength) return
     const length = this.#pos - this.#start
-    const next = Buffer.allocUnsafeSlow(Math.max(SHARED_BYTES, 2 * length, length + bytes))
+    const next = Buffer.allocUnsafeSlow(Math.max(SHARED_BYTES, 2 * length, length + bytes + TAIL_BYTES))
     next.set(this.#buf.subarray(this.#start, this.#pos))
     this.#buf = next
     this.#start = 0

@@ -1,4 +1,5 @@
 import { StreamState } from '@chainsafe/libp2p-yamux/stream'
+import { allocateShared } from '../../bytes.js'
 import { hasFields } from './known-object.js'
 import { MAX_NOISE_PLAINTEXT } from './noise-shortcuts.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
@@ -65,7 +66,8 @@ function addStreamShortcut (connection: MessageStream, muxer: YamuxMuxer, stream
 }
 
 function encodeDataFrame (streamId: number, data: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(HEADER_BYTES + data.byteLength)
+  const frame = allocateShared(HEADER_BYTES + data.byteLength)
+  writeUint32(frame, 0, 0)
   writeUint32(frame, 4, streamId)
   writeUint32(frame, 8, data.byteLength)
   frame.set(data, HEADER_BYTES)
