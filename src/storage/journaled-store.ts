@@ -22,7 +22,10 @@ interface Waiting extends Caller { readonly task: Task }
 /** Maximum bytes of the journal's part of a page, and number of its keys that are looked up at a time. */
 const PAGE_BYTES = 256 * 1024
 const PAGE_ENTRIES = 1024
-/** Number and journal part of the last batch that both LevelDB and the journal have a part of. */
+/**
+ * Number and journal part of the last batch that both LevelDB and the journal have a part of. It also proves that the journal has had all
+ * records before that one.
+ */
 const SPLIT_BATCH = nodeKey('split-batch')
 
 /**
@@ -48,6 +51,8 @@ export class JournaledStore implements OrderedStore {
   #erasing: { readonly life: number, readonly callers: readonly Caller[] } | undefined
   /** Resolves when all of this is done. Undefined if nothing is to be done. */
   #writing: Promise<void> | undefined
+  /** Number of the record that this process has last written to {@link SPLIT_BATCH}. */
+  #witnessed = 0
   #closed = false
 
   private constructor (private readonly level: LevelOrderedStore, private readonly journal: Journal, private readonly path: string) {
@@ -61,7 +66,7 @@ export class JournaledStore implements OrderedStore {
     if (split !== undefined && record !== undefined && record.number > journal.lastRecord) {
       if (record.number > journal.lastRecord + 1) {
         throw new StoreCorruptError(`The journal in ${path} ends at record ${journal.lastRecord}, but had ${record.number - 1}: ` +
-          'restore the directory from a backup, or empty it and join again as a new member')
+          'its newest file is missing or damaged. Restore the directory from a backup, or empty it and join again as a new member')
       }
       await journal.write([split.subarray(RECORD_HEADER, record.end)])
     }
@@ -211,6 +216,7 @@ export class JournaledStore implements OrderedStore {
       while (this.#queue.length + this.#toErase.length > 0 || this.#erasing !== undefined) {
         if (this.#queue.length > 0) await this.#next()
         if (this.#toErase.length > 0 || this.#erasing !== undefined) await this.#erase()
+        this.#witnessNewestFile()
       }
     } catch (error) {
       this.#fail(poisonedError(this.path, error as Error))
@@ -242,7 +248,7 @@ export class JournaledStore implements OrderedStore {
       this.#erasing = { life, callers: this.#toErase.splice(0) }
     }
     if (!await this.journal.erase(this.#erasing.life)) return
-    await this.level.batch([splitBatch([NO_CHANGE], this.journal.lastRecord)], { sync: true })
+    await this.level.batch([this.#splitBatch([NO_CHANGE], this.journal.lastRecord)], { sync: true })
     for (const { resolve } of this.#erasing.callers) resolve()
     this.#erasing = undefined
   }
@@ -255,7 +261,7 @@ export class JournaledStore implements OrderedStore {
     }
     const parts = batches.map(({ journal }) => journal).filter(({ length }) => length > 0)
     const level = batches.flatMap(({ level }) => level)
-    if (level.length > 0 && parts.length > 0) level.push(splitBatch(parts, this.journal.lastRecord + 1))
+    if (level.length > 0 && parts.length > 0) level.push(this.#splitBatch(parts, this.journal.lastRecord + 1))
     if (level.length > 0) {
       const landed = this.level.batch(level, { sync: true })
       this.#handedOver = batches.length
@@ -264,6 +270,24 @@ export class JournaledStore implements OrderedStore {
     if (parts.length > 0) await this.journal.write(parts)
     this.#handedOver = 0
     for (const { resolve } of this.#queue.splice(0, batches.length)) resolve()
+  }
+
+  /** Returns the operation that lets the next start repeat the journal's part of a batch, which becomes its record `number`. */
+  #splitBatch (parts: readonly Uint8Array[], number: number): StoreOp {
+    this.#witnessed = number
+    const value = concat(new Uint8Array(RECORD_HEADER), ...parts)
+    writeRecordHeader(value, 0, value.length, { number, salt: 0 })
+    return { type: 'put', key: SPLIT_BATCH, value }
+  }
+
+  /**
+   * Leaves a proof of each new file of the journal in LevelDB, because the older files look complete without it. Logs don't wait for this
+   * write, since LevelDB may be busy for a long time.
+   */
+  #witnessNewestFile (): void {
+    const { lastRecord, newestFileFrom } = this.journal
+    if (this.#witnessed > newestFileFrom || lastRecord <= newestFileFrom) return
+    this.level.batch([this.#splitBatch([NO_CHANGE], lastRecord)], { sync: true }).catch((error: Error) => { this.#fail(error) })
   }
 
   #fail (error: Error): void {
@@ -281,13 +305,6 @@ export class JournaledStore implements OrderedStore {
 }
 
 const NOTHING = new Uint8Array(0)
-
-/** Returns the operation that lets the next start repeat the journal's part of a batch, which becomes its record `number`. */
-function splitBatch (parts: readonly Uint8Array[], number: number): StoreOp {
-  const value = concat(new Uint8Array(RECORD_HEADER), ...parts)
-  writeRecordHeader(value, 0, value.length, { number, life: 0 })
-  return { type: 'put', key: SPLIT_BATCH, value }
-}
 
 const isSplit = ({ task }: Waiting): boolean => 'level' in task && task.level.length > 0
 

@@ -129,6 +129,13 @@ export const storage = [
   ]),
   ...inFile('src/storage/journal/journal.ts', [
     {
+      name: 'journal-damage-taken-for-crash',
+      bug: 'A damaged sector in the newest file of the journal silently ends the log',
+      find: 'isNewest && hasLaterRecord',
+      replace: 'false && hasLaterRecord',
+      caughtBy: 'test/storage/journaled-store.test.ts'
+    },
+    {
       name: 'journal-file-reused-early',
       bug: 'The journal writes over a file that a restart still needs',
       find: 'this.#reusesFiles && this.#isFreeForGood',

@@ -1,7 +1,8 @@
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
+import { FILE_HEADER, JournalFile } from '../../src/storage/journal/journal-file.js'
 import { GroupKeys } from '../../src/storage/keys.js'
 import { byteString } from '../../src/bytes.js'
 import { orderedStoreSuite } from './ordered-store.suite.js'
@@ -23,6 +24,16 @@ const journalFiles = async (path: string): Promise<string[]> => (await filesOf(p
 orderedStoreSuite('JournaledStore', async () => await open(await temporaryDirectory()))
 
 describe('JournaledStore', () => {
+  it('does not open unless the records that it found are on the disk', async () => {
+    const path = await temporaryDirectory()
+    const store = await open(path)
+    await store.batch([put(a.hardState, 'vote')], { sync: true })
+    await store.close()
+    using sync = vi.spyOn(JournalFile.prototype, 'sync')
+    sync.mockRejectedValue(new Error('the disk has failed'))
+    await expect(open(path)).rejects.toThrow('the disk has failed')
+  })
+
   it('behaves like a sorted map in random runs, also after a restart', async () => {
     const seed = 20261224
     const next = random(seed)
@@ -112,7 +123,42 @@ describe('JournaledStore', () => {
     const damaged = await readFile(file)
     damaged[9] ^= 1
     await writeFile(file, damaged)
-    await expect(open(path)).rejects.toThrow(/the beginning of journal-0 cannot be read/)
+    await expect(open(path)).rejects.toThrow(/its newest file is missing or damaged/)
+  })
+
+  it('has all earlier batches or refuses to start, whichever sector or file is lost', async () => {
+    const path = await temporaryDirectory()
+    const store = await open(path, 2_048)
+    // The first files are freed, so that the oldest one does not begin with record 1.
+    for (let term = 1; term <= 100; term++) await store.batch([put(a.hardState, String(term))], { sync: true })
+    for (let index = 1; index <= 60; index++) await store.batch([put(a.frame(index), `entry ${index}`)], { sync: true })
+    // These two may be lost unnoticed, because damage that reaches the last record looks like a crash.
+    await store.batch([put(a.frame(61), 'x'.repeat(300))], { sync: true })
+    await store.batch([put(a.frame(62), 'x'.repeat(300))], { sync: true })
+    await store.close()
+    const check = async (name: string, damage: (file: string) => Promise<void>): Promise<void> => {
+      const copy = await temporaryDirectory()
+      await cp(path, copy, { recursive: true })
+      await damage(join(copy, name))
+      const opened = await open(copy).catch((error: unknown) => { expect(error).toBeInstanceOf(StoreCorruptError) })
+      if (opened === undefined) return
+      expect(text(await opened.get(a.hardState)), name).toBe('100')
+      for (let index = 1; index <= 60; index++) expect(text(await opened.get(a.frame(index))), name).toBe(`entry ${index}`)
+    }
+    for (const name of await journalFiles(path)) {
+      await check(name, rm)
+      for (const at of [0, FILE_HEADER, 256, 1_024, 1_792]) await check(name, async file => { await writeFile(file, (await readFile(file)).fill(0, at, at + 256)) })
+    }
+  })
+
+  it('does not take large values for garbage, which it would copy again and again', async () => {
+    const store = await open(await temporaryDirectory(), 8 << 20)
+    const value = new Uint8Array(7 << 20)
+    for (let index = 1; index <= 8; index++) await store.batch([{ type: 'put', key: a.frame(index), value }], { sync: true })
+    using append = vi.spyOn(JournalFile.prototype, 'append')
+    await store.batch([put(a.hardState, 'vote')], { sync: true })
+    expect(append.mock.calls[0][0]).toBeLessThan(100)
+    expect(await store.get(a.frame(1))).toHaveLength(value.length)
   })
 
   it('starts again after several power cuts that each left only the header of a new file', async () => {
@@ -128,7 +174,7 @@ describe('JournaledStore', () => {
       await next.close()
       const [name, content] = (await filesOf(path)).find(([, content]) => content.includes(`lost ${cut}`)) as [string, Buffer]
       const old = before.find(([known]) => known === name)?.[1] ?? Buffer.alloc(0)
-      await writeFile(join(path, name), Buffer.concat([content.subarray(0, 32), old.subarray(32)]))
+      await writeFile(join(path, name), Buffer.concat([content.subarray(0, FILE_HEADER), old.subarray(FILE_HEADER)]))
     }
     expect(await (await open(path)).get(a.frame(1))).toBeUndefined()
   })

@@ -2,7 +2,8 @@ import { chmod, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Key } from 'interface-datastore'
 import { Level } from 'level'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { Journal } from '../../src/storage/journal/journal.js'
 import { InvalidArgumentError, StoreCorruptError, StoreIdentityError, StoreInUseError } from '../../src/errors.js'
 import { openNodeStore } from '../../src/storage/node-store.js'
 import { LevelOrderedStore } from '../../src/storage/level-store.js'
@@ -125,6 +126,11 @@ describe('openNodeStore', () => {
     }
     const [vote, frame] = [put('g/raft/a\0stable/raft/hard-state', 'vote'), put('g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame')]
     await level(async store => { await store.batch([vote, frame], { sync: true }) })
+    using write = vi.spyOn(Journal.prototype, 'write')
+    write.mockRejectedValueOnce(new Error('the disk is full'))
+    await expect(open(path)).rejects.toThrow('the disk is full')
+    // The old version must refuse the directory from the first change on.
+    await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 3']) })
     for (const crashed of [true, false]) {
       const converted = await open(path)
       expect(await dump(converted.store)).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame'],
@@ -132,7 +138,7 @@ describe('openNodeStore', () => {
       await converted.close()
       await level(async store => {
         expect(await store.get(frame.key)).toBeUndefined()
-        if (crashed) await store.batch([put('n/format', 'raftmesh 2'), frame], { sync: true })
+        if (crashed) await store.batch([put('n/converting', 'raftmesh 2'), frame], { sync: true })
       })
     }
   })

@@ -1,12 +1,12 @@
 import { readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Arena } from '../../arena.js'
 import { byteString } from '../../bytes.js'
 import { StoreCorruptError } from '../../errors.js'
-import { u64 } from '../codec.js'
 import { FILE_HEADER, JournalFile } from './journal-file.js'
 import { KeyIndex } from './key-index.js'
-import { ALIGNMENT, pack, unpack } from './place.js'
-import { NO_CHANGE, NUMBER_OFFSET, operationsSize, readOps, readRecord, RECORD_HEADER, writeRecordHeader } from './record.js'
+import { pack, unpack } from './place.js'
+import { hasLaterRecord, NO_CHANGE, operationsSize, readOp, readOps, readRecord, RECORD_HEADER, writeRecordHeader } from './record.js'
 import { syncDirectory } from '../sync-directory.js'
 import type { StoredOp } from './record.js'
 
@@ -40,6 +40,7 @@ export class Journal {
   #used: JournalFile[] = []
   /** Files that can begin another life, the longest free first. */
   #free: JournalFile[] = []
+  readonly #buffers = new Arena(4 * 1024 * 1024)
   #lastRecord = 0
   /** How far the oldest file was cleared. */
   #cleared = FILE_HEADER
@@ -50,12 +51,12 @@ export class Journal {
 
   private constructor (private readonly directory: string, private readonly fileBytes: number) {}
 
-  /** @throws StoreCorruptError if a file is missing or damaged */
+  /** @throws StoreCorruptError if a file is missing or damaged. The loss of the newest file shows only in {@link lastRecord} */
   static async open (directory: string, { fileBytes = 32 * 1024 * 1024 }: JournalOptions = {}): Promise<Journal> {
     const journal = new Journal(directory, fileBytes)
     const numbers = (await readdir(directory)).flatMap(name => JOURNAL_FILE.exec(name)?.[1] ?? []).map(Number)
     try {
-      for (const number of numbers) journal.#files[number] = await JournalFile.open(journal.#pathOf(number), number)
+      for (const number of numbers) await journal.#openFile(number)
       await journal.#recover()
       return journal
     } catch (error) {
@@ -67,11 +68,14 @@ export class Journal {
   /** Number of the last record. */
   get lastRecord (): number { return this.#lastRecord }
 
+  /** Number of the first record in the newest file. */
+  get newestFileFrom (): number { return this.#used.at(-1)?.firstRecord ?? 0 }
+
   get (key: Uint8Array): Uint8Array | undefined {
     const place = this.#index.get(key)
     if (place === undefined) return undefined
     const { file, offset, size } = unpack(place)
-    const found = this.#files[file].readOp(offset, size)
+    const found = readOp(this.#files[file].readPart(offset, size), 0)
     if (Buffer.compare(found.key, key) !== 0 || found.value === undefined) {
       throw this.#damaged(`journal-${file} has changed at offset ${offset}`)
     }
@@ -119,6 +123,10 @@ export class Journal {
 
   async close (): Promise<void> { for (const file of this.#files) await (file as JournalFile | undefined)?.close() }
 
+  async #openFile (number: number): Promise<void> {
+    this.#files[number] = await JournalFile.open(this.#pathOf(number), number, this.#buffers)
+  }
+
   #pathOf (number: number): string { return join(this.directory, `journal-${number}`) }
 
   /** How many files are in use beyond twice what the current values need, and a few. */
@@ -140,7 +148,7 @@ export class Journal {
         buffer.set(part, end)
         end += part.length
       }
-      writeRecordHeader(buffer, at, end, { number, life: file.life })
+      writeRecordHeader(buffer, at, end, { number, salt: file.salt })
     })
     this.#lastRecord = number
     let at = from + RECORD_HEADER
@@ -189,7 +197,7 @@ export class Journal {
     const free = this.#reusesFiles && this.#isFreeForGood ? this.#free.shift() : undefined
     const file = free ?? await this.#create()
     const life = (newest?.life ?? 0) + 1
-    file.begin(life, this.#used[0]?.life ?? life)
+    file.begin({ life, oldest: this.#used[0]?.life ?? life, firstRecord: this.#lastRecord + 1 })
     this.#used.push(file)
     this.#isTorn = false
     return file
@@ -198,7 +206,7 @@ export class Journal {
   async #create (): Promise<JournalFile> {
     let number = 0
     while (this.#files[number] !== undefined) number++
-    this.#files[number] = await JournalFile.open(this.#pathOf(number), number)
+    await this.#openFile(number)
     await syncDirectory(this.directory)
     return this.#files[number]
   }
@@ -241,12 +249,14 @@ export class Journal {
     const newest = files.at(-1)
     this.#used = files.filter(({ life }) => life > 0 && life >= (newest?.oldest ?? 0))
     this.#free = files.filter(file => !this.#used.includes(file))
-    if (newest === undefined || newest.life === 0) return await this.#checkHeaders(1)
+    if (newest === undefined || newest.life === 0) return
     const missing = newest.life - newest.oldest + 1 - this.#used.length
     if (missing !== 0) throw this.#damaged(`${missing} of its files ${missing === 1 ? 'is' : 'are'} missing`)
+    // A process that was killed during a write leaves a record that can be read, but may not be on the disk yet.
+    await newest.sync()
     const places = new Map<string, number>()
+    this.#lastRecord = this.#used[0].firstRecord - 1
     for (const file of this.#used) await this.#readAll(file, places)
-    await this.#checkHeaders(newest.life + 1)
     this.#index = new KeyIndex(places)
     for (const place of places.values()) {
       const { file, size } = unpack(place)
@@ -255,21 +265,11 @@ export class Journal {
     this.#release()
   }
 
-  /** Throws if a file without a valid header has lost it. `life`: the one that it would have. */
-  async #checkHeaders (life: number): Promise<void> {
-    for (const file of this.#free) {
-      // A crash can tear the first write of a file, which has the header and one record. So there is no second one.
-      const isLost = file.life === 0 && hasRecord(await file.read(), { end: FILE_HEADER, life }, this.#lastRecord + 2)
-      if (isLost) throw this.#damaged(`the beginning of journal-${file.number} cannot be read`)
-    }
-  }
-
   async #readAll (file: JournalFile, places: Map<string, number>): Promise<void> {
+    if (file.firstRecord !== this.#lastRecord + 1) throw this.#unreadable()
     const bytes = await file.read()
-    for (let record; (record = readRecord(bytes, file.end, file.life)) !== undefined; file.end = record.end) {
-      if (this.#lastRecord !== 0 && record.number !== this.#lastRecord + 1) {
-        throw this.#damaged(`record ${this.#lastRecord + 1} is missing before record ${record.number}`)
-      }
+    for (let record; (record = readRecord(bytes, file.end, file.salt)) !== undefined; file.end = record.end) {
+      if (record.number !== this.#lastRecord + 1) throw this.#unreadable()
       this.#lastRecord = record.number
       for (const { key, value, offset, size } of readOps(bytes, file.end + RECORD_HEADER, record.end)) {
         if (value === undefined) places.delete(byteString(key))
@@ -277,22 +277,14 @@ export class Journal {
       }
     }
     // A record is written only after the one before it is on the disk. So only the last one can be incomplete.
-    if (hasRecord(bytes, file, this.#lastRecord + 2)) throw this.#damaged(`record ${this.#lastRecord + 1} cannot be read`)
+    const isNewest = file === this.#used.at(-1)
+    if (isNewest && hasLaterRecord(bytes, file.end, { number: this.#lastRecord + 1, salt: file.salt })) throw this.#unreadable()
   }
+
+  #unreadable (): StoreCorruptError { return this.#damaged(`record ${this.#lastRecord + 1} cannot be read`) }
 
   #damaged (what: string): StoreCorruptError {
     return new StoreCorruptError(`The journal in ${this.directory} is damaged: ${what}. Restore the directory from a backup, ` +
       'or empty it and join again as a new member')
   }
-}
-
-/** Returns whether a file has the record with this number behind its end. */
-function hasRecord (bytes: Uint8Array, { end, life }: Pick<JournalFile, 'end' | 'life'>, number: number): boolean {
-  const content = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const wanted = u64(number)
-  for (let at = end; (at = content.indexOf(wanted, at)) >= 0; at++) {
-    const start = at - NUMBER_OFFSET
-    if (start % ALIGNMENT === 0 && readRecord(bytes, start, life) !== undefined) return true
-  }
-  return false
 }

@@ -1,5 +1,5 @@
 import { byteString } from '../../bytes.js'
-import { readU32, writeU64 } from '../codec.js'
+import { writeU64 } from '../codec.js'
 import { SortedPlaces } from './sorted-places.js'
 
 /** The keys of a group begin with its name and a zero byte. */
@@ -100,8 +100,8 @@ function firstFrame (name: string): number {
 
 /** Returns the number that 8 bytes of the text encode, or Infinity if it is too large for an index. */
 function numberAt (text: string, at: number): number {
-  const bytes = Buffer.from(text.slice(at, at + NUMBER_LENGTH), 'latin1')
-  const number = readU32(bytes, 0) * 2 ** 32 + readU32(bytes, 4)
+  let number = 0
+  for (let i = at; i < at + NUMBER_LENGTH; i++) number = number * 256 + text.charCodeAt(i)
   return Number.isSafeInteger(number) ? number : Infinity
 }
 

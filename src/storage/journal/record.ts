@@ -1,15 +1,16 @@
 import { crc32 } from 'node:zlib'
+import { allocateShared } from '../../bytes.js'
 import { ALIGNMENT } from './place.js'
 import { readU32, readU64, writeU32, writeU64 } from '../codec.js'
 import type { StoreOp } from '../types.js'
 
 /**
- * A record is one atomic batch: size of its operations, checksum, number of the record, operations. The checksum also covers the number of
+ * A record is one atomic batch: size of its operations, checksum, number of the record, operations. The checksum starts from the salt of
  * the file's life, because a file that is used again still has records of an earlier one.
  */
 export const RECORD_HEADER = 16
 /** Where a record has its number. */
-export const NUMBER_OFFSET = 8
+const NUMBER_OFFSET = 8
 /** Before each operation: size of the value, size of the key, and whether the key is deleted. */
 const OP_HEADER = 8
 const DELETED = 1
@@ -29,7 +30,7 @@ export function encodeOps (ops: readonly StoreOp[]): Uint8Array {
   // Reading the value may seal it, and must happen once.
   const values = ops.map(op => op.type === 'put' ? op.value : undefined)
   const sizes = ops.map(({ key }, i) => aligned(OP_HEADER + key.length + (values[i]?.length ?? 0)))
-  const out = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0))
+  const out = allocateShared(sizes.reduce((sum, size) => sum + size, 0)).fill(0)
   let at = 0
   for (const [i, { key }] of ops.entries()) {
     const value = values[i]
@@ -69,27 +70,33 @@ export function * readOps (bytes: Uint8Array, from: number, end: number): Genera
 }
 
 /** Writes the header of a record at `at`. Its operations, up to `end`, must be there already. */
-export function writeRecordHeader (out: Uint8Array, at: number, end: number, { number, life }: { number: number, life: number }): void {
+export function writeRecordHeader (out: Uint8Array, at: number, end: number, { number, salt }: { number: number, salt: number }): void {
   writeU32(out, at, end - at - RECORD_HEADER)
   writeU64(out, at + NUMBER_OFFSET, number)
-  writeU32(out, at + 4, checksum(out, at, end, life))
+  writeU32(out, at + 4, checksum(out, at, end, salt))
 }
 
 /** Returns the size of a record's operations. `header`: the first bytes of the record. */
 export const operationsSize = (header: Uint8Array): number => readU32(header, 0)
 
 /** Returns the number and the end of the record at `at`. Undefined if there is none of this life of the file, or only a part. */
-export function readRecord (bytes: Uint8Array, at: number, life: number): { readonly number: number, readonly end: number } | undefined {
+export function readRecord (bytes: Uint8Array, at: number, salt: number): { readonly number: number, readonly end: number } | undefined {
   if (at + RECORD_HEADER > bytes.length) return undefined
   const size = readU32(bytes, at)
   const end = at + RECORD_HEADER + size
   if (size === 0 || size % ALIGNMENT !== 0 || end > bytes.length) return undefined
-  if (readU32(bytes, at + 4) !== checksum(bytes, at, end, life)) return undefined
+  if (readU32(bytes, at + 4) !== checksum(bytes, at, end, salt)) return undefined
   return { number: readU64(bytes, at + NUMBER_OFFSET), end }
 }
 
-function checksum (bytes: Uint8Array, at: number, end: number, life: number): number {
-  const salt = new Uint8Array(8)
-  writeU64(salt, 0, life)
-  return crc32(bytes.subarray(at + NUMBER_OFFSET, end), crc32(salt))
+/** Returns whether there is a record from `from` on whose number is above `number`. It need not follow an intact one. */
+export function hasLaterRecord (bytes: Uint8Array, from: number, { number, salt }: { number: number, salt: number }): boolean {
+  for (let at = from; at + RECORD_HEADER <= bytes.length; at += ALIGNMENT) {
+    const ahead = readU32(bytes, at + NUMBER_OFFSET) * 2 ** 32 + readU32(bytes, at + NUMBER_OFFSET + 4) - number
+    // The records between must fit in. This saves nearly all checksums.
+    if (ahead > 0 && ahead * RECORD_HEADER <= at - from && readRecord(bytes, at, salt) !== undefined) return true
+  }
+  return false
 }
+
+const checksum = (bytes: Uint8Array, at: number, end: number, salt: number): number => crc32(bytes.subarray(at + NUMBER_OFFSET, end), salt)
