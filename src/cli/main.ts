@@ -24,6 +24,7 @@ async function main (argv: readonly string[]): Promise<number> {
   if (parsed.command === 'keygen') return await (await import('./keys.js')).runKeygen(parsed, { output })
   if (parsed.command === 'completion') return (await import('./completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
   const signal = stopSignal(process, systemClock)
+  if (parsed.command === 'start') (await import('./tune-heap.js')).tuneHeap()
   // Loaded late, because libp2p takes half a second that the help does not need.
   if (parsed.command === 'start') return await (await import('./start.js')).runStart(parsed, { signal, output })
   if (isOffline(parsed.command)) return await (await import('./offline.js')).runOffline(parsed, { signal, output })
