@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { Child } from '../examples/support/child.js'
 import { startEtcd } from './etcd-system.js'
 import { startHashicorp } from './hashicorp-system.js'
+import { median } from './measure.js'
 import { findPeer } from './peers.js'
 import { RaftmeshSystem } from './raftmesh-system.js'
 import { watchUsage } from './usage.js'
@@ -123,8 +124,7 @@ export class Bench implements AsyncDisposable {
       for (const [contestant, results] of rounds) results.push(await this.#measure(contestant, operation, concurrency))
     }
     for (const results of rounds.values()) {
-      const bySpeed = [...results].sort((a, b) => a.perSecond - b.perSecond)
-      const middle = bySpeed[Math.floor(bySpeed.length / 2)] as Round
+      const middle = median(results, ({ perSecond }) => perSecond)
       this.loads.push({ ...middle, rounds: results.map(({ perSecond }) => perSecond) })
     }
   }

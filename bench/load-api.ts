@@ -9,11 +9,16 @@ export interface LoadOptions extends MeasureOptions {
   readonly valueBytes: number
 }
 
+export interface FillOptions extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
+  /** Number of keys at the beginning that are written already. Default 0. */
+  readonly from?: number
+}
+
 /** Methods that the benchmark calls in the load process. */
 export interface LoadMethods extends ProfilerMethods {
   open: (target: Target) => Promise<void>
   /** Writes every key once, so that reads find them. */
-  fill: (options: { keys: number, valueBytes: number }) => Promise<void>
+  fill: (options: FillOptions) => Promise<void>
   measure: (options: LoadOptions) => Promise<Measurement>
   /** Begins a write every `everyMs`. Emits an event `acknowledged` with `{ began, at }` for each one that succeeds. */
   probe: (options: { everyMs: number, valueBytes: number }) => Promise<void>

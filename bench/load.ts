@@ -1,9 +1,9 @@
 import { measure } from './measure.js'
 import type { Driver } from './driver.js'
-import type { LoadOptions } from './load-api.js'
+import type { FillOptions, LoadOptions } from './load-api.js'
 import type { Measurement } from './measure.js'
 
-const FILL_CONCURRENCY = 256
+const FILL_CONCURRENCY = 1_024
 
 const keyOf = (n: number, keys: number): string => `bench/${String(n % keys).padStart(8, '0')}`
 
@@ -13,9 +13,9 @@ export function randomValue (bytes: number): Uint8Array {
 }
 
 /** Writes every key once, so that reads find them. */
-export async function fill (driver: Driver, { keys, valueBytes }: { keys: number, valueBytes: number }): Promise<void> {
+export async function fill (driver: Driver, { from = 0, keys, valueBytes }: FillOptions): Promise<void> {
   const value = randomValue(valueBytes)
-  let next = 0
+  let next = from
   await Promise.all(Array.from({ length: FILL_CONCURRENCY }, async () => {
     while (next < keys) await driver.put(keyOf(next++, keys), value)
   }))

@@ -7,14 +7,15 @@ import { cpus, platform, release } from 'node:os'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Bench, TIMEOUTS } from './bench.js'
+import { enduranceTable, measureEndurance } from './endurance.js'
 import { measureNamespaces, namespacesTable } from './namespaces.js'
-import { help, parseOptions, UsageError } from './options.js'
+import { DEFAULT_PARTS, help, parseOptions, UsageError } from './options.js'
 import { summarise } from './profile.js'
 import { failoverTable, loadTable, systemsTable, usageTable } from './report.js'
 import { measureSizes, sizesTable } from './sizes.js'
+import { WRITE_CONCURRENCY } from './write-load.js'
 import type { ManyResult } from './namespaces.js'
 import type { BenchOptions } from './options.js'
-import type { SizeResult } from './sizes.js'
 
 const began = performance.now()
 const say = (text: string): void => { console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${text}`) }
@@ -24,8 +25,10 @@ async function run (options: BenchOptions): Promise<void> {
   await mkdir(results, { recursive: true })
   const startedAt = new Date().toISOString()
   const machine = { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, platform: `${platform()} ${release()}`, node: process.version }
+  // The processes of the nodes inherit these.
+  if (options.tuned) Object.assign(process.env, { BENCH_TUNED: '1', MALLOC_ARENA_MAX: '1' })
   const bench = new Bench(options, results, say)
-  if (options.parts.some(part => part !== 'namespaces' && part !== 'sizes')) {
+  if (options.parts.some(part => DEFAULT_PARTS.includes(part))) {
     await using running = bench
     await running.run()
     console.log(`\n${systemsTable(bench.systems)}`)
@@ -36,11 +39,11 @@ async function run (options: BenchOptions): Promise<void> {
     console.log(`\nNamespaces on the same three nodes, ${machine.cores} cores for everything\n\n${namespacesTable(namespaces)}`)
   }
 
-  const sizes: SizeResult[] = []
-  if (options.parts.includes('sizes')) {
-    sizes.push(...await measureSizes(options, say))
-    console.log(`\nWrites, ${sizes[0]?.concurrency} at a time, ${machine.cores} cores for everything\n\n${sizesTable(sizes)}`)
-  }
+  const writing = `Writes, ${WRITE_CONCURRENCY} at a time, ${machine.cores} cores for everything`
+  const sizes = options.parts.includes('sizes') ? await measureSizes(options, say) : []
+  if (sizes.length > 0) console.log(`\n${writing}\n\n${sizesTable(sizes)}`)
+  const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
+  if (endurance !== undefined) console.log(`\n${writing}\n\n${enduranceTable(endurance)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -56,7 +59,7 @@ async function run (options: BenchOptions): Promise<void> {
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)
   const { loads, failovers } = bench
-  await writeFile(path, JSON.stringify({ startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes }, null, 2))
+  await writeFile(path, JSON.stringify({ startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes, endurance }, null, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)
   for (const { name, path } of bench.profiles) {
     console.log(`\nCPU profile of ${name} (open ${relative(process.cwd(), path)} in a browser's developer tools): ${await summarise(path)}`)

@@ -22,8 +22,10 @@ export interface ManyMethods extends ProfilerMethods {
   led: (args: null) => Promise<number>
   /** Waits until each namespace has a leader that is not `peer`. Resolves with the wall time in ms at which the last one had. */
   untilLedByAnother: (args: { peer: string, timeoutMs: number }) => Promise<number>
-  /** Writes to these namespaces in turn, `concurrency` at a time. Resolves with the writes per second. */
-  write: (args: { namespaces: readonly string[], concurrency: number, ms: number }) => Promise<number>
+  /** Writes to these namespaces in turn, `run` times in a row to each, `concurrency` at a time. Resolves with the writes per second. */
+  write: (args: { namespaces: readonly string[], concurrency: number, ms: number, run?: number }) => Promise<number>
+  /** Writes a few times to each of these idle namespaces. Resolves with the median latencies of the first and the last write, in ms. */
+  wake: (args: { namespaces: readonly string[] }) => Promise<[first: number, later: number]>
   /** Bytes in use on and off the JavaScript heap, after a garbage collection. */
   memory: (args: null) => Promise<number>
   heapSnapshot: (args: { path: string }) => Promise<void>

@@ -5,7 +5,7 @@ import vm from 'node:vm'
 import { createNode } from '../src/index.js'
 import { profilerMethods } from '../examples/support/profiler.js'
 import { now, release, serve } from '../examples/support/rpc.js'
-import { measure } from './measure.js'
+import { measure, median } from './measure.js'
 import type { ManyMethods } from './many-api.js'
 import type { Cluster } from '../src/index.js'
 
@@ -63,14 +63,25 @@ const methods: ManyMethods = {
     if (missing > 0) throw new Error(`${missing} namespaces have no new leader after ${timeoutMs} ms`)
     return now()
   },
-  write: async ({ namespaces, concurrency, ms }) => {
+  write: async ({ namespaces, concurrency, ms, run = 1 }) => {
     const value = crypto.getRandomValues(new Uint8Array(256))
     const targets = namespaces.map(namespace => clusters.get(namespace) as Cluster)
-    const write = async (n: number): Promise<void> => { await targets[n % targets.length]?.set(`key/${n % 1_000}`, value) }
+    const write = async (n: number): Promise<void> => { await targets[Math.floor(n / run) % targets.length]?.set(`key/${n % 1_000}`, value) }
     const { perSecond, errors } = await measure(write, { concurrency, warmupMs: ms / 2, measureMs: ms })
     const failed = Object.entries(errors)
     if (failed.length > 0) throw new Error(`Writes failed: ${failed.map(([error, count]) => `${count} × ${error}`).join(', ')}`)
     return perSecond
+  },
+  wake: async ({ namespaces }) => {
+    const latencies: number[][] = [[], [], [], []]
+    for (const namespace of namespaces) {
+      for (const ofRound of latencies) {
+        const began = performance.now()
+        await clusters.get(namespace)?.set('key', 'value')
+        ofRound.push(performance.now() - began)
+      }
+    }
+    return [median(latencies[0], ms => ms), median(latencies[latencies.length - 1], ms => ms)]
   },
   memory: async () => {
     // Native buffers are released one turn after their owners were collected.

@@ -17,6 +17,11 @@ export interface MeasureOptions {
   readonly measureMs: number
 }
 
+/** Returns the item whose `value` is the median. */
+export function median<T> (items: readonly T[], value: (item: T) => number): T {
+  return [...items].sort((a, b) => value(a) - value(b))[Math.floor(items.length / 2)]
+}
+
 /**
  * Runs a closed loop: `concurrency` requests are in flight at a time, and each is followed at once by the next. Counts the requests that
  * end within the measured time, with the latency that their caller sees.

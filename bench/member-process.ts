@@ -1,7 +1,10 @@
 /** A node that can also put load on its own handle, as a program does that embeds raftmesh. */
 import { cluster, served } from '../examples/support/node-process.js'
+import { tuneHeap } from '../src/cli/tune-heap.js'
 import { measureLoad } from './load.js'
 import type { MemberMethods } from './load-api.js'
+
+if (process.env.BENCH_TUNED !== undefined) tuneHeap()
 
 const methods: MemberMethods = {
   measureMember: async ({ namespace, ...options }) => {

@@ -24,8 +24,10 @@ export interface ManyResult {
   readonly idle: number
   /** Bytes for each namespace, above the memory of an empty node. Average of the nodes. */
   readonly memory: number
-  /** Writes per second to all namespaces in turn, and to one of them. */
-  readonly writes: readonly [all: number, one: number]
+  /** Latency of the first write to an idle namespace, and of a later one, in ms. */
+  readonly woken: readonly [first: number, later: number]
+  /** Writes per second: to one namespace, to all in turn, and to all in turn with many writes in a row to each. */
+  readonly writes: { readonly one: number, readonly all: number, readonly inRuns: number }
   /** Time from `join` on a restarted node until it follows a leader in each namespace, in ms. */
   readonly restarted: number
   /** Time from SIGKILL of a node until each of its groups has a new leader, in ms. */
@@ -116,8 +118,11 @@ export async function measureNamespaces (count: number, say: (text: string) => v
   step(`idle: ${figure(idle)} of a core, ${figure(memory / 1_000)} KB for each namespace; writing`)
 
   const [writer] = many.nodes as [Node]
-  const one = await writer.call('write', { namespaces: namespaces.slice(0, 1), concurrency: CONCURRENCY, ms: WRITE_MS })
-  const all = await writer.call('write', { namespaces, concurrency: CONCURRENCY, ms: WRITE_MS })
+  const woken = await writer.call('wake', { namespaces: namespaces.slice(0, 100) })
+  const load = { namespaces, concurrency: CONCURRENCY, ms: WRITE_MS }
+  const one = await writer.call('write', { ...load, namespaces: namespaces.slice(0, 1) })
+  const all = await writer.call('write', load)
+  const inRuns = await writer.call('write', { ...load, run: CONCURRENCY })
   step(`${figure(all)} writes/s to all, ${figure(one)} to one; restarting a node`)
 
   await many.nodes[1]?.call('close', null)
@@ -139,7 +144,7 @@ export async function measureNamespaces (count: number, say: (text: string) => v
   await pause(COLLECTED_MS)
   const idleWithoutOne = await many.idleCpu()
   return {
-    namespaces: count, formed, formedCpu, led: [Math.min(...led), Math.max(...led)], idle, memory, writes: [all, one],
+    namespaces: count, formed, formedCpu, led: [Math.min(...led), Math.max(...led)], idle, memory, woken, writes: { one, all, inRuns },
     restarted: restarted.ms, failedOver, idleWithoutOne
   }
 }
@@ -155,6 +160,8 @@ export function namespacesTable (results: readonly ManyResult[]): string {
     row('memory for each namespace', ({ memory }) => `${figure(memory / 1_000)} KB`),
     row('a restarted node serves all after', ({ restarted }) => ms(restarted)),
     row('a node is killed: all have a leader after', ({ failedOver }) => ms(failedOver)),
-    row('writes/s to all ÷ writes/s to one', ({ writes: [all, one] }) => (all / one).toFixed(2))
+    row('first write to an idle namespace, later write', ({ woken }) => `${woken.map(ms => ms.toFixed(1)).join(', ')} ms`),
+    row('writes/s to all ÷ writes/s to one', ({ writes: { all, one } }) => (all / one).toFixed(2)),
+    row(`the same, with ${CONCURRENCY} writes in a row to each`, ({ writes: { inRuns, one } }) => (inRuns / one).toFixed(2))
   ])
 }

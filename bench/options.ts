@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 import { PEERS } from './peers.js'
 import type { PeerName } from './peers.js'
 
-export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes'
+export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'endurance'
 
 export interface BenchOptions {
   readonly seconds: number
@@ -18,13 +18,17 @@ export interface BenchOptions {
   readonly profile: boolean
   readonly valueBytes: number
   readonly keys: number
+  readonly manyKeys: number
+  readonly minutes: number
+  /** Run the nodes with the settings for V8 and glibc that docs/performance.md recommends. */
+  readonly tuned: boolean
   readonly failovers: number
   readonly namespaces: readonly number[]
 }
 
-const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes']
+const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'endurance']
 /** The parts that run by default. The others take minutes each. */
-const DEFAULT_PARTS: readonly Part[] = ['writes', 'reads', 'failover']
+export const DEFAULT_PARTS: readonly Part[] = ['writes', 'reads', 'failover']
 
 export const help = `npm run bench [-- OPTIONS]
 
@@ -32,15 +36,18 @@ export const help = `npm run bench [-- OPTIONS]
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
   --warmup N          seconds of load before the first measurement of writes and of reads (default 30)
   --concurrency LIST  numbers of requests in flight at the same time (default 1,16,64,256,1024)
-  --only PART         measure only this part (repeatable): writes, reads, failover, namespaces, or sizes (many keys, large values,
-                      five members). Default: the first three
+  --only PART         measure only this part (repeatable): writes, reads, failover, namespaces, sizes (many keys, large values,
+                      five members), or endurance (long load). Default: the first three
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft (default), some of them, or none. "own" is the leader's
                       own handle. The others are built with Go, if it is installed. An etcd on the PATH is used as it is
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes four minutes for each, or more
   --value BYTES       size of a value (default 256)
-  --keys N            number of different keys (default 10000). --only sizes also measures a hundred times as many
+  --keys N            number of different keys (default 10000)
+  --many-keys N       largest number of keys for --only sizes (default 1000000)
+  --minutes N         length of the load for --only endurance (default 60)
+  --tuned             run the nodes with the settings for V8 and glibc of examples/deploy/Containerfile
   --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary`
 
 export class UsageError extends Error {
@@ -77,6 +84,9 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     profile: values.profile === true,
     valueBytes: Math.trunc(number(values.value, 256, 'value', 1 << 20)),
     keys: Math.trunc(number(values.keys, 10_000, 'keys', 1e8)),
+    manyKeys: Math.trunc(number(values['many-keys'], 1e6, 'many-keys', 1e8)),
+    minutes: Math.ceil(number(values.minutes, 60, 'minutes', 10_000)),
+    tuned: values.tuned === true,
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000)))
   }
@@ -94,6 +104,9 @@ interface Values {
   namespaces?: string
   value?: string
   keys?: string
+  'many-keys'?: string
+  minutes?: string
+  tuned?: boolean
   baseline?: string
   profile?: boolean
 }
@@ -114,6 +127,9 @@ function parse (argv: readonly string[]): { values: Values } {
         namespaces: { type: 'string' },
         value: { type: 'string' },
         keys: { type: 'string' },
+        'many-keys': { type: 'string' },
+        minutes: { type: 'string' },
+        tuned: { type: 'boolean' },
         baseline: { type: 'string' },
         profile: { type: 'boolean' }
       }

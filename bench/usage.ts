@@ -7,9 +7,11 @@ export interface Usage {
   readonly cpu: number
   /** Resident memory at the end, in bytes. */
   readonly rss: number
+  /** The same without the pages of files, which the system takes back when it needs memory. */
+  readonly anonymous: number
 }
 
-interface Sample { readonly at: number, readonly cpuSeconds: number, readonly rss: number }
+interface Sample extends Omit<Usage, 'cpu'> { readonly at: number, readonly cpuSeconds: number }
 
 let ticksPerSecond: number | undefined
 
@@ -23,7 +25,8 @@ async function sample (pid: number): Promise<Sample | undefined> {
     // The second field is the program's name, which may contain spaces and parentheses. So count the other fields from its end.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     const ticks = Number(fields[11]) + Number(fields[12])
-    return { at: performance.now(), cpuSeconds: ticks / ticksPerSecond, rss: Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1] ?? NaN) * 1_024 }
+    const bytes = (field: string): number => Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1] ?? NaN) * 1_024
+    return { at: performance.now(), cpuSeconds: ticks / ticksPerSecond, rss: bytes('VmRSS'), anonymous: bytes('RssAnon') }
   } catch {
     return undefined // the process has ended, or this is not Linux
   }
@@ -37,7 +40,8 @@ export async function watchUsage (processes: ReadonlyArray<{ name: string, pid: 
     const after = await Promise.all(processes.map(async ({ pid }) => await sample(pid)))
     for (const [i, { name }] of processes.entries()) {
       const [a, b] = [before[i], after[i]]
-      if (a !== undefined && b !== undefined) usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss }
+      if (a === undefined || b === undefined) continue
+      usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss, anonymous: b.anonymous }
     }
     return usage
   }
