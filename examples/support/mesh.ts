@@ -19,6 +19,8 @@ export interface StartOptions {
   readonly dataDir?: string
   readonly privateKey?: Uint8Array
   readonly limits?: NodeConfig['limits']
+  /** Default: the program of the mesh. */
+  readonly program?: string
 }
 
 const LOOPBACK = ['/ip4/127.0.0.1/tcp/0']
@@ -59,7 +61,7 @@ export class Mesh implements AsyncDisposable {
       privateKey: options.privateKey,
       limits: options.limits
     }
-    const node = await NodeProcess.start(name, config, this.options.program)
+    const node = await NodeProcess.start(name, config, options.program ?? this.options.program)
     this.#nodes.set(name, node)
     return node
   }

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Mesh } from '../../examples/support/mesh.js'
+import { Writer } from './writer.js'
 import type { NodeProcess } from '../../examples/support/node.js'
 import type { RemoteJoinOptions } from '../../examples/support/node-api.js'
 
@@ -10,36 +11,6 @@ const options: RemoteJoinOptions = { preset: 'local' }
 let mesh: Mesh
 afterEach(async () => { await mesh?.[Symbol.asyncDispose]() })
 
-/** Writes one key after the other, through all running nodes in turn, and remembers the acknowledged ones. */
-class Writer {
-  readonly acknowledged: string[] = []
-  longestMs = 0
-  private stopped = false
-  private readonly running: Promise<void>
-
-  constructor () { this.running = this.run() }
-
-  async stop (): Promise<void> {
-    this.stopped = true
-    await this.running
-  }
-
-  private async run (): Promise<void> {
-    let last = performance.now()
-    for (let i = 0; !this.stopped; i++) {
-      const key = `k${i.toString().padStart(8, '0')}`
-      const node = mesh.nodes[i % mesh.nodes.length]
-      try {
-        await node?.call('set', { namespace: NS, key, value: key, timeoutMs: 5_000 })
-        this.acknowledged.push(key)
-        this.longestMs = Math.max(this.longestMs, performance.now() - last)
-        last = performance.now()
-      } catch { /* The node was killed or there was an election, so the outcome is unknown. */ }
-      await new Promise(resolve => { setTimeout(resolve, 5) })
-    }
-  }
-}
-
 describe('a rolling redeploy with fresh disks, under load, that waits only for ready()', () => {
   it.each([3, 5])(`of %i nodes, ${ROUNDS} times in a row, loses no acknowledged write`, async count => {
     mesh = await Mesh.create({ prefix: 'raftmesh-long-' })
@@ -48,7 +19,7 @@ describe('a rolling redeploy with fresh disks, under load, that waits only for r
     await mesh.joinAll(NS, { ...options, bootstrap: { mode: 'expect', expect: count } })
     await Promise.all(mesh.nodes.map(async node => { await node.call('ready', { namespace: NS, timeoutMs: 60_000 }) }))
 
-    const writer = new Writer()
+    const writer = new Writer(mesh, NS)
     let shortestStepMs = Infinity
     for (let round = 1; round <= ROUNDS; round++) {
       for (const old of mesh.nodes) {
