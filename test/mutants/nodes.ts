@@ -49,8 +49,8 @@ export const engine = [
     {
       name: 'log-not-kept-for-installation',
       bug: 'The log after a snapshot is deleted while a member installs it',
-      find: 'machine.durableIndex, this.#neededAfter())',
-      replace: 'machine.durableIndex)',
+      find: 'Math.min(...needed)',
+      replace: 'Infinity',
       caughtBy: 'test/engine/snapshots.test.ts'
     },
     {

@@ -136,7 +136,7 @@ export const reads = [
       name: 'rest-forgets-silence',
       bug: 'After a rest, a group whose member is silent beats for long after each write',
       find: 'p.heardAt = lost.heardAt',
-      replace: '',
+      replace: 'p.unreachable = false',
       caughtBy: 'test/raft/rest.test.ts'
     }
   ]),
