@@ -23,6 +23,8 @@ export class Nemesis {
   private active = false
   /** Number of lost or damaged disks. A group can only survive a limited number of them. */
   private losses = 0
+  /** Removals that have not ended, with the member that was asked. */
+  private readonly removals = new Set<{ readonly host: NamespaceHost }>()
 
   constructor (private readonly world: World) {
     this.random = world.random.fork()
@@ -30,6 +32,11 @@ export class Nemesis {
   }
 
   private get members (): SimNode[] { return this.world.nodes.filter(node => !node.isClient) }
+
+  /** Whether a running node still works on a removal. It can take effect after healing, and interrupt writes then. */
+  get isRemoving (): boolean {
+    return [...this.removals].some(({ host }) => this.members.some(node => node.hosts.get(host.namespace) === host))
+  }
 
   start (): void {
     this.active = true
@@ -254,7 +261,13 @@ export class Nemesis {
 
   /** Removes a member like an operator. Later, the operator may bring it back. */
   private removeFrom (host: NamespaceHost, node: SimNode): void {
-    host.cluster.removeServer(node.peer, { force: this.random.chance(0.7) }).catch(() => { /* refused, or the outcome is unknown */ })
+    const removal = { host }
+    this.removals.add(removal)
+    const end = (outcome: string): void => {
+      this.removals.delete(removal)
+      this.world.trace(`removal of ${node.name}: ${outcome}`)
+    }
+    host.cluster.removeServer(node.peer, { force: this.random.chance(0.7) }).then(() => { end('ok') }, (error: Error) => { end(error.name) })
     if (this.random.chance(0.7)) this.world.scheduler.after(this.random.int(50, 1_000), () => { bringBack(node) })
   }
 

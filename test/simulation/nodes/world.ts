@@ -192,6 +192,7 @@ export class World {
 
   /** Waits after healing until every group serves again and all its nodes are members. */
   private settle (): void {
+    this.until('every removal ends after healing', RECOVERY_MS, () => !this.nemesis.isRemoving)
     this.await('every group serves again after healing', RECOVERY_MS, async () => {
       await Promise.all(this.plan.namespaces.map(async namespace => { await this.workload.proveAlive(namespace) }))
     })
