@@ -1,4 +1,5 @@
-import { Input, lengthBytes, writeLength } from './kv-bytes.js'
+import { writeLength } from '../bytes.js'
+import { Input, lengthBytes } from './kv-bytes.js'
 import { BUNDLE, KvCommandError, Refused } from './kv-command.js'
 
 /** Maximum number of commands in a bundle, and of its bytes. A larger command is an entry of its own. */

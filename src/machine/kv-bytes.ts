@@ -52,21 +52,11 @@ export class Output {
   }
 }
 
-/** Returns the number of bytes that {@link writeLength} writes. */
+/** Returns the number of bytes that `writeLength` writes. Code that runs for every write uses both, because an `Output` is slower. */
 export function lengthBytes (length: number): number {
   let bytes = 1
   for (; length >= 0x80; length >>>= 7) bytes++
   return bytes
-}
-
-/**
- * Writes a length at `offset`, as {@link Output} does. Returns the offset after it. Code that runs for every write uses this, because an
- * `Output` is slower.
- */
-export function writeLength (out: Uint8Array, offset: number, length: number): number {
-  for (; length >= 0x80; length >>>= 7) out[offset++] = (length & 0x7f) | 0x80
-  out[offset++] = length
-  return offset
 }
 
 /** A list has more items than the reader accepts. */

@@ -1,5 +1,5 @@
-import { allocateShared } from '../bytes.js'
-import { Input, lengthBytes, Output, writeLength } from './kv-bytes.js'
+import { allocateShared, writeLength } from '../bytes.js'
+import { Input, lengthBytes, Output } from './kv-bytes.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
 import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET } from './kv-types.js'
 import { readOp, readTxn, writeOp, writeTxn } from './txn-codec.js'

@@ -1,5 +1,5 @@
 import { Uint8ArrayList } from 'uint8arraylist'
-import { allocateShared } from '../../bytes.js'
+import { allocateShared, writeLength } from '../../bytes.js'
 import { MalformedFrameError } from '../../errors.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
@@ -121,11 +121,4 @@ export function packFrames (frames: readonly Uint8Array[]): Uint8Array | Uint8Ar
   const prefix = allocateShared(encodedLengthBytes(frame.byteLength))
   writeLength(prefix, 0, frame.byteLength)
   return new Uint8ArrayList(prefix, frame)
-}
-
-/** Writes the length of a frame. Returns the offset after it. */
-function writeLength (out: Uint8Array, at: number, length: number): number {
-  for (; length >= 0x80; length >>>= 7) out[at++] = (length & 0x7f) | 0x80
-  out[at] = length
-  return at + 1
 }
