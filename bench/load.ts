@@ -12,20 +12,26 @@ export function randomValue (bytes: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(bytes))
 }
 
+/** Returns a function that gives the nth value. Neighbours differ, because a store compresses them together. */
+function valuesOf (bytes: number): (n: number) => Uint8Array {
+  const values = Array.from({ length: 64 }, () => randomValue(bytes))
+  return n => values[n % values.length]
+}
+
 /** Writes every key once, so that reads find them. */
 export async function fill (driver: Driver, { from = 0, keys, valueBytes }: FillOptions): Promise<void> {
-  const value = randomValue(valueBytes)
+  const value = valuesOf(valueBytes)
   let next = from
   await Promise.all(Array.from({ length: FILL_CONCURRENCY }, async () => {
-    while (next < keys) await driver.put(keyOf(next++, keys), value)
+    while (next < keys) await driver.put(keyOf(next, keys), value(next++))
   }))
 }
 
 export async function measureLoad (driver: Driver, { operation, keys, valueBytes, ...options }: LoadOptions): Promise<Measurement> {
-  const values = Array.from({ length: 64 }, () => randomValue(valueBytes))
+  const value = valuesOf(valueBytes)
   // The step has no common factor with the number of keys, so all keys are used, but not in order.
   const key = (n: number): string => keyOf(n * 7_919, keys)
-  const write = async (n: number): Promise<void> => { await driver.put(key(n), values[n % values.length] ?? new Uint8Array()) }
+  const write = async (n: number): Promise<void> => { await driver.put(key(n), value(n)) }
   const read = async (n: number): Promise<void> => { await driver.get(key(n)) }
   return await measure(operation === 'write' ? write : read, options)
 }

@@ -4,7 +4,7 @@ import type { MemberId, SnapshotMeta } from '../raft/types.js'
 import type { GroupStorage, SnapshotManifest } from '../storage/types.js'
 import type { Group } from './group.js'
 import type { GroupHost } from './group-host.js'
-import type { Buildable } from './snapshot-builder.js'
+import type { Buildable, Purpose } from './snapshot-builder.js'
 import type { SendingGroup } from './snapshot-send-queue.js'
 
 /**
@@ -20,15 +20,17 @@ interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uin
 /**
  * Builds the snapshots of one group, compacts the log afterwards, and provides snapshots for members that are too
  * far behind to use the log.
+ *
+ * A state that is in the store is copied only when somebody needs the copy. To compact its log, a checkpoint is enough.
  */
 export class GroupSnapshots implements Buildable, SendingGroup {
   readonly installs: SnapshotInstalls
   readonly snapshotPhase: number
   readonly #group: Group
   readonly #host: GroupHost
-  /** Index of the newest snapshot. */
+  /** Index of the newest snapshot or checkpoint. */
   #newest = 0
-  /** Size of the newest snapshot before compression. */
+  /** Bytes that the next compaction has to copy, estimated by the size of the newest snapshot. */
   #newestBytes = 0
   #lastBuildAt = -Infinity
   /** Lowest index of the snapshots that are being sent. */
@@ -75,18 +77,14 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.#group.counters.snapshotsInstalled++
   }
 
-  async buildSnapshot (signal: AbortSignal): Promise<void> {
+  async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
     this.#lastBuildAt = this.#host.clock.now()
-    const view = await this.#capture()
-    if (view === undefined) return
-    try {
-      await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#group.init.snapshots.retain, signal })
-    } finally {
-      await view.close()
-    }
+    const needsCopy = purpose === 'copy' || this.#group.machine.isInStore !== true
+    const meta = needsCopy ? await this.#saveSnapshot(signal) : await this.#saveCheckpoint()
+    if (meta === undefined) return
     this.#updateNewest()
     this.#group.counters.snapshotsTaken++
-    await this.#compact(view.meta)
+    await this.#compact(meta)
   }
 
   async snapshotToSend (): Promise<SnapshotManifest> {
@@ -112,7 +110,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    */
   #neededAfter (): number {
     const { core, storage, limits } = this.#group
-    const active = core.status().progress.filter(({ recentlyActive }) => recentlyActive)
+    const active = core.status().progress.filter(({ recentlyActive, state }) => recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
     const index = Math.min(...needed)
@@ -120,9 +118,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   #updateNewest (): void {
-    const newest = this.storage.snapshots()[0]
-    this.#newest = newest?.meta.index ?? 0
-    this.#newestBytes = newest?.bytes ?? 0
+    this.#newest = this.storage.base?.index ?? 0
+    this.#newestBytes = this.#group.machine.isInStore === true ? 0 : this.storage.snapshots()[0]?.bytes ?? 0
   }
 
   /** Returns the newest snapshot, if the log continues from it without a gap. */
@@ -131,20 +128,43 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return newest !== undefined && newest.meta.index >= this.#group.core.status().firstIndex - 1 ? newest : undefined
   }
 
-  /** Gets a view of the state between two applies. Undefined if the newest snapshot contains everything that is applied. */
-  async #capture (): Promise<View | undefined> {
+  async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {
+    const view = await this.#betweenApplies(async () => await this.#capture())
+    if (view === undefined) return undefined
+    try {
+      await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#group.init.snapshots.retain, signal })
+    } finally {
+      await view.close()
+    }
+    return view.meta
+  }
+
+  async #saveCheckpoint (): Promise<SnapshotMeta | undefined> {
+    const meta = await this.#betweenApplies(async () => this.#appliedAfter(this.#newest))
+    if (meta !== undefined) await this.storage.saveCheckpoint(meta)
+    return meta
+  }
+
+  async #betweenApplies<T> (run: () => Promise<T>): Promise<T> {
     return await new Promise((resolve, reject) => {
-      this.#group.applies.betweenPages(() => { this.#captureNow().then(resolve, reject) })
+      this.#group.applies.betweenPages(() => { run().then(resolve, reject) })
     })
   }
 
-  async #captureNow (): Promise<View | undefined> {
-    const { ended, applies, machine, core } = this.#group
+  /** Describes the last applied entry. Undefined unless it comes after `index`. */
+  #appliedAfter (index: number): SnapshotMeta | undefined {
+    const { ended, machine, core } = this.#group
     if (ended) throw new UnavailableError(`${this.namespace} has stopped on this node: no snapshot is taken`)
     if (this.installs.inProgress) throw new UnavailableError(`${this.namespace} is installing a snapshot of its leader: try again later`)
-    const index = machine.appliedIndex
-    if (index <= this.#newest) return undefined
-    const meta = core.snapshotMeta(index)
+    return machine.appliedIndex > index ? core.snapshotMeta(machine.appliedIndex) : undefined
+  }
+
+  /** Gets a view of the state. Undefined if the newest snapshot contains everything that is applied. */
+  async #capture (): Promise<View | undefined> {
+    const { applies, machine } = this.#group
+    const meta = this.#appliedAfter(this.storage.snapshots()[0]?.meta.index ?? 0)
+    if (meta === undefined) return undefined
+    const { index } = meta
     // The machine may need some time to create the view, and must not apply entries meanwhile.
     applies.pause()
     try {

@@ -5,6 +5,9 @@ import type { Clock, Timer } from '../async/clock.js'
 import type { Deferred } from '../async/deferred.js'
 import type { EngineLog } from './options.js'
 
+/** Why a snapshot is built. `copy`: a caller needs the state, for a member or a backup. `compaction`: the log has grown. */
+export type Purpose = 'copy' | 'compaction'
+
 /** The part of a group that {@link SnapshotBuilder} uses. */
 export interface Buildable {
   readonly namespace: string
@@ -13,10 +16,12 @@ export interface Buildable {
    * Random part of the interval, in [0, 1), by which this group's checks are shifted, so that groups don't all build at the same moment.
    */
   readonly snapshotPhase: number
-  buildSnapshot: (signal: AbortSignal) => Promise<void>
+  buildSnapshot: (signal: AbortSignal, purpose: Purpose) => Promise<void>
 }
 
 interface State {
+  /** Purpose of the queued build. */
+  purpose: Purpose
   queued?: Deferred<void>
   running?: { readonly abort: AbortController, readonly ended: Promise<void> }
 }
@@ -46,8 +51,11 @@ export class SnapshotBuilder<G extends Buildable> {
   }
 
   /** Resolves when a snapshot that was begun after this call is durable, or when the last one contains everything that is applied. */
-  async request (group: G): Promise<void> {
-    const state = this.#states.get(group) ?? {}
+  async request (group: G): Promise<void> { await this.#request(group, 'copy') }
+
+  async #request (group: G, purpose: Purpose): Promise<void> {
+    const state = this.#states.get(group) ?? { purpose }
+    if (purpose === 'copy') state.purpose = purpose
     this.#states.set(group, state)
     if (state.queued === undefined) {
       state.queued = defer()
@@ -61,7 +69,7 @@ export class SnapshotBuilder<G extends Buildable> {
   /** Requests a snapshot that no caller waits for. Logs an error if it fails. */
   requestInBackground (group: G): void {
     if (this.#states.has(group)) return
-    this.request(group).catch((error: Error) => {
+    this.#request(group, 'compaction').catch((error: Error) => {
       if (error instanceof ClosedError) return
       this.#log.error('cannot take a snapshot of %s, will try again after the next interval: %s', group.namespace, error.message)
     })
@@ -112,7 +120,7 @@ export class SnapshotBuilder<G extends Buildable> {
     state.running = { abort, ended: ended.promise }
     this.#watched.delete(group)
     this.#running++
-    group.buildSnapshot(abort.signal).then(waiting.resolve, thrown => { waiting.reject(asError(thrown)) }).finally(() => {
+    group.buildSnapshot(abort.signal, state.purpose).then(waiting.resolve, thrown => { waiting.reject(asError(thrown)) }).finally(() => {
       this.#running--
       state.running = undefined
       if (state.queued !== undefined) this.#order.push(group)

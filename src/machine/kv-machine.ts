@@ -101,6 +101,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#writes = new WriteBehind(this, options)
   }
 
+  get isInStore (): boolean { return true }
   get appliedIndex (): number { return this.#applied }
   get durableIndex (): number { return this.#writes.durable }
   get revision (): number { return this.#revision }

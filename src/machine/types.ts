@@ -66,6 +66,8 @@ export interface HostedMachine {
   readonly appliedIndex: number
   /** Last index that the state has after a restart. The log is never compacted beyond it. */
   readonly durableIndex: number
+  /** Whether the state is in the node's store, and so never needs a local snapshot. A checkpoint is then enough to compact the log. */
+  readonly isInStore?: boolean
   /** Called when the group has been quiet for a while. Drops what can be read from the store again. */
   dropCache?: () => void
   /** Writes everything that is applied to the disk. A sync is not necessary, because the store keeps the order of writes. */

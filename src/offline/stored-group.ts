@@ -32,8 +32,8 @@ export async function openStoredGroup ({ store }: NodeStore, namespace: string, 
     const known = others.length === 0 ? 'No namespace has any' : `These namespaces have some: ${others.join(', ')}`
     throw new NotFoundError(`There is no data of ${namespace} here. ${known}`)
   }
-  // Every index up to the newest snapshot is applied.
-  const initial = await storage.initial(storage.snapshots()[0]?.meta.index ?? 0)
+  // Every index up to the base is committed.
+  const initial = await storage.initial(storage.base?.index ?? 0)
   return { storage, initial, isKv: await hasKv(storage, initial) }
 }
 
@@ -81,6 +81,8 @@ export function highestAfter (before: number, data: Uint8Array): number {
 async function hasKv (storage: GroupStorage, { prevIndex, lastIndex }: InitialState): Promise<boolean> {
   const [newest] = storage.snapshots()
   if (newest !== undefined) for await (const piece of storage.openSnapshot(newest)) return isKvSnapshot(piece)
+  // Only the built-in KV has checkpoints.
+  if (newest === undefined && storage.base !== undefined) return true
   for await (const { kind, data } of storedEntries(storage, prevIndex + 1, lastIndex)) if (kind === 'command') return isKvCommand(data)
   return true
 }

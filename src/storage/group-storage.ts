@@ -95,6 +95,7 @@ class LevelGroupStorage implements GroupStorage {
   }
 
   get identity (): GroupIdentity | undefined { return this.#identity }
+  get base (): SnapshotMeta | undefined { return this.#snapshots.base }
   get logBytes (): number { return this.#log.bytes }
   logBytesAfter (index: number): number { return this.#log.bytesAfter(index) }
   logTailStart (latest: number, maxBytes: number): number { return this.#log.tailStart(latest, maxBytes) }
@@ -109,7 +110,7 @@ class LevelGroupStorage implements GroupStorage {
       throw new Error(`Call initial() of ${this.namespace} after the group was created or found, and before its first append`)
     }
     const { start, lastIndex } = this.#log
-    const snapshot = this.#snapshots.list()[0]?.meta
+    const snapshot = this.base
     if (applied > lastIndex) throw this.#corrupt(`its state machine has applied index ${applied}, but its log ends at ${lastIndex}`)
     if (applied < start.index) {
       throw this.#corrupt(
@@ -194,6 +195,8 @@ class LevelGroupStorage implements GroupStorage {
     return await this.#snapshots.save(meta, source, options)
   }
 
+  async saveCheckpoint (meta: SnapshotMeta): Promise<void> { await this.#snapshots.saveCheckpoint(meta, this.#log.start.index) }
+
   snapshots (): SnapshotManifest[] { return this.#snapshots.list() }
 
   holdSnapshot (manifest: SnapshotManifest): () => void { return this.#snapshots.hold(manifest) }
@@ -260,7 +263,7 @@ class LevelGroupStorage implements GroupStorage {
     const { start, lastIndex, isEmpty } = this.#log
     const hard = this.#hard
     if (this.#identity === undefined || hard === undefined) {
-      if (this.#identity === undefined && hard === undefined && isEmpty && start.index === 0 && this.#snapshots.list().length === 0) return
+      if (this.#identity === undefined && hard === undefined && isEmpty && start.index === 0 && this.base === undefined) return
       throw this.#corrupt(`its ${this.#identity === undefined ? 'identity' : 'vote'} is missing, but other data is there`)
     }
     const term = (index: number): number | undefined => termAt(contents, start, lastIndex, index)
@@ -274,7 +277,7 @@ class LevelGroupStorage implements GroupStorage {
     if (this.#log.lastTerm > hard.hardState.term) {
       throw this.#corrupt(`its log has entries of term ${this.#log.lastTerm}, but its vote is of term ${hard.hardState.term}`)
     }
-    const newest = this.#snapshots.list()[0]?.meta
+    const newest = this.base
     if (newest === undefined) {
       if (start.index > 0) throw this.#corrupt(`its log begins after index ${start.index}, but there is no snapshot of the entries before`)
       return

@@ -9,7 +9,7 @@ import type { ByteRange } from '../bytes.js'
  *   g<namespace>\0log/…        one group: packed log frames, by first index
  *   g<namespace>\0stable/…     vote, identity, start of the log, and the group's small named values
  *   g<namespace>\0data/…       data of the state machine
- *   g<namespace>\0snap/…       snapshot manifests, and chunks by snapshot id
+ *   g<namespace>\0snap/…       snapshot manifests, chunks by snapshot id, and the checkpoint
  *   g<namespace>\0epochs       record that the keys of encryption at rest are derived from (see `Epoch`)
  *   g<namespace>\0stage/…      manifest of a snapshot that is being received
  *
@@ -101,6 +101,7 @@ export class GroupKeys {
   get snapshots (): Uint8Array { return this.#key('snap/') }
   get manifests (): Uint8Array { return this.#key('snap/manifest/') }
   get chunks (): Uint8Array { return this.#key('snap/chunk/') }
+  get checkpoint (): Uint8Array { return this.#key('snap/checkpoint') }
   get identity (): Uint8Array { return this.#key('stable/raft/identity') }
   get logStart (): Uint8Array { return this.#key('stable/raft/log-start') }
   get destroying (): Uint8Array { return this.#key('stable/raft/destroying') }

@@ -16,9 +16,9 @@ import type { StoreOp } from './types.js'
 
 /**
  * Version of everything in the database. Increase it when an older version of raftmesh would misread new data, or this one old data. Format
- * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and is converted.
+ * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and format 3 had no checkpoints. These two are converted.
  */
-const FORMAT = 3
+const FORMAT = 4
 const FORMAT_KEY = nodeKey('format')
 const formatRecord = (format: number): StoreOp => ({ type: 'put', key: FORMAT_KEY, value: utf8Bytes(`raftmesh ${format}`) })
 /** Exists while a database of format 2 is being converted. */
@@ -159,13 +159,14 @@ export async function openNodeStore (
   return await NodeStore.open(dataDir, options)
 }
 
-/** Converts a database of format 2. */
+/** Converts a database of format 2 or 3. */
 async function convert (level: LevelOrderedStore, journal: Journal): Promise<void> {
   const format = await level.get(FORMAT_KEY)
   if (format !== undefined && equalBytes(format, utf8Bytes('raftmesh 2'))) {
     // The format changes first. After a crash, the old version would otherwise start without the votes that were already moved.
     await level.batch([formatRecord(FORMAT), { type: 'put', key: CONVERTING_KEY, value: format }], { sync: true })
   }
+  if (format !== undefined && equalBytes(format, utf8Bytes('raftmesh 3'))) await level.batch([formatRecord(FORMAT)], { sync: true })
   if (await level.get(CONVERTING_KEY) === undefined) return
   await adoptLogs(level, journal)
   await level.batch([{ type: 'del', key: CONVERTING_KEY }], { sync: true })

@@ -12,6 +12,7 @@ const HARD_STATE = 6
 const IDENTITY = 7
 const LOG_START = 8
 const MANIFEST = 9
+const CHECKPOINT = 13
 
 /**
  * The hard state, and the last entry of the log when it was written. LevelDB silently drops a damaged part of its own log at open. A log
@@ -80,21 +81,36 @@ export const decodeNamed = (key: Uint8Array, bytes: Uint8Array): Uint8Array => u
 /** Returns whether `id` has the form of a snapshot id or incarnation. */
 export const isId = (id: string): boolean => /^[0-9a-f]{16}$/.test(id)
 
+function writeMeta (body: Writer, { index, term, time, configurationIndex, configuration }: SnapshotMeta): Writer {
+  return body.u64(index).u64(term).u64(time).u64(configurationIndex).bytes(encodeConfiguration(configuration))
+}
+
+function readMeta (body: Reader): SnapshotMeta {
+  const [index, term, time, configurationIndex] = [body.u64(), body.u64(), body.u64(), body.u64()]
+  return { index, term, time, configuration: decodeConfiguration(new Uint8Array(body.bytes())), configurationIndex }
+}
+
 export function encodeManifest (key: Uint8Array, manifest: SnapshotManifest): Uint8Array {
   const { meta, id, chunks, storedBytes, bytes, digest } = manifest
-  return seal(MANIFEST, key, new Writer()
-    .text(id).u32(chunks).u64(storedBytes).u64(bytes).bytes(digest)
-    .u64(meta.index).u64(meta.term).u64(meta.time).u64(meta.configurationIndex).bytes(encodeConfiguration(meta.configuration))
-    .finish())
+  return seal(MANIFEST, key, writeMeta(new Writer().text(id).u32(chunks).u64(storedBytes).u64(bytes).bytes(digest), meta).finish())
 }
 
 export function decodeManifest (key: Uint8Array, bytes: Uint8Array): SnapshotManifest {
   const body = new Reader(unseal(MANIFEST, key, bytes))
   const [id, chunks, storedBytes, rawBytes, digest] = [body.text(), body.u32(), body.u64(), body.u64(), new Uint8Array(body.bytes())]
-  const [index, term, time, configurationIndex] = [body.u64(), body.u64(), body.u64(), body.u64()]
-  const configuration = decodeConfiguration(new Uint8Array(body.bytes()))
+  const meta = readMeta(body)
   body.end()
   if (!isId(id) || digest.length !== 32) throw new CodecError('the snapshot manifest is not valid')
-  const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex }
   return { meta, id, chunks, storedBytes, bytes: rawBytes, digest }
+}
+
+export function encodeCheckpoint (key: Uint8Array, meta: SnapshotMeta): Uint8Array {
+  return seal(CHECKPOINT, key, writeMeta(new Writer(), meta).finish())
+}
+
+export function decodeCheckpoint (key: Uint8Array, bytes: Uint8Array): SnapshotMeta {
+  const body = new Reader(unseal(CHECKPOINT, key, bytes))
+  const meta = readMeta(body)
+  body.end()
+  return meta
 }

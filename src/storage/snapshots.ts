@@ -6,7 +6,7 @@ import {
 } from './chunks.js'
 import { corruptError, decodeStored } from './damage.js'
 import { deleteRange, firstKey } from './delete-range.js'
-import { decodeManifest, encodeManifest } from './records.js'
+import { decodeCheckpoint, decodeManifest, encodeCheckpoint, encodeManifest } from './records.js'
 import { RareMap } from '../rare-collections.js'
 import type { GroupKeys } from './keys.js'
 import type { CompressedChunk } from './chunks.js'
@@ -38,6 +38,7 @@ export class Snapshots {
   readonly #options: SnapshotOptions
   /** Newest first. */
   #complete: SnapshotManifest[] = []
+  #checkpoint: SnapshotMeta | undefined
   #staged: Staged | undefined
   #saving = false
   /** Ids of snapshots that are being read, with the number of their readers. */
@@ -68,11 +69,26 @@ export class Snapshots {
       }
     }
     for (const manifest of snapshots.#complete) await snapshots.#checkChunks(manifest)
+    await snapshots.#loadCheckpoint()
     await snapshots.#removeOrphans()
     return snapshots
   }
 
   list (): SnapshotManifest[] { return [...this.#complete] }
+
+  /** The newest snapshot or the checkpoint, whichever has the higher index. */
+  get base (): SnapshotMeta | undefined {
+    const newest = this.#complete.at(0)?.meta
+    return (this.#checkpoint?.index ?? 0) > (newest?.index ?? 0) ? this.#checkpoint : newest
+  }
+
+  /** Replaces the checkpoint. Deletes the snapshots before `logStart`, because no member could continue from them. */
+  async saveCheckpoint (meta: SnapshotMeta, logStart: number): Promise<void> {
+    const key = this.#keys.checkpoint
+    await this.#store.batch([this.#vault.put(key, encodeCheckpoint(key, meta))], { sync: true })
+    this.#checkpoint = meta
+    await this.#prune(this.#complete.filter(({ meta: { index } }) => index >= logStart).length)
+  }
 
   /** Keeps a snapshot until the returned function is called. */
   hold ({ id }: SnapshotManifest): () => void {
@@ -296,6 +312,13 @@ export class Snapshots {
     const manifest = decodeStored(this.#namespace, 'the manifest of the snapshot being received',
       () => decodeManifest(this.#keys.staged, this.#vault.open(this.#keys.staged, stored)))
     this.#staged = { manifest, finished: false }
+  }
+
+  async #loadCheckpoint (): Promise<void> {
+    const key = this.#keys.checkpoint
+    const stored = await this.#store.get(key)
+    if (stored === undefined) return
+    this.#checkpoint = decodeStored(this.#namespace, 'its checkpoint', () => decodeCheckpoint(key, this.#vault.open(key, stored)))
   }
 
   async #checkChunks (manifest: SnapshotManifest): Promise<void> {

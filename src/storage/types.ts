@@ -161,6 +161,13 @@ export interface GroupStorage {
   saveSnapshot: (
     meta: SnapshotMeta, source: AsyncIterable<Uint8Array>, options: { retain: number, signal?: AbortSignal }
   ) => Promise<SnapshotManifest>
+  /**
+   * Stores a checkpoint, synced: the index, term and configuration of a snapshot, without the state. This is enough to compact the log of a
+   * state machine that is in the store itself. Deletes the snapshots that are older than the start of the log.
+   */
+  saveCheckpoint: (meta: SnapshotMeta) => Promise<void>
+  /** The newest snapshot or checkpoint. The log may be compacted up to its index. */
+  readonly base: SnapshotMeta | undefined
   /** Returns the complete snapshots, newest first. */
   snapshots: () => SnapshotManifest[]
   /** Keeps a snapshot although newer ones arrive, until the returned function is called. */

@@ -3,21 +3,8 @@ import { encodeKvCommand, KvMachine, MachineAdapter } from '../../src/machine/in
 import { Journal } from './support/machine.js'
 import { command, noSnapshots, timings, World } from './support/world.js'
 import type { Member } from './support/world.js'
-import type * as Zlib from 'node:zlib'
 
-// Compression in real threads takes real time, while simulated time goes by.
-vi.mock('node:zlib', async load => {
-  const zlib = await load<typeof Zlib>()
-  type Done = (error: Error | null, result?: Buffer) => void
-  const now = (work: (data: Uint8Array, options: object) => Buffer) => (data: Uint8Array, options: object, done: Done): void => {
-    try {
-      done(null, work(data, options))
-    } catch (error) {
-      done(error as Error)
-    }
-  }
-  return { ...zlib, deflateRaw: now(zlib.deflateRawSync), inflateRaw: now(zlib.inflateRawSync) }
-})
+vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
 
 const three = ['a', 'b', 'c']
 const tight = { ...noSnapshots, trailing: 0, retain: 2 }

@@ -1,0 +1,76 @@
+import { describe, expect, it, vi } from 'vitest'
+import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { openGroupStorage } from '../../src/storage/index.js'
+import { memberId } from '../../src/wire/link/member-id.js'
+import { command, incarnation, World } from './support/world.js'
+import type { Member, Node } from './support/world.js'
+
+vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
+
+const NAMESPACE = '/raft/a'
+const snapshots = { intervalMs: 1_000, threshold: 5, trailing: 0, retain: 2 }
+
+async function open (node: Node, founders: readonly string[]): Promise<Member & { machine: KvMachine }> {
+  const machine = new KvMachine({ store: node.store, namespace: NAMESPACE, clock: node.world.clock, flushDelay: 1e9 })
+  vi.spyOn(machine, 'snapshot')
+  return { ...await node.open(NAMESPACE, founders, { hosted: machine, snapshots }), machine }
+}
+
+/** Writes five keys, and waits until the leader's log is empty. */
+async function writeAndCompact (world: World, prefix: string): Promise<void> {
+  const { handle } = await world.leader()
+  await world.settle(handle.propose([1, 2, 3, 4, 5].map(i => encodeKvCommand({ type: 'put', key: command(prefix + i), value: command('v') }))))
+  await world.pass(2 * snapshots.intervalMs)
+  expect(handle.stats().logBytes).toBe(0)
+}
+
+const countKeys = async (machine: KvMachine): Promise<number> => (await machine.keys(new Uint8Array(0), { limit: 100 })).length
+
+async function storedSnapshots ({ store }: Node): Promise<number[]> {
+  return (await openGroupStorage(store, NAMESPACE)).snapshots().map(({ meta }) => meta.index)
+}
+
+describe('the log of the built-in KV', () => {
+  it('is compacted without a copy of the rows, and a restart finds rows and members', async () => {
+    const world = new World()
+    const { handle, machine } = await open(world.add('a'), ['a'])
+    await world.leader()
+    const learner = memberId('b', incarnation('b'))
+    await world.settle(handle.changeMembers([{ op: 'add-learner', member: learner }]))
+    await world.pass(5_000)
+    await writeAndCompact(world, 'k')
+    expect(machine.snapshot).not.toHaveBeenCalled()
+    const again = await open(world.add('a', world.crash('a')), ['a'])
+    await world.leader()
+    expect(await countKeys(again.machine)).toBe(5)
+    expect(again.handle.status().configuration.learners).toEqual([learner])
+  })
+
+  it('is replaced by a snapshot that the leader builds when a member needs it', async () => {
+    const [world, three] = [new World(), ['a', 'b', 'c']]
+    const members = await Promise.all(three.map(async peer => await open(world.add(peer), three)))
+    await world.leader()
+    await writeAndCompact(world, 'before')
+    const { peer } = world.followers()[0].node
+    const store = world.crash(peer)
+    await world.pass(1_000)
+    await writeAndCompact(world, 'missed')
+    const back = await open(world.add(peer, store), three)
+    await world.until(() => back.handle.stats().snapshotsInstalled === 1)
+    expect(members.map(({ machine }) => vi.mocked(machine.snapshot).mock.calls.length).sort()).toEqual([0, 0, 1])
+    // This member now has a snapshot that is newer than its checkpoint.
+    const again = await open(world.add(peer, world.crash(peer)), three)
+    expect(await countKeys(again.machine)).toBe(10)
+  })
+
+  it('keeps a requested snapshot only while the log continues from it', async () => {
+    const world = new World()
+    const { handle, node } = await open(world.add('a'), ['a'])
+    await writeAndCompact(world, 'k')
+    await world.settle(handle.snapshot())
+    expect(await storedSnapshots(node)).toEqual([7])
+    await writeAndCompact(world, 'l')
+    await writeAndCompact(world, 'm')
+    expect(await storedSnapshots(node)).toEqual([])
+  })
+})
