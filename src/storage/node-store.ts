@@ -31,6 +31,12 @@ const PEER_KEY = nodeKey('peer-id')
  */
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
 
+/**
+ * Maximum number of LevelDB's tables that stay open, which is enough for 8 GB. With its default of 1,000, a write to one of ten million
+ * keys takes LevelDB twice the CPU time. LevelDB uses at most a fifth of the process's file descriptors for them.
+ */
+const OPEN_TABLES = 4_096
+
 /** Mode of the data directory: only its owner may enter it. */
 const PRIVATE_MODE = 0o700
 
@@ -57,7 +63,7 @@ export class NodeStore implements AsyncDisposable {
     const path = resolve(dataDir)
     await prepareDirectory(path)
     const level: RootLevel = new Level<Uint8Array, Uint8Array>(path,
-      { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES })
+      { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_TABLES })
     await level.open().catch((error: unknown) => { throw openError(path, error) })
     let journal: Journal | undefined
     try {
