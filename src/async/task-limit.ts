@@ -14,6 +14,9 @@ export class TaskLimit {
 
   constructor (most: number) { this.#free = most }
 
+  /** Whether tasks wait for their turn. */
+  get hasBacklog (): boolean { return this.#waiting.length > 0 }
+
   async run<T> (task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted()
     if (this.#free > 0) this.#free--

@@ -2,6 +2,7 @@ import { raceSignal } from 'race-signal'
 import { UnknownOutcomeError, asError } from '../errors.js'
 import { endedError } from './proposals.js'
 import { refusalError } from './refusals.js'
+import { successor } from './successor.js'
 import type { Core, MemberChange, MemberId, Proposed, RaftStatus } from '../raft/types.js'
 import type { Group } from './group.js'
 import type { GroupHost } from './group-host.js'
@@ -172,9 +173,10 @@ export class Handle implements GroupHandle {
 
   async #close ({ handOver, signal }: WaitOptions & { handOver?: boolean }): Promise<void> {
     const group = this.#group
-    if (handOver === true && !group.ended && group.core.role === 'leader' && this.#hasSuccessor()) {
+    const to = handOver === true && !group.ended && group.core.role === 'leader' ? successor(group.clusterId, this.status()) : undefined
+    if (to !== undefined) {
       try {
-        await this.#transfer(undefined, signal)
+        await this.#transfer(to, signal)
       } catch (thrown) {
         // Closing goes on: without a hand-over, the other members elect a new leader after an election timeout.
         this.#host.log('%s: could not hand over leadership before closing: %s', this.namespace, asError(thrown).message)
@@ -193,12 +195,6 @@ export class Handle implements GroupHandle {
       group.events.push('closed', undefined)
       group.events.flush()
     }
-  }
-
-  /** Returns whether another voter is there to take over leadership. When a whole group stops, the last member has none. */
-  #hasSuccessor (): boolean {
-    const { configuration: { voters }, progress } = this.status()
-    return progress.some(({ member, recentlyActive }) => recentlyActive && voters.includes(member) && member !== this.#group.core.id)
   }
 
   /** Finishes the writes and the snapshot installation in progress, and starts nothing new. */

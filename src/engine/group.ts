@@ -12,6 +12,7 @@ import { endedError, Proposals } from './proposals.js'
 import { ReadHedge } from './read-hedge.js'
 import { Reads } from './reads.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
+import { firstCandidate } from './successor.js'
 import type { HostedMachine } from '../machine/types.js'
 import type { Core, Entry, LogFetch, MemberId, Message, Ready, RestingMember, SoftState } from '../raft/types.js'
 import type { GroupStorage } from '../storage/types.js'
@@ -175,7 +176,7 @@ export class Group {
 
   /** The link to a leader's member, or to the leader, has closed. */
   peerDown (member: MemberId): void {
-    const yields = member === this.core.leader && firstCandidate(this.clusterId, this.core, member) !== this.self
+    const yields = member === this.core.leader && firstCandidate(this.clusterId, this.core.status(), member) !== this.self
     this.run(core => { core.unreachable(member, yields) })
     if (this.core.role === 'leader') this.events.push('liveness', undefined)
   }
@@ -469,13 +470,4 @@ export class Group {
     this.transfers.end(this.failure ?? refused)
     this.livenessChecks.end(this.failure ?? refused)
   }
-}
-
-/**
- * Returns the voter that stands for election first after the leader has died. All survivors agree on it. It depends on the cluster id, so
- * that the groups of a node that died get different leaders, and their elections are shared out.
- */
-function firstCandidate (clusterId: Uint8Array, core: Core, dead: MemberId): MemberId | undefined {
-  const survivors = core.status().configuration.voters.filter(voter => voter !== dead)
-  return survivors[clusterId.reduce((sum, byte) => sum + byte, 0) % survivors.length]
 }

@@ -3,7 +3,7 @@ import { messageOf, RemovedError } from '../errors.js'
 import { peerOf } from '../wire/link/member-id.js'
 import { RemovalInquiry } from './removal-inquiry.js'
 import { Repeater } from '../async/repeater.js'
-import { limited } from '../async/signals.js'
+import { limited, pause } from '../async/signals.js'
 import type { JoinerGroup, SignedJoin } from './types.js'
 import type { Stopping } from '../async/stopping.js'
 import type { TaskLimit } from '../async/task-limit.js'
@@ -71,7 +71,9 @@ const MAX_MS = 10_000
 /** Interval at which a learner repeats that it wants a vote. `Steward` forgets the request after a few missed repeats. */
 const REMIND_MS = 25_000
 /** Time without a leader after which a member asks whether it has been removed. */
-const LEADERLESS_MS = 3_000
+const LEADERLESS_MS = 2_500
+/** Shortest time that an inquiry keeps its turn. This limits their rate when thousands of groups wait for their elections. */
+const INQUIRY_MS = 500
 /** Timeout of one request. A join request needs a few round trips and a commit. */
 const ATTEMPT_MS = 10_000
 /** Maximum number of peers tried in one round. */
@@ -182,22 +184,19 @@ export class Joiner {
       const left = Math.max(this.#leaderlessSince + LEADERLESS_MS, this.#inquireAt) - this.ports.clock.now()
       if (left > 0) return left
       const { signal } = stopping
-      const pause = await this.ports.inquiries.run(async () => {
-        // There may be a leader since this member began to wait for its turn.
-        return this.ports.group.status().leader === undefined ? await this.#checkRemoval(signal) : MIN_MS
-      }, signal)
-      this.#inquireAt = this.ports.clock.now() + pause
-      return pause
+      const waitMs = await this.ports.inquiries.run(async () => await this.#inquire(signal), signal)
+      this.#inquireAt = this.ports.clock.now() + waitMs
+      return waitMs
     }
     // A learner, or a member of a quiesced group, does not notice when the leader stops sending to it. So it asks the leader from time to
     // time. A member that is being removed asks as well: the leader may have stopped sending before this member learned that the removal is
     // committed.
     if ((member || leaving) && leader !== self && (this.#suspected || this.#isCheckDue)) {
       this.#isCheckDue = false
-      const pause = await this.#checkRemoval(stopping.signal, leader === undefined ? undefined : peerOf(leader))
+      const waitMs = await this.#checkRemoval(stopping.signal, leader === undefined ? undefined : peerOf(leader))
       if (this.#isRemoved) return Infinity // Don't ask to join again with an incarnation that was removed.
       // No leader could be reached, so the suspicion remains until a leader denies it.
-      if (this.#suspected) return pause
+      if (this.#suspected) return waitMs
     }
     if (leaving) return MIN_MS
     if (voter || (member && this.ports.role === 'learner')) {
@@ -245,6 +244,13 @@ export class Joiner {
     }
     this.#report(`not a member yet (${problem}): retrying`)
     return false
+  }
+
+  /** Asks for a removal, unless this member has found a leader while it waited for its turn. */
+  async #inquire (signal: AbortSignal): Promise<number> {
+    const { clock, group } = this.ports
+    if (group.status().leader === undefined) await pause(clock, INQUIRY_MS, signal)
+    return group.status().leader === undefined ? await this.#checkRemoval(signal) : MIN_MS
   }
 
   /** Finds out whether this member was removed while it was offline. Nobody sends to a removed member, so it has to ask the voters. */

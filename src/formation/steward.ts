@@ -97,8 +97,10 @@ export class Steward implements AsyncDisposable {
     if (leading === (this.#term !== undefined) || this.#closed) return
     if (leading) {
       const repeater = new Repeater(this.ports.clock, async stopping => {
-        await this.#tend(stopping)
-        const pause = this.#untilNextCheck()
+        const view = this.#look()
+        const isChangeDue = planStewardship(view) !== undefined
+        if (isChangeDue) await this.#change(stopping)
+        const pause = this.#untilNextCheck(isChangeDue ? undefined : view)
         if (this.#term !== undefined) this.#term.plannedMs = pause
         return pause
       }, error => { this.ports.onProgress(`membership could not be changed: ${asError(error).message}`) }, CHECK_MS)
@@ -227,15 +229,18 @@ export class Steward implements AsyncDisposable {
     return term
   }
 
-  async #tend (stopping: Stopping): Promise<void> {
+  /** Returns the current view, and reports what has changed in it. */
+  #look (): StewardView {
     const view = this.view()
     // That pause is over. If this process is suspended from now on, the time must not count as silence of others.
     this.#checkLeading().plannedMs = 0
     const { status, health } = view
     this.ports.onFaultTolerance(faultTolerance(status.configuration.voters, member => health.isActive(member)))
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
-    if (planStewardship(view) === undefined) return
-    const { signal } = stopping
+    return view
+  }
+
+  async #change ({ signal }: Stopping): Promise<void> {
     // Check again who responds: a member may have died since the last heartbeat, and a change that cannot commit would stop the group. Then
     // plan again, because a member that was silent may have responded.
     const liveMembers = await this.ports.group.liveMembers({ signal })
@@ -248,10 +253,10 @@ export class Steward implements AsyncDisposable {
     await this.make(plan, now.status, signal)
   }
 
-  /** Returns the pause until the next check, in ms. */
-  #untilNextCheck (): number {
+  /** Returns the pause until the next check, in ms. `known`: the view, if it is still current. */
+  #untilNextCheck (known: StewardView | undefined): number {
     if (this.#term === undefined || this.#applications.size > 0) return CHECK_MS
-    const view = this.view()
+    const view = known ?? this.view()
     const { status, health, options: { replaceMs, stableMs } } = view
     if (hopefulLearners(view).some(member => health.steadyFor(member) < 2 * stableMs)) return CHECK_MS
     if (status.quiesced) return untilDue(view, this.ports.random())

@@ -13,6 +13,7 @@ export class BackgroundDeletion {
   ) {}
 
   delete (ranges: readonly ByteRange[]): void {
+    if (ranges.length === 0) return
     const { store, stopping } = this
     this.#running = this.#running.then(async () => {
       for (const range of ranges) await deleteRange(store, range, { sync: false, signal: stopping.signal })

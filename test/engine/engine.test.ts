@@ -509,6 +509,21 @@ describe('answers', () => {
     expect(everyone(world).filter(m => m !== leader).some(({ handle }) => handle.status().role === 'leader')).toBe(true)
   })
 
+  it('the groups of a node that stops go to different nodes', async () => {
+    const world = new World()
+    for (const peer of three) world.add(peer)
+    const successors: string[] = []
+    for (const namespace of ['/raft/1', '/raft/2', '/raft/3', '/raft/4']) {
+      const [{ handle }] = await Promise.all(three.map(async peer => await world.node(peer).open(namespace, three)))
+      handle.campaign()
+      await world.pass(200)
+      expect(handle.status().role).toBe('leader')
+      await world.settle(handle.close({ handOver: true }))
+      successors.push((await world.leader(namespace)).node.peer)
+    }
+    expect(successors.sort()).toEqual(['b', 'b', 'c', 'c'])
+  })
+
   it('a write over the limit of uncommitted bytes is refused as busy', async () => {
     const world = await World.group(three, { limits: { maxUncommittedBytes: 1_100 } })
     const leader = await world.leader()

@@ -29,11 +29,12 @@ class Mesh {
 
   get loads (): number[] { return this.peers.map(peer => this.groups.filter(({ leader }) => leader === peer).length) }
 
-  start (self: string): void {
+  start (self: string, openings = { hasBacklog: false }): void {
     const handles = new Map(this.groups.map(group => [group, this.handle(self, group)]))
     const handleOf = (group: FakeGroup | undefined): GroupHandle | undefined => group === undefined ? undefined : handles.get(group)
     this.balancers.set(self, new LeaderBalancer({
       clock: this.clock,
+      openings,
       random: () => this.peers.indexOf(self) / 3,
       log: Object.assign(() => {}, { error: () => {} }) as never,
       engine: {
@@ -95,6 +96,18 @@ describe('the leaders of many groups', () => {
     await mesh.clock.advance(30_000)
     expect(mesh.loads).toEqual([15, 15, 0])
     mesh.start(c)
+    mesh.balancers.get(c)?.changed()
+    await mesh.clock.advance(30_000)
+    expect(mesh.loads).toEqual([10, 10, 10])
+  })
+
+  it('move to a restarted node only when it has loaded its namespaces', async () => {
+    const [c, openings] = [mesh.peers[2]!, { hasBacklog: true }]
+    mesh.start(c, openings)
+    mesh.changed()
+    await mesh.clock.advance(60_000)
+    expect(mesh.loads).toEqual([15, 15, 0])
+    openings.hasBacklog = false
     mesh.balancers.get(c)?.changed()
     await mesh.clock.advance(30_000)
     expect(mesh.loads).toEqual([10, 10, 10])

@@ -1,13 +1,14 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { Backoff } from '../../async/backoff.js'
 import { pause } from '../../async/signals.js'
-import { ClosedError, NotAuthorizedError } from '../../errors.js'
+import { BusyError, ClosedError, NotAuthorizedError } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { hex } from '../../bytes.js'
 import { part } from '../protocol/requests.js'
 import { acceptedMoves, isUneven, planMoves } from './spread-plan.js'
 import type { Move } from './spread-plan.js'
 import type { Clock, Timer } from '../../async/clock.js'
+import type { TaskLimit } from '../../async/task-limit.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { LeaderBalancing } from '../peers/node-context.js'
 import type { CommandPort } from '../protocol/requests.js'
@@ -40,6 +41,8 @@ export interface LeaderBalancerInit {
   readonly random: () => number
   readonly engine: Pick<Engine, 'groupOf' | 'ledGroups' | 'neighbours'>
   readonly port: CommandPort
+  /** Loads the namespaces of this node. */
+  readonly openings: Pick<TaskLimit, 'hasBacklog'>
   readonly log: Logger
 }
 
@@ -87,6 +90,8 @@ export class LeaderBalancer implements LeaderBalancing {
     this.#stopping.signal.throwIfAborted()
     if (!engine.neighbours.has(from)) throw new NotAuthorizedError('This node shares no group with you')
     for (const id of chosen) this.#rest(engine.groupOf(id), CHOSEN_MS)
+    // Elections would slow down the loading. This node tells its peers its number afterwards.
+    if (this.init.openings.hasBacklog) throw new BusyError('This node is still loading its namespaces: offer it groups later')
     const own = this.#leads
     const willing = groups.filter(id => isLedBy(engine.groupOf(id), from))
     const accepted = willing.slice(0, acceptedMoves(willing.length, leads, own))
@@ -162,7 +167,7 @@ export class LeaderBalancer implements LeaderBalancing {
     const { engine } = this.init
     const loads = new Map<string, number>()
     await Promise.all([...engine.neighbours].map(async peer => {
-      // A peer that does not respond may have failed, is stopping, or has an older version. It gets no groups.
+      // A peer that does not respond may have failed, is loading or stopping, or has an older version. It gets no groups.
       const response = await this.#request(peer, { leads: this.#leads, groups: [], chosen: [] }).catch(() => undefined)
       if (response !== undefined) loads.set(peer, response.leads)
     }))

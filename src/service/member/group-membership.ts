@@ -1,8 +1,8 @@
 import { changeByHand, Joiner, signJoin, Steward, Strangers } from '../../formation/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
-import { pause, timeLimit } from '../../async/signals.js'
+import { pause } from '../../async/signals.js'
 import { Departures } from './departures.js'
-import { memberPeers, REQUEST_MS } from './namespace-peers.js'
+import { memberPeers } from './namespace-peers.js'
 import { membershipRecords } from '../access/membership-records.js'
 import { allowListOf, policyOf } from '../access/policy-edits.js'
 import { Probation } from '../leader/probation.js'
@@ -240,7 +240,7 @@ export class GroupMembership implements Visited {
    */
   #tellRemoved (peer: string, configurationIndex: number, tries = REMOVED_TRIES): void {
     const { peers, member, node: { clock }, log } = this.init
-    peers.request(peer, { removed: { configurationIndex } }, timeLimit(clock, REQUEST_MS)).catch((error: Error) => {
+    peers.request(peer, { removed: { configurationIndex } }).catch((error: Error) => {
       log('%s could not be told that it was removed: %s', peer, error.message)
       // Its connection may have been closing at that moment.
       if (tries > 1) clock.setTimer(RETRY_REMOVED_MS, () => { if (member.leading) this.#tellRemoved(peer, configurationIndex, tries - 1) })

@@ -1,8 +1,7 @@
 import { Formation } from '../../formation/index.js'
-import { timeLimit } from '../../async/signals.js'
 import { GroupHealth } from './group-health.js'
 import { GroupMembership } from './group-membership.js'
-import { NamespacePeers, REQUEST_MS } from './namespace-peers.js'
+import { NamespacePeers } from './namespace-peers.js'
 import { Access } from '../access/access.js'
 import { encodePolicy, provisionalPolicy } from '../access/policy.js'
 import { editAsLeader } from '../leader/leader-edits.js'
@@ -79,10 +78,10 @@ export class Membership {
       clock,
       random,
       tell: async (peer, faultTolerance) => {
-        await this.peers.request(peer, { groupHealth: { faultTolerance } }, timeLimit(clock, REQUEST_MS))
+        await this.peers.request(peer, { groupHealth: { faultTolerance } })
       },
       ask: async leader => {
-        const { groupHealth } = await this.peers.request(leader, { groupHealth: {} }, timeLimit(clock, REQUEST_MS))
+        const { groupHealth } = await this.peers.request(leader, { groupHealth: {} })
         return groupHealth?.faultTolerance
       }
     })

@@ -127,7 +127,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts {
   }
 
   /** @throws UnknownNamespaceError also if the peer hosts no namespaces at all */
-  async request (peer: string, action: RequestAction, signal: AbortSignal | undefined, timeoutMs = REQUEST_MS): Promise<Response> {
+  async request (peer: string, action: RequestAction, signal?: AbortSignal, timeoutMs = REQUEST_MS): Promise<Response> {
     const { member, node } = this.init
     const { namespace, groupId: clusterId } = member
     try {

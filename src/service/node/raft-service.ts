@@ -11,6 +11,7 @@ import { AddressNotes } from '../peers/address-notes.js'
 import { Client } from '../client/client.js'
 import { ClientFinder } from '../client/client-finder.js'
 import { serve } from '../member/command-handlers.js'
+import { closeNamespaces } from './close-namespaces.js'
 import { CommandStreams } from './command-port.js'
 import { ControlSocket } from './control-socket.js'
 import { guardMuxers } from './guarded-muxers.js'
@@ -147,9 +148,10 @@ class RaftService implements Raft, Startable {
             links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
           }
         })
+      const openings = new TaskLimit(OPENINGS)
       const balancer = engine === undefined || !this.#init.balanceLeaders
         ? undefined
-        : new LeaderBalancer({ clock, random, engine, port, log: components.logger.forComponent('raft:leaders') })
+        : new LeaderBalancer({ clock, random, engine, port, openings, log: components.logger.forComponent('raft:leaders') })
       const node: NodeContext = {
         self: components.peerId,
         components,
@@ -164,7 +166,7 @@ class RaftService implements Raft, Startable {
         groupKeys: links.groupKeys,
         newId: () => randomBytes(8).toString('hex'),
         entryPoints: this.#init.entryPoints,
-        openings: new TaskLimit(OPENINGS),
+        openings,
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),
         memberChecks: new Rounds(clock, MEMBER_CHECK_MS),
@@ -220,8 +222,10 @@ class RaftService implements Raft, Startable {
     // First, or other nodes would hand leadership over to this one while it stops.
     this.running?.balancer?.stop()
     await Promise.all([...this.#clients].map(async client => { await client.close() }))
-    const results = await Promise.allSettled([...this.#hosts.values()].map(async host => { await host.close() }))
-    for (const result of results) if (result.status === 'rejected') this.#log.error('a namespace did not close cleanly: %e', result.reason)
+    if (this.running === undefined) return
+    await closeNamespaces([...this.#hosts.values()], this.running.node.deadlines, error => {
+      this.#log.error('a namespace did not close cleanly: %e', error)
+    })
   }
 
   async stop (): Promise<void> {
