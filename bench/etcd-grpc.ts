@@ -19,6 +19,10 @@ const FRAME_HEADER = 9
  */
 const RECEIVE_WINDOW = 2 ** 30
 
+/** The limits that every peer starts with: of a frame, and of a stream without a window update, less gRPC's header. */
+const MAX_FRAME = 16_384
+const MAX_MESSAGE = 65_535 - 5
+
 const DATA = 0
 const HEADERS = 1
 const RST_STREAM = 3
@@ -76,6 +80,7 @@ export class GrpcChannel {
   get open (): boolean { return this.#closed === undefined }
 
   async call (path: string, message: Uint8Array): Promise<Uint8Array> {
+    if (message.length > MAX_MESSAGE) throw new EtcdError(`This client sends at most ${MAX_MESSAGE} bytes to etcd: choose a smaller --value`)
     return await new Promise((resolve, reject) => {
       if (this.#closed !== undefined) { reject(this.#closed); return }
       const stream = this.#nextStream
@@ -86,7 +91,9 @@ export class GrpcChannel {
       body.writeUInt32BE(message.length, 1)
       body.set(message, 5)
       this.#queue(frame(HEADERS, END_HEADERS, stream, this.#headers.block(path)))
-      this.#sendData(frame(DATA, END_STREAM, stream, body))
+      for (let at = 0; at < body.length; at += MAX_FRAME) {
+        this.#sendData(frame(DATA, at + MAX_FRAME < body.length ? 0 : END_STREAM, stream, body.subarray(at, at + MAX_FRAME)))
+      }
     })
   }
 
