@@ -1,6 +1,6 @@
 import { LeaseNotFoundError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { resolvesWithin } from '../../async/deadlines.js'
-import { MAX_PAGE, PAGE } from './kv-operations.js'
+import { copyOfRow, MAX_PAGE, PAGE } from './kv-operations.js'
 import { EarlyRead } from './early-read.js'
 import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkMessage } from '../api/kv-limits.js'
@@ -71,7 +71,7 @@ export class MemberQueries {
     },
     rowsOf: async (query, options, sender) => {
       const readable = this.init.kv.readable(query, options)
-      const early = new EarlyRead(this.init.kv.state, async state => await this.#rowsOf(query.keys, state))
+      const early = new EarlyRead(this.init.kv.state, async state => await this.#rowsOf(query.keys, state, sender === undefined))
       // While this member serves other peers, it has enough to do.
       if (sender === undefined) early.begin(this.init.node.clock)
       const { kv, index, age } = await readable.finally(() => { early.end() })
@@ -193,7 +193,8 @@ export class MemberQueries {
   }
 
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
-  async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<{ rows: Array<KvRow | undefined>, revision: number }> {
+  /** `copies`: for this node's own program, which may write into the rows. They are made here, while the index is being confirmed. */
+  async #rowsOf (keys: readonly Uint8Array[], kv: KvState, copies: boolean): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { readTurns: turns } = this.init.node
     // Read before the rows: they then include everything up to this revision.
     const { revision } = kv
@@ -204,7 +205,7 @@ export class MemberQueries {
       const row = kv.rowNow(key)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break
-      rows.push(row)
+      rows.push(copies && row !== undefined ? copyOfRow(row) : row)
     }
     return { rows, revision }
   }

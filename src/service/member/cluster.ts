@@ -298,16 +298,12 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 }
 
-/** Copies what the state machine holds, because the caller may write into its answer. */
+/** Copies what the state machine holds, because the caller may write into its answer. The rows of `rowsOf` are copies already. */
 function ownAnswer<K extends QueryType> (type: K, answer: Answer<K>): Answer<K>
 function ownAnswer (type: QueryType, answer: unknown): unknown {
   if (type === 'row') {
     const found = answer as Answer<'row'>
     return found.row === undefined ? found : { ...found, row: copyOfRow(found.row) }
-  }
-  if (type === 'rowsOf') {
-    const found = answer as Answer<'rowsOf'>
-    return { ...found, rows: found.rows.map(row => row === undefined ? undefined : copyOfRow(row)) }
   }
   if (type === 'rows') {
     const found = answer as Answer<'rows'>
