@@ -170,6 +170,9 @@ export class Engine implements GroupHost {
   async #load (group: OpenGroup): Promise<void> {
     const { namespace, storage, machine } = group.init
     const newest = storage.snapshots()[0]
+    if (machine.isInStore !== true && storage.base?.index !== newest?.meta.index) {
+      throw new InvalidArgumentError(`${namespace} has data of the built-in key-value store: join it without the option "machine"`)
+    }
     const applied = await machine.open(newest === undefined ? undefined : { meta: newest.meta, source: () => storage.openSnapshot(newest) })
     try {
       const initial = await storage.initial(applied)

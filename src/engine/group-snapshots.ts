@@ -30,7 +30,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   readonly #host: GroupHost
   /** Index of the newest snapshot or checkpoint. */
   #newest = 0
-  /** Bytes that the next compaction has to copy, estimated by the size of the newest snapshot. */
+  /** Size of that snapshot before compression. 0 for a checkpoint. */
   #newestBytes = 0
   #lastBuildAt = -Infinity
   /** Lowest index of the snapshots that are being sent. */
@@ -56,8 +56,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * Checks after each apply whether a snapshot is due. A group that applies nothing costs nothing.
    *
    * The log must have grown by the size of the newest snapshot, up to a limit. Otherwise, a large state would be written again and again
-   * for a few changes. A state machine that is restored from snapshots replays the rest of the log at each start, so that part stays
-   * shorter.
+   * for a few changes, or for a member whose transfer was interrupted. A state machine that is restored from snapshots replays the rest of
+   * the log at each start, so that part stays shorter.
    */
   considerBuild (): void {
     const { applies, init, storage, limits, machine } = this.#group
@@ -119,7 +119,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   #updateNewest (): void {
     this.#newest = this.storage.base?.index ?? 0
-    this.#newestBytes = this.#group.machine.isInStore === true ? 0 : this.storage.snapshots()[0]?.bytes ?? 0
+    this.#newestBytes = this.storage.snapshots().find(({ meta }) => meta.index === this.#newest)?.bytes ?? 0
   }
 
   /** Returns the newest snapshot, if the log continues from it without a gap. */
@@ -141,7 +141,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   async #saveCheckpoint (): Promise<SnapshotMeta | undefined> {
     const meta = await this.#betweenApplies(async () => this.#appliedAfter(this.#newest))
-    if (meta !== undefined) await this.storage.saveCheckpoint(meta)
+    if (meta === undefined) return undefined
+    // A restart knows no configuration from before the checkpoint, so it must not find an earlier state.
+    await this.#group.machine.flush()
+    await this.storage.saveCheckpoint(meta, { keepFrom: this.#neededAfter() })
     return meta
   }
 

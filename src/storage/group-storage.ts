@@ -195,7 +195,9 @@ class LevelGroupStorage implements GroupStorage {
     return await this.#snapshots.save(meta, source, options)
   }
 
-  async saveCheckpoint (meta: SnapshotMeta): Promise<void> { await this.#snapshots.saveCheckpoint(meta, this.#log.start.index) }
+  async saveCheckpoint (meta: SnapshotMeta, { keepFrom }: { keepFrom: number }): Promise<void> {
+    await this.#snapshots.saveCheckpoint(meta, keepFrom)
+  }
 
   snapshots (): SnapshotManifest[] { return this.#snapshots.list() }
 

@@ -82,12 +82,12 @@ export class Snapshots {
     return (this.#checkpoint?.index ?? 0) > (newest?.index ?? 0) ? this.#checkpoint : newest
   }
 
-  /** Replaces the checkpoint. Deletes the snapshots before `logStart`, because no member could continue from them. */
-  async saveCheckpoint (meta: SnapshotMeta, logStart: number): Promise<void> {
+  /** Replaces the checkpoint, and deletes the snapshots before index `keepFrom`. */
+  async saveCheckpoint (meta: SnapshotMeta, keepFrom: number): Promise<void> {
     const key = this.#keys.checkpoint
     await this.#store.batch([this.#vault.put(key, encodeCheckpoint(key, meta))], { sync: true })
     this.#checkpoint = meta
-    await this.#prune(this.#complete.filter(({ meta: { index } }) => index >= logStart).length)
+    await this.#prune(this.#complete.filter(({ meta: { index } }) => index >= Math.min(keepFrom, meta.index)).length)
   }
 
   /** Keeps a snapshot until the returned function is called. */

@@ -163,9 +163,9 @@ export interface GroupStorage {
   ) => Promise<SnapshotManifest>
   /**
    * Stores a checkpoint, synced: the index, term and configuration of a snapshot, without the state. This is enough to compact the log of a
-   * state machine that is in the store itself. Deletes the snapshots that are older than the start of the log.
+   * state machine that is in the store itself. Deletes older snapshots, unless they are held or have at least index `keepFrom`.
    */
-  saveCheckpoint: (meta: SnapshotMeta) => Promise<void>
+  saveCheckpoint: (meta: SnapshotMeta, options: { keepFrom: number }) => Promise<void>
   /** The newest snapshot or checkpoint. The log may be compacted up to its index. */
   readonly base: SnapshotMeta | undefined
   /** Returns the complete snapshots, newest first. */

@@ -16,12 +16,17 @@ async function open (node: Node, founders: readonly string[]): Promise<Member & 
   return { ...await node.open(NAMESPACE, founders, { hosted: machine, snapshots }), machine }
 }
 
-/** Writes five keys, and waits until the leader's log is empty. */
-async function writeAndCompact (world: World, prefix: string): Promise<void> {
+/** Writes five keys, and waits until a checkpoint is due. */
+async function write (world: World, prefix: string, bytes: number): Promise<void> {
   const { handle } = await world.leader()
-  await world.settle(handle.propose([1, 2, 3, 4, 5].map(i => encodeKvCommand({ type: 'put', key: command(prefix + i), value: command('v') }))))
+  const value = new Uint8Array(bytes)
+  await world.settle(handle.propose([1, 2, 3, 4, 5].map(i => encodeKvCommand({ type: 'put', key: command(prefix + i), value }))))
   await world.pass(2 * snapshots.intervalMs)
-  expect(handle.stats().logBytes).toBe(0)
+}
+
+async function writeAndCompact (world: World, prefix: string, bytes = 1): Promise<void> {
+  await write(world, prefix, bytes)
+  expect((await world.leader()).handle.stats().logBytes).toBe(0)
 }
 
 const countKeys = async (machine: KvMachine): Promise<number> => (await machine.keys(new Uint8Array(0), { limit: 100 })).length
@@ -63,14 +68,30 @@ describe('the log of the built-in KV', () => {
     expect(await countKeys(again.machine)).toBe(10)
   })
 
-  it('keeps a requested snapshot only while the log continues from it', async () => {
+  it('keeps a requested snapshot until the log has grown by its size', async () => {
     const world = new World()
     const { handle, node } = await open(world.add('a'), ['a'])
-    await writeAndCompact(world, 'k')
+    await writeAndCompact(world, 'k', 1_000)
     await world.settle(handle.snapshot())
-    expect(await storedSnapshots(node)).toEqual([7])
-    await writeAndCompact(world, 'l')
-    await writeAndCompact(world, 'm')
+    await write(world, 'l', 1)
+    expect([await storedSnapshots(node), handle.status().firstIndex]).toEqual([[7], 8])
+    await writeAndCompact(world, 'm', 3_000)
     expect(await storedSnapshots(node)).toEqual([])
+  })
+
+  it('gets no checkpoint that is ahead of the stored rows', async () => {
+    const world = new World()
+    const { machine, node } = await open(world.add('a'), ['a'])
+    using flush = vi.spyOn(machine, 'flush').mockReturnValue(new Promise(() => {}))
+    await write(world, 'k', 1)
+    expect(flush).toHaveBeenCalled()
+    expect((await openGroupStorage(node.store, NAMESPACE)).base).toBeUndefined()
+  })
+
+  it('is not taken for damaged if the program brings a state machine of its own by mistake', async () => {
+    const world = new World()
+    await open(world.add('a'), ['a'])
+    await writeAndCompact(world, 'k')
+    await expect(world.add('a', world.crash('a')).open(NAMESPACE, ['a'])).rejects.toThrow('has data of the built-in key-value store')
   })
 })

@@ -54,6 +54,20 @@ export const engine = [
       caughtBy: 'test/engine/snapshots.test.ts'
     },
     {
+      name: 'checkpoint-before-rows',
+      bug: 'A checkpoint is stored before the rows that it stands for',
+      find: 'await this.#group.machine.flush()',
+      replace: '',
+      caughtBy: 'test/engine/checkpoints.test.ts'
+    },
+    {
+      name: 'checkpoint-without-state',
+      bug: 'A state machine that lives in memory gets a checkpoint in place of a snapshot',
+      find: "purpose === 'copy' || this.#group.machine.isInStore !== true",
+      replace: "purpose === 'copy'",
+      caughtBy: 'test/engine/snapshots.test.ts'
+    },
+    {
       name: 'large-entries-are-kept',
       bug: 'A log of few but large entries is never compacted',
       find: 'if (!isWorthwhile && storage.logBytes <= limits.maxLogBytes / 2) return',
