@@ -138,10 +138,19 @@ export function readU64 (bytes: Uint8Array, offset: number): number {
  * Write the result to the store soon, see {@link allocateShared}.
  */
 export function seal (format: number, context: Uint8Array, body: Uint8Array): Uint8Array {
-  const out = allocateShared(5 + body.length)
+  const copy = allocateBody(body.length)
+  copy.set(body)
+  return sealInPlace(format, context, copy)
+}
+
+/** Returns an array to be filled by the caller, with room before it for {@link sealInPlace}. */
+export const allocateBody = (length: number): Uint8Array => allocateShared(5 + length).subarray(5)
+
+/** Like {@link seal}, without a copy. `body` must come from {@link allocateBody}. */
+export function sealInPlace (format: number, context: Uint8Array, body: Uint8Array): Uint8Array {
+  const out = new Uint8Array(body.buffer, body.byteOffset - 5, 5 + body.length)
   out[0] = format
   writeU32(out, 1, crc32(body, crc32(context)))
-  out.set(body, 5)
   return out
 }
 

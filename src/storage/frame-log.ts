@@ -1,8 +1,7 @@
 import { blockHeader, decodeBlock, encodeBlock } from '../raft/block.js'
 import { decodeConfiguration } from '../raft/configuration.js'
-import { Arena } from '../arena.js'
 import { allocateShared, prefixRange } from '../bytes.js'
-import { readU32, readU64, seal, unseal, writeU32 } from './codec.js'
+import { allocateBody, readU32, readU64, sealInPlace, unseal, writeU32 } from './codec.js'
 import { corruptError, decodeStored } from './damage.js'
 import { deleteRange } from './delete-range.js'
 import { decodeLogStart, encodeLogStart } from './records.js'
@@ -42,9 +41,6 @@ function context (key: Uint8Array, previousChecksum: number): Uint8Array {
   writeU32(bytes, key.length, previousChecksum)
   return bytes
 }
-
-/** Holds a block of entries until it is copied into its frame. */
-const blocks = new Arena(2 * 1024 * 1024)
 
 const lastOf = (frame: Frame): number => frame.first + frame.count - 1
 
@@ -137,8 +133,7 @@ export class FrameLog {
     if (truncates) this.#truncate(ops, first)
     const key = this.#keys.frame(first)
     const previousChecksum = this.#lastChecksum
-    const value = seal(FRAME, context(key, previousChecksum), encodeBlock(entries, length => blocks.allocate(length)))
-    blocks.clear()
+    const value = sealInPlace(FRAME, context(key, previousChecksum), encodeBlock(entries, allocateBody))
     ops.push(this.#vault.put(key, value))
     const end = this.#end + value.length
     this.#frames.push({ first, count: entries.length, end, checksum: readU32(value, 1), previousChecksum, landed: false })

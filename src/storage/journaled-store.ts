@@ -1,3 +1,4 @@
+import { Arena } from '../arena.js'
 import { ClosedError, StoreCorruptError } from '../errors.js'
 import { concat, copyOf, isBefore } from '../bytes.js'
 import { checkOps } from './check-ops.js'
@@ -44,6 +45,8 @@ export class JournaledStore implements OrderedStore {
   readonly #listeners: Array<(error: Error) => void> = []
   #failure: Error | undefined
   #queue: Waiting[] = []
+  /** Holds the operations of a batch that has found the queue empty, as nearly all do. */
+  readonly #firstBatch = new Arena(8 * 1024 * 1024)
   /** Number of batches at the front of the queue whose operations LevelDB has got. */
   #handedOver = 0
   /** Callers that wait until replaced values are erased, and those for whom it has begun. */
@@ -86,7 +89,7 @@ export class JournaledStore implements OrderedStore {
       // Operations that LevelDB will get with a split batch must not be overtaken.
       if (logs.length === 0 && !this.#queue.slice(this.#handedOver).some(isSplit)) return this.level.batch(ops, options)
       // Copied, because the caller may use its buffers again.
-      return this.#queued({ journal: encodeOps(logs), level: ops.filter(({ key }) => !isOfLog(key)).map(copyOp) })
+      return this.#queued({ journal: this.#encode(logs), level: ops.filter(({ key }) => !isOfLog(key)).map(copyOp) })
     } catch (error) {
       return Promise.reject(error as Error)
     }
@@ -150,6 +153,12 @@ export class JournaledStore implements OrderedStore {
     await this.#writing
     await this.level.close()
     await this.journal.close()
+  }
+
+  #encode (ops: readonly StoreOp[]): Uint8Array {
+    if (this.#queue.length > 0) return encodeOps(ops)
+    this.#firstBatch.clear()
+    return encodeOps(ops, length => this.#firstBatch.allocate(length))
   }
 
   /** Returns pages of a range that has only keys of logs. */

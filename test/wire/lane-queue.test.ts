@@ -129,3 +129,20 @@ describe('LaneQueue', () => {
     expect(q.push(group(1), from, to, { type: 'install-snapshot', from, to, term: 1, meta })).toBe(false)
   })
 })
+
+describe('large appends', () => {
+  it('travel in frames of about 256 KiB, which stay intact while later ones are encoded', () => {
+    const { queue: q } = queue(16 << 20, 8 << 20)
+    const groups = [group(0), group(1)]
+    const sent = [100_000, 100_000, 1_000_000, 20_000, 20_000].map((bytes, i) => {
+      const message = append(bytes, i + 1)
+      if (message.type === 'append') message.entries[0].data.fill(i + 1)
+      q.push(groups[i % 2], from, to, message)
+      return message
+    })
+    const frames = takeAll(q)
+    expect(frames.map(frame => messagesOf([frame]).length)).toEqual([3, 1, 1])
+    const dataOf = (message: Message): string => message.type === 'append' ? Buffer.from(message.entries[0].data).toString('latin1') : ''
+    expect(messagesOf(frames).map(({ message }) => sent.map(dataOf).indexOf(dataOf(message)))).toEqual([0, 1, 3, 2, 4])
+  })
+})

@@ -40,7 +40,7 @@ export class Journal {
   #used: JournalFile[] = []
   /** Files that can begin another life, the longest free first. */
   #free: JournalFile[] = []
-  readonly #buffers = new Arena(4 * 1024 * 1024)
+  readonly #buffers = new Arena(8 * 1024 * 1024)
   #lastRecord = 0
   /** How far the oldest file was cleared. */
   #cleared = FILE_HEADER

@@ -25,12 +25,12 @@ export interface StoredOp {
 
 const aligned = (size: number): number => Math.ceil(size / ALIGNMENT) * ALIGNMENT
 
-/** Encodes operations, which copies them. */
-export function encodeOps (ops: readonly StoreOp[]): Uint8Array {
+/** Encodes operations, which copies them into an array that `allocate` returns. */
+export function encodeOps (ops: readonly StoreOp[], allocate = allocateShared): Uint8Array {
   // Reading the value may seal it, and must happen once.
   const values = ops.map(op => op.type === 'put' ? op.value : undefined)
   const sizes = ops.map(({ key }, i) => aligned(OP_HEADER + key.length + (values[i]?.length ?? 0)))
-  const out = allocateShared(sizes.reduce((sum, size) => sum + size, 0)).fill(0)
+  const out = allocate(sizes.reduce((sum, size) => sum + size, 0)).fill(0)
   let at = 0
   for (const [i, { key }] of ops.entries()) {
     const value = values[i]

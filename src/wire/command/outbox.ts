@@ -1,4 +1,5 @@
 import { asError } from '../../errors.js'
+import { GATHERED_FRAME_BYTES } from '../stream/frames.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 
 export interface OutboxInit<T> {
@@ -49,23 +50,17 @@ export class Outbox<T> {
   flush (): void {
     const framed = this.framed()
     while (this.#items.length > 0 && framed?.writable === true) {
-      const sent: T[] = []
-      const frames: Uint8Array[] = []
-      // Send about one full frame at a time, because the stream keeps a copy of everything until the peer has read it.
-      for (let total = 0; this.#items.length > 0 && total < this.init.maxFrameBytes;) {
-        const { items, size } = this.#takeFrame()
-        try {
-          frames.push(this.init.encode(items))
-        } catch (err) {
-          // An invalid item, which is a bug in its creator. Nothing here can tell which item it is, so close the stream with the error.
-          framed.abort(asError(err))
-          return
-        }
-        total += size
-        for (const i of items) sent.push(i)
+      const items = this.#takeFrame()
+      let frame: Uint8Array
+      try {
+        frame = this.init.encode(items)
+      } catch (err) {
+        // An invalid item, which is a bug in its creator. Nothing here can tell which item it is, so close the stream with the error.
+        framed.abort(asError(err))
+        return
       }
-      if (!framed.send(frames)) return
-      this.init.onSent?.(sent)
+      if (!framed.send([frame])) return
+      this.init.onSent?.(items)
     }
   }
 
@@ -76,18 +71,19 @@ export class Outbox<T> {
     this.#queued = 0
   }
 
-  #takeFrame (): { items: T[], size: number } {
+  #takeFrame (): T[] {
+    const maxBytes = Math.min(this.init.maxFrameBytes, GATHERED_FRAME_BYTES)
     let count = 0
     let size = 0
     while (count < this.#items.length && count < MAX_FRAME_ITEMS) {
       const next = this.#sizes[count]
-      if (count > 0 && size + next > this.init.maxFrameBytes) break
+      if (count > 0 && size + next > maxBytes) break
       size += next
       count++
     }
     this.#queued -= size
     this.#sizes.splice(0, count)
-    return { items: this.#items.splice(0, count), size }
+    return this.#items.splice(0, count)
   }
 }
 

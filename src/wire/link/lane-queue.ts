@@ -1,6 +1,8 @@
 import { BATCH_OVERHEAD, BOX_OVERHEAD, MAX_BATCHES, encodeBatches } from './link-frames.js'
 import { encodeGroupMessages, MAX_GROUP_MESSAGES, messageBytesBound } from './messages.js'
+import { Arena } from '../../arena.js'
 import { asError } from '../../errors.js'
+import { GATHERED_FRAME_BYTES, LARGE_FRAME_BYTES } from '../stream/frames.js'
 import type { GroupKeys, SealedGroup } from './group-keys.js'
 import type { Batch } from './link-frames.js'
 import type { LinkSeal } from './link-seal.js'
@@ -16,6 +18,9 @@ interface Pending {
   readonly group: SealedGroup | undefined
   bytes: number
 }
+
+/** Holds the bodies of large batches until they are copied into their frame. */
+const bodies = new Arena(3 * 1024 * 1024)
 
 /**
  * The messages that wait for one lane to one peer, grouped by group. If there are too many bytes, new messages are dropped, which Raft
@@ -50,7 +55,7 @@ export class LaneQueue {
     let batch = this.#open.get(clusterId)
     // Each batch fits in a frame, so batches never have to be split.
     const isFull = batch !== undefined &&
-      (batch.bytes + size + 2 * MAX_OVERHEAD > this.maxFrameBytes || batch.messages.length >= MAX_GROUP_MESSAGES)
+      (batch.bytes + size + 2 * MAX_OVERHEAD > this.#gatheredBytes || batch.messages.length >= MAX_GROUP_MESSAGES)
     if (batch === undefined || batch.from !== from || batch.to !== to || isFull) {
       const group = this.groups.sealed(clusterId)
       batch = { clusterId, from, to, messages: [], group, bytes: overhead(group) }
@@ -68,6 +73,7 @@ export class LaneQueue {
    * sealed stay in the queue.
    */
   takeFrame (seal?: LinkSeal): Uint8Array | undefined {
+    bodies.clear()
     const packed = new FramePacker()
     const held: Pending[] = []
     let size = 0
@@ -75,7 +81,7 @@ export class LaneQueue {
     for (const p of this.#pending) {
       if (p.group === undefined || seal !== undefined) {
         // This uses the upper bound of each size, so that each body is encoded only once.
-        if (packed.count > 0 && (size + p.bytes > this.maxFrameBytes || packed.count >= MAX_BATCHES)) break
+        if (packed.count > 0 && (size + p.bytes > this.#gatheredBytes || packed.count >= MAX_BATCHES)) break
         if (this.#pack(p, packed)) size += p.bytes
         this.#queued -= p.bytes - overhead(p.group)
         if (this.#open.get(p.clusterId) === p) this.#open.delete(p.clusterId)
@@ -109,9 +115,12 @@ export class LaneQueue {
     return dropped
   }
 
+  get #gatheredBytes (): number { return Math.min(this.maxFrameBytes, GATHERED_FRAME_BYTES) }
+
   #pack (p: Pending, packed: FramePacker): boolean {
     try {
-      packed.add(p.group, { clusterId: p.clusterId, body: encodeGroupMessages(p.from, p.to, p.messages) })
+      const into = p.bytes < LARGE_FRAME_BYTES ? undefined : bodies.allocate(p.bytes)
+      packed.add(p.group, { clusterId: p.clusterId, body: encodeGroupMessages(p.from, p.to, p.messages, into) })
       return true
     } catch (err) {
       this.onUnencodable(asError(err), p.messages.length)

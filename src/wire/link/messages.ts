@@ -49,16 +49,20 @@ const byKind = new Map<number, WireType>(Object.entries(kinds).map(([type, kind]
 
 const noBytes = new Uint8Array(0)
 /** Holds blocks of entries until they are copied into their frame. */
-const blocks = new Arena(2 * 1024 * 1024)
+const blocks = new Arena(3 * 1024 * 1024)
 
-/** Encodes the messages of one member to another as the body of a GroupBatch. Throws if a message cannot be sent. */
-export function encodeGroupMessages (from: MemberId, to: MemberId, messages: readonly Message[]): Uint8Array {
+/**
+ * Encodes the messages of one member to another as the body of a GroupBatch. Throws if a message cannot be sent.
+ *
+ * @param into - see {@link encodeFrame}
+ */
+export function encodeGroupMessages (from: MemberId, to: MemberId, messages: readonly Message[], into?: Uint8Array): Uint8Array {
   blocks.clear()
   return encodeFrame(GroupMessages.codec(), {
     fromIncarnation: incarnationOf(from),
     toIncarnation: incarnationOf(to),
     messages: messages.map(toWire)
-  })
+  }, into)
 }
 
 /** Returns the most bytes that a message can take on the wire, without encoding it. */

@@ -68,7 +68,7 @@ export class OutLane {
     this.#framed = framed
     this.#via = connection
     this.#salt = this.init.salt()
-    this.#write([encodeHello(this.lane, MAJOR, MINOR, this.#salt)])
+    this.#write(encodeHello(this.lane, MAJOR, MINOR, this.#salt))
     this.flush()
   }
 
@@ -92,16 +92,9 @@ export class OutLane {
   /** Sends everything that is queued, unless the stream's buffer is full. Then the stream's `drain` event calls this again. */
   flush (): void {
     while (this.#framed?.writable === true) {
-      const frames: Uint8Array[] = []
-      // Send about one full frame at a time, because the stream keeps a copy of everything in its buffer.
-      for (let size = 0; size < this.init.maxFrameBytes;) {
-        const frame = this.#queue.takeFrame(this.#seal)
-        if (frame === undefined) break
-        frames.push(frame)
-        size += frame.byteLength
-      }
-      if (frames.length === 0) return
-      this.#write(frames)
+      const frame = this.#queue.takeFrame(this.#seal)
+      if (frame === undefined) return
+      this.#write(frame)
     }
   }
 
@@ -110,7 +103,7 @@ export class OutLane {
    * would arrive much too late.
    */
   pingIfIdle (idleMs: number, holding: boolean): void {
-    if (this.#framed?.writable === true && this.init.clock.now() - this.#lastSent >= idleMs) this.#write([encodePing(holding)])
+    if (this.#framed?.writable === true && this.init.clock.now() - this.#lastSent >= idleMs) this.#write(encodePing(holding))
   }
 
   /** Closes the stream, and drops the queued messages. */
@@ -142,13 +135,13 @@ export class OutLane {
 
   get #peerCannotSeal (): boolean { return this.#framed !== undefined && this.init.clock.now() - this.#attachedAt > SALT_TIMEOUT_MS }
 
-  #write (frames: Uint8Array[]): void {
+  #write (frame: Uint8Array): void {
     const framed = this.#framed
     if (framed === undefined) return
-    if (!framed.send(frames)) return
+    if (!framed.send([frame])) return
     this.#lastSent = this.init.clock.now()
     this.init.counters.sends++
-    this.init.counters.framesOut += frames.length
-    for (const f of frames) this.init.counters.bytesOut += f.byteLength
+    this.init.counters.framesOut++
+    this.init.counters.bytesOut += frame.byteLength
   }
 }

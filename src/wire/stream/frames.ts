@@ -5,8 +5,14 @@ import { MalformedFrameError } from '../../errors.js'
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
 
+/**
+ * Size up to which messages are gathered into one frame and one send. A larger message travels alone. The receiver can then keep it without
+ * a copy, and work on it while the next one is on its way.
+ */
+export const GATHERED_FRAME_BYTES = 256 * 1024
+
 /** Size from which copying a frame costs more than the queues that a list has to pass. */
-const LARGE_FRAME_BYTES = 12 * 1024
+export const LARGE_FRAME_BYTES = 12 * 1024
 
 // 4 bytes can encode lengths up to 2^28 - 1, which is more than any frame may have.
 const MAX_PREFIX_BYTES = 4

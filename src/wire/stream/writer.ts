@@ -10,18 +10,25 @@ import type { Codec, Writer } from 'protons-runtime'
  *
  * The result is a view of a buffer that other frames use too, because allocating a buffer costs more than encoding a small frame. So send
  * or copy it soon: a frame that is kept also keeps the others in memory.
+ *
+ * @param into - memory for the result, which is used if it is large enough
  */
-export function encodeFrame<T> (codec: Codec<T>, message: T): Uint8Array {
-  const writer = idle ?? new FrameWriter()
+export function encodeFrame<T> (codec: Codec<T>, message: T, into?: Uint8Array): Uint8Array {
+  if (into !== undefined) return encodeWith(new FrameWriter(Buffer.from(into.buffer, into.byteOffset, into.byteLength)), codec, message)
+  const writer = idle ?? new FrameWriter(NO_BUFFER)
   idle = undefined
   try {
-    // FrameWriter has only the methods that the generated code calls. A test compares its result with the library's for every message.
-    codec.encode(message, writer as unknown as Writer, { lengthDelimited: false })
-    return writer.finish()
+    return encodeWith(writer, codec, message)
   } finally {
     writer.reset()
     idle = writer
   }
+}
+
+function encodeWith<T> (writer: FrameWriter, codec: Codec<T>, message: T): Uint8Array {
+  // FrameWriter has only the methods that the generated code calls. A test compares its result with the library's for every message.
+  codec.encode(message, writer as unknown as Writer, { lengthDelimited: false })
+  return writer.finish()
 }
 
 /** Size of the buffer that frames share. Longer frames get one of their own. */
@@ -31,12 +38,14 @@ const TAIL_BYTES = 256
 const NO_BUFFER = Buffer.alloc(0)
 
 class FrameWriter {
-  #buf = NO_BUFFER
+  #buf: Buffer
   /** Where the present frame begins. The frames before it are in use, and must not be changed. */
   #start = 0
   #pos = 0
   /** Positions of the lengths of the nested messages that are being written, from `#start`. */
   readonly #forks: number[] = []
+
+  constructor (buffer: Buffer) { this.#buf = buffer }
 
   uint32 (value: number): this {
     this.#reserve(5)
@@ -109,7 +118,7 @@ class FrameWriter {
   }
 
   finish (): Uint8Array {
-    const frame = new Uint8Array(this.#buf.buffer, this.#start, this.#pos - this.#start)
+    const frame = new Uint8Array(this.#buf.buffer, this.#buf.byteOffset + this.#start, this.#pos - this.#start)
     this.#start = this.#pos
     return frame
   }
