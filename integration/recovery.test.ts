@@ -221,3 +221,31 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
     }
   })
 })
+
+describe('an encrypted group that has a checkpoint and no snapshot', () => {
+  it('can be recovered, and gives its keys to a new member', async () => {
+    const encryptionKey = generateEncryptionKey()
+    const node = await start('a')
+    const three = [node, await start('b', 0, [node]), await start('c', 0, [node])]
+    const options: JoinOptions = { encryptionKey, bootstrap: { mode: 'expect', expect: 3 }, snapshots: { interval: 10, threshold: 1, trailing: 0 } }
+    const [cluster] = await Promise.all(three.map(async each => await each.join(NS, options)))
+    await cluster.waitForLeader(soon())
+    const { revision } = await cluster.set('key', 'value')
+    await cluster.barrier(soon())
+    await expect.poll(async () => {
+      // A leader keeps the entries that a follower lacks, until its next checkpoint.
+      await cluster.set('more', 'value')
+      return cluster.stats().firstIndex
+    }, { timeout: 60_000 }).toBeGreaterThan(3)
+    await Promise.all(three.map(stop))
+    await recoverGroup({ dataDir: join(directory, 'a'), namespace: NS, keys: new KeyRing(encryptionKey), confirm: async () => true })
+    const survivor = await start('a')
+    const recovered = await survivor.join(NS, { ...alone, encryptionKey })
+    await recovered.waitForLeader(soon())
+    // Only the built-in KV jumps ahead, so it was recognized.
+    expect((await recovered.set('other', 'value')).revision).toBeGreaterThan(revision + 1_000)
+    const joined = await (await start('new', 0, [survivor])).join(NS, { preset: 'local', encryptionKey })
+    await expect.poll(() => joined.stats().snapshotsInstalled, { timeout: 60_000 }).toBe(1)
+    expect(await joined.getText('key', { consistency: 'stale' })).toBe('value')
+  })
+})
