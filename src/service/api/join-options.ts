@@ -63,6 +63,8 @@ export interface LimitOptions {
 /**
  * When to take snapshots of the state, which allow the log before them to be deleted. The log must also have grown by the size of the last
  * snapshot (at most 1 GiB), so that a large state is not written again for a few changes. After some 256 MiB, a snapshot is taken at once.
+ *
+ * The built-in KV is on disk already. It only records a checkpoint then, and copies its state when a member or a backup needs it.
  */
 export interface SnapshotOptions {
   /** Time in ms between two checks whether a snapshot is due. Default 120,000. */
@@ -74,7 +76,7 @@ export interface SnapshotOptions {
    * snapshot. Default 10,240.
    */
   trailing?: number | undefined
-  /** Number of snapshots to keep. Default 3. */
+  /** Maximum number of snapshots to keep. Default 3. */
   retain?: number | undefined
 }
 

@@ -90,7 +90,7 @@ export interface ClusterStats {
   readonly elections: number
   /** Number of times that this member got a new leader. */
   readonly leaderChanges: number
-  /** Number of snapshots that this member has taken of its state. */
+  /** Number of snapshots that this member has taken of its state. Checkpoints of the built-in KV count too. */
   readonly snapshotsTaken: number
   /** Number of snapshots that this member has received, because it was too far behind to catch up from the log. */
   readonly snapshotsInstalled: number
