@@ -1,6 +1,6 @@
 /** A first-in first-out queue. Its `shift` is fast for any length, while that of an array moves all other items. */
 export class Fifo<T> {
-  #items: T[] = []
+  #items: Array<T | undefined> = []
   #head = 0
 
   get length (): number { return this.#items.length - this.#head }
@@ -11,7 +11,9 @@ export class Fifo<T> {
 
   shift (): T | undefined {
     if (this.length === 0) return undefined
-    const item = this.#items[this.#head++]
+    const item = this.#items[this.#head]
+    // A queue that is never empty would keep its last thousand items in memory.
+    this.#items[this.#head++] = undefined
     if (this.#head > 1024 && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head)
       this.#head = 0
@@ -27,6 +29,6 @@ export class Fifo<T> {
     const items = this.#head === 0 ? this.#items : this.#items.slice(this.#head)
     this.#items = []
     this.#head = 0
-    return items
+    return items as T[]
   }
 }
