@@ -1,3 +1,4 @@
+import { KeyChange } from './applied-change.js'
 import { decodeBundle, encodeBundle, isBundle } from './bundle.js'
 import { CommandView, RangeNotLoaded } from './command-view.js'
 import { DirectView } from './direct-view.js'
@@ -165,11 +166,10 @@ export class ApplyRun implements MetadataState {
   #runOnKey (command: KvCommand, context: CommandContext): Uint8Array {
     const view = this.#direct
     const result = runAndEncode(view, command, context)
-    if (view.writes === 0) return result
-    view.writes = 0
+    if (view.event === undefined) return result
     this.#state.revision = context.revision
-    this.#changed({ revision: context.revision, events: view.events })
-    view.events = []
+    this.#changed(new KeyChange(context.revision, view.event))
+    view.event = undefined
     return result
   }
 

@@ -1,3 +1,4 @@
+import { DeleteEvent, PutEvent } from './applied-change.js'
 import { cellName } from './overlay.js'
 import type { BaseState } from './command-view.js'
 import type { Cell } from './overlay.js'
@@ -11,7 +12,8 @@ export interface MetadataState extends BaseState { rowMetadata: (name: string, k
  * change anything, and read no ranges, so nothing must ever be undone. Most commands are of this kind.
  */
 export class DirectView implements View {
-  events: KvEvent[] = []
+  /** The change of the last command that has written a row. */
+  event: KvEvent | undefined
   writes = 0
   readonly #base: MetadataState
   readonly #set: (name: string, cell: Cell) => void
@@ -36,13 +38,13 @@ export class DirectView implements View {
   putRow (row: KvRow): void {
     this.#set(this.#nameOf(row.key), { table: 'row', key: row.key, row })
     this.writes++
-    this.events.push({ type: 'put', row })
+    this.event = new PutEvent(row)
   }
 
   deleteRow (key: Uint8Array): void {
     this.#set(this.#nameOf(key), { table: 'row', key })
     this.writes++
-    this.events.push({ type: 'delete', key })
+    this.event = new DeleteEvent(key)
   }
 
   record (table: RecordTable, key: Uint8Array): Uint8Array | undefined { return this.#base.cell(cellName(table, key), table, key)?.value }

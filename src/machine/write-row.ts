@@ -1,3 +1,4 @@
+import { WrittenRow } from './applied-change.js'
 import { attach, detach } from './leases.js'
 import type { CommandContext, KvOp, RefusalReason, View } from './kv-types.js'
 
@@ -13,7 +14,7 @@ export function putKey (
     if (held !== 0) detach(view, held, key)
   }
   const { createRevision, version } = before ?? { createRevision: revision, version: 0 }
-  view.putRow({ key, value, createRevision, modRevision: revision, version: version + 1, lease, modTime: time })
+  view.putRow(new WrittenRow(key, value, createRevision, revision, version + 1, lease, time))
   return undefined
 }
 

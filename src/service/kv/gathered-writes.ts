@@ -8,7 +8,10 @@ import type { ProposeOptions } from './handle.js'
 import type { Clock } from '../../async/clock.js'
 import type { Proposed } from '../protocol/proposed.js'
 
-interface Write { readonly what: string, readonly command: Uint8Array }
+/** A class, because V8 may decide to allocate the objects of a literal in its old generation (see decision 21). */
+class Write {
+  constructor (readonly what: string, readonly command: Uint8Array) {}
+}
 
 export interface GatheredWritesInit {
   readonly namespace: string
@@ -45,7 +48,7 @@ export class GatheredWrites {
 
   propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, alone }: ProposeOptions = {}): Promise<Proposed> {
     const isPlain = timeoutMs === undefined && forward === undefined
-    return this.#gatherer.call({ what, command }, {
+    return this.#gatherer.call(new Write(what, command), {
       kind: alone === true ? `alone ${++this.#alone}` : isPlain ? '' : `${timeoutMs} ${forward}`,
       options: isPlain ? PLAIN : { timeoutMs, forward },
       size: command.byteLength + LENGTH_BYTES,

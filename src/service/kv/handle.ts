@@ -40,7 +40,7 @@ import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
 import type { Clock } from '../../async/clock.js'
-import type { KvCommand, TxnCommand } from '../../machine/kv-types.js'
+import type { TxnCommand } from '../../machine/kv-types.js'
 import type { AbortOptions } from '../../async/signals.js'
 
 /** The parts of the node that a handle uses. */
@@ -95,8 +95,16 @@ export abstract class KvHandle implements KeyValue, Recipes {
   #madeLeases: KeptLeases | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
+    return await this.#set(key, value, options)
+  }
+
+  /** Not async, so that the command's objects are not kept while the write is under way (see decision 21). */
+  #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    if (command.type !== 'txn') return await this.#write('set', command, options)
+    return command.type === 'txn' ? this.#setIf(key, command, options) : this.#write('set', encode(command), options)
+  }
+
+  async #setIf (key: Key, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
     const done = await this.#transact('set', command, options)
     checkHeld(done, toKey(key), options?.version)
     return { revision: done.revision }
@@ -119,7 +127,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async batch (operations: readonly BatchOperation[], options?: WriteOptions): Promise<Written> {
     checkWrite(options, 'batch')
-    return await this.#write('batch', toBatch(operations), options)
+    return await this.#write('batch', encode(toBatch(operations)), options)
   }
 
   async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
@@ -131,7 +139,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async compact (revision: number, options?: WriteOptions): Promise<Written> {
     checkWrite(options, 'compact')
-    return await this.#write('compact', toCompact(revision), options)
+    return await this.#write('compact', encode(toCompact(revision)), options)
   }
 
   async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
@@ -254,8 +262,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     }
   }
 
-  async #write (what: string, command: KvCommand, options: WriteOptions | undefined): Promise<Written> {
-    const { result } = await this.propose(what, encode(command), options)
+  async #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
+    const { result } = await this.propose(what, command, options)
     return { revision: readResultOf('written', result).revision }
   }
 

@@ -1,0 +1,33 @@
+/**
+ * The objects that each applied write creates. They stay alive until its whole bundle is applied.
+ *
+ * They are classes, because V8 watches object literals. If most objects of a literal survive one collection, V8 allocates all later ones in
+ * its old generation. That happens by chance in the middle of a large bundle, and the node then needs 80 MB more.
+ */
+import type { KvChange, KvEvent, KvRow } from './kv-types.js'
+
+export class WrittenRow implements KvRow {
+  constructor (
+    readonly key: Uint8Array, readonly value: Uint8Array, readonly createRevision: number, readonly modRevision: number,
+    readonly version: number, readonly lease: number, readonly modTime: number | undefined
+  ) {}
+}
+
+export class PutEvent {
+  readonly type = 'put'
+
+  constructor (readonly row: KvRow) {}
+}
+
+export class DeleteEvent {
+  readonly type = 'delete'
+
+  constructor (readonly key: Uint8Array) {}
+}
+
+/** The change of a single key. */
+export class KeyChange implements KvChange {
+  readonly events: readonly KvEvent[]
+
+  constructor (readonly revision: number, event: KvEvent) { this.events = Array.of(event) }
+}
