@@ -1,6 +1,8 @@
 import fc from 'fast-check'
+import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../src/errors.js'
+import { handOver } from '../../src/free.js'
 import { FrameDecoder, encodedLengthBytes, joinFrames, packFrames } from '../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */
@@ -15,6 +17,23 @@ function read (bytes: Uint8Array, cuts: readonly number[], max = 1 << 20): Uint8
   }
   return frames
 }
+
+describe('parts of a frame that were handed over', () => {
+  const sent = [new Uint8Array(100).fill(1), new Uint8Array(29_896).fill(2)]
+  const threeParts = (): Uint8Array[] => [0, 10_000, 20_000].map(at => handOver(joinFrames(sent).slice(at, at + 10_000)))
+
+  it('are freed, unless another frame is a view of them', () => {
+    const [decoder, parts] = [new FrameDecoder(1 << 20), threeParts()]
+    expect(parts.flatMap(part => [...decoder.decode(part)])).toEqual(sent)
+    expect(parts.map(part => part.length)).toEqual([10_000, 0, 0])
+  })
+
+  it('are kept if they came in a list', () => {
+    const [decoder, parts] = [new FrameDecoder(1 << 20), threeParts()]
+    expect(parts.flatMap(part => [...decoder.decode(new Uint8ArrayList(part))])).toEqual(sent)
+    expect(parts.map(part => part.length)).toEqual([10_000, 10_000, 10_000])
+  })
+})
 
 describe('frames', () => {
   it('are decoded from pieces of any size', () => {

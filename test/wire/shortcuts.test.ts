@@ -1,4 +1,6 @@
 import '../../src/polyfill.js'
+import { randomBytes } from 'node:crypto'
+import { Socket } from 'node:net'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddrConnectionPair } from '@libp2p/utils'
@@ -7,6 +9,7 @@ import { describe, expect, it } from 'vitest'
 import { FramedStream } from '../../src/wire/stream/framed-stream.js'
 import { addNoiseShortcuts } from '../../src/wire/stream/noise-shortcuts.js'
 import { addReadShortcut, addSendShortcut } from '../../src/wire/stream/shortcuts.js'
+import { freeWhenEncrypted } from '../../src/wire/stream/spent-frames.js'
 import { tunedNoise, tunedYamux } from '../../src/wire/stream/tuning.js'
 import { addYamuxShortcuts } from '../../src/wire/stream/yamux-shortcuts.js'
 import type { MultiaddrConnection, Stream, StreamMuxer } from '@libp2p/interface'
@@ -99,7 +102,7 @@ describe('shortcuts are not added', () => {
 interface End { readonly connection: MultiaddrConnection, readonly muxer: StreamMuxer }
 
 /** Connects two ends with tuned noise and yamux. `cut` splits what the second one receives. */
-async function connect (cut: (data: Uint8Array) => Uint8Array[]): Promise<[End, End]> {
+async function connect (cut: (data: Uint8Array) => Iterable<Uint8Array>): Promise<[End, End]> {
   const keys = await Promise.all([generateKeyPair('Ed25519'), generateKeyPair('Ed25519')])
   const [a, b] = multiaddrConnectionPair()
   const [noiseA, noiseB] = keys.map(privateKey => tunedNoise()({
@@ -149,4 +152,77 @@ describe('tuned noise and yamux', () => {
     }))
     a.connection.abort(new Error('the test has ended'))
   })
+
+  it('queue at most one frame of a writer that waits until the stream is writable', async () => {
+    const [frame, count] = [new Uint8Array(1 << 20), 20]
+    const [a, b] = await connect(data => [data])
+    let [sent, received, mostQueued] = [0, 0, 0]
+    const done = new Promise<void>(resolve => {
+      const onFrame = (): void => { if (++received === count) resolve() }
+      b.muxer.addEventListener('stream', ({ detail }) => new FramedStream(detail, { onFrame }))
+    })
+    const write = (): void => {
+      for (; sent < count && sender.writable; sent++) sender.send([frame])
+      mostQueued = Math.max(mostQueued, sender.stream.writeBufferLength)
+    }
+    const sender = new FramedStream(await a.muxer.createStream() as Stream, { onFrame: () => {}, onDrain: write })
+    write()
+    await done
+    expect(mostQueued).toBeLessThan(1.1 * frame.length)
+    a.connection.abort(new Error('the test has ended'))
+  })
+
+  it('free large buffers, and none that a received frame still needs', async () => {
+    let cuts = [{ size: 1, skipsShortcut: false }]
+    const pieces: Uint8Array[] = []
+    const secondReader = (): void => {}
+    const [a, b]: End[] = await connect(function * (data) {
+      for (let at = 0; at < data.byteLength;) {
+        const { size, skipsShortcut } = cuts[pieces.length % cuts.length]
+        pieces.push(new Uint8Array(data.subarray(at, at += size)))
+        if (skipsShortcut) b.connection.addEventListener('message', secondReader)
+        yield pieces[pieces.length - 1]
+        b.connection.removeEventListener('message', secondReader)
+      }
+    })
+    Object.assign(b.connection, { socket: new Socket().on('data', () => {}) })
+    gatherSends(a.connection)
+    const received: Uint8Array[] = []
+    let arrived = (): void => {}
+    const accepted = new Promise<FramedStream>(resolve => {
+      b.muxer.addEventListener('stream', ({ detail }) => {
+        resolve(new FramedStream(detail, { onFrame: frame => { received.push(frame); arrived() } }))
+      })
+    })
+    const sender = new FramedStream(await a.muxer.createStream() as Stream, { onFrame: () => {} })
+    await accepted
+    const sizes = fc.array(fc.constantFrom(1, 500, 9_000, 30_000, 70_000, 300_000), { minLength: 1, maxLength: 8 })
+    const cut = fc.record({ size: fc.constantFrom(1, 600, 9_000, 20_000, 65_536), skipsShortcut: fc.boolean() })
+    await fc.assert(fc.asyncProperty(sizes, fc.array(cut, { maxLength: 3 }), async (sizes, someCuts) => {
+      cuts = [...someCuts, { size: 40_000, skipsShortcut: false }]
+      received.length = 0
+      const contents = sizes.map(size => randomBytes(size))
+      const frames = contents.map(content => new Uint8Array(content))
+      const done = new Promise<void>(resolve => { arrived = () => { if (received.length === frames.length) resolve() } })
+      for (const frame of frames) {
+        freeWhenEncrypted(frame)
+        sender.send([frame])
+      }
+      await done
+      expect(received.every((got, i) => contents[i].equals(got))).toBe(true)
+      expect(frames.map(frame => frame.length)).toEqual(sizes.map(size => size < 30_000 ? size : 0))
+    }))
+    expect(pieces.some(piece => piece.length === 0)).toBe(true)
+    a.connection.abort(new Error('the test has ended'))
+  })
 })
+
+/** Joins all that a connection sends in one callback, as a corked socket does. */
+function gatherSends (connection: MultiaddrConnection): void {
+  const { send } = connection
+  const parts: Uint8Array[] = []
+  connection.send = data => {
+    if (parts.push(data.subarray()) === 1) process.nextTick(() => send.call(connection, Buffer.concat(parts.splice(0))))
+    return true
+  }
+}

@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
-import { describe, expect, it } from 'vitest'
+import { Uint8ArrayList } from 'uint8arraylist'
+import { describe, expect, it, vi } from 'vitest'
 import { corkSocket, reuseDecoderError, reduceWindowUpdates } from '../../src/wire/stream/tuning.js'
 
 describe('tuning does not change', () => {
@@ -26,24 +27,34 @@ describe('tuning', () => {
   it('sends all data of one callback together', async () => {
     const socket = new Socket()
     const sent: unknown[] = []
-    const connection = {
-      socket,
-      sendData (data: unknown) {
-        sent.push([data, socket.writableCorked])
-        return { sentBytes: 1, canSendMore: true }
-      }
-    }
+    vi.spyOn(socket, 'write').mockImplementation(data => sent.push([data[0], socket.writableCorked]) < 3)
+    const connection = { socket, sendData: vi.fn() }
+    const send = (...parts: number[]): unknown => connection.sendData(new Uint8ArrayList(...parts.map(byte => Uint8Array.of(byte))))
     expect(corkSocket(connection)).toBe(true)
     // Node's default of 16 KiB would split the data.
     expect(socket.writableHighWaterMark).toBe(1024 * 1024)
-    expect(connection.sendData('a')).toEqual({ sentBytes: 1, canSendMore: true })
-    connection.sendData('b')
+    expect(send(1)).toEqual({ sentBytes: 1, canSendMore: true })
+    send(2)
     // The socket is corked once for both, so that one uncork is enough.
-    expect(sent).toEqual([['a', 1], ['b', 1]])
+    expect(sent).toEqual([[1, 1], [2, 1]])
     await new Promise<void>(resolve => { process.nextTick(resolve) })
     expect(socket.writableCorked).toBe(0)
-    connection.sendData('c')
-    expect(sent[2]).toEqual(['c', 1])
+    expect(send(3, 4)).toEqual({ sentBytes: 2, canSendMore: false })
+    expect(sent.slice(2)).toEqual([[3, 1], [4, 1]])
+    socket.destroy()
+  })
+
+  it('frees large data when the socket has written it', () => {
+    const socket = new Socket()
+    const write = vi.spyOn(socket, 'write').mockReturnValue(true)
+    const connection = { socket, sendData: vi.fn() }
+    corkSocket(connection)
+    const data = new Uint8Array(20_000)
+    connection.sendData(new Uint8ArrayList(data))
+    expect(data.length).toBe(20_000)
+    const onWritten = write.mock.calls[0][1] as unknown as () => void
+    onWritten()
+    expect(data.length).toBe(0)
     socket.destroy()
   })
 

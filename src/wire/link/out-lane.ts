@@ -3,6 +3,8 @@ import { FramedStream } from '../stream/framed-stream.js'
 import { MAJOR, MINOR, encodeHello, encodePing } from './link-frames.js'
 import { LaneQueue } from './lane-queue.js'
 import { LinkSeal } from './link-seal.js'
+import { freeWhenEncrypted } from '../stream/spent-frames.js'
+import { hasOwnBuffer } from '../stream/writer.js'
 import type { GroupKeys } from './group-keys.js'
 import type { LinkCounters } from './link-stats.js'
 import type { Lane } from './link-frames.js'
@@ -138,6 +140,7 @@ export class OutLane {
   #write (frame: Uint8Array): void {
     const framed = this.#framed
     if (framed === undefined) return
+    if (hasOwnBuffer(frame)) freeWhenEncrypted(frame)
     if (!framed.send([frame])) return
     this.#lastSent = this.init.clock.now()
     this.init.counters.sends++

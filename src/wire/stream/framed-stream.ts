@@ -10,7 +10,7 @@ const CLOSE_TIMEOUT_MS = 5_000
 /** The part of a libp2p stream that carries frames. A local socket has it too. */
 export type FrameSource = Pick<Stream,
   'status' | 'writeStatus' | 'writableNeedsDrain' | 'readableEnded' | 'send' | 'closeRead' | 'close' | 'abort' |
-  'addEventListener' | 'removeEventListener'>
+  'writeBufferLength' | 'addEventListener' | 'removeEventListener'>
 
 export interface FramedStreamInit {
   /** Called with each frame, which may be a view of a socket's buffer. If it throws, this stream is aborted. */
@@ -45,7 +45,11 @@ export class FramedStream {
   get closed (): boolean { return this.#over }
 
   /** False if the stream's buffer is full. Wait for `onDrain` then. */
-  get writable (): boolean { return !this.#over && this.stream.writeStatus === 'writable' && !this.stream.writableNeedsDrain }
+  get writable (): boolean {
+    const { stream } = this
+    // yamux reports a drain at each window update, however much is still queued. That queue has no limit.
+    return !this.#over && stream.writeStatus === 'writable' && !stream.writableNeedsDrain && stream.writeBufferLength === 0
+  }
 
   /**
    * Sends all frames at once. Returns false if the stream has ended. If the stream's buffer is full, it still accepts the
@@ -94,13 +98,16 @@ export class FramedStream {
     }
     const { stream } = this
     stream.addEventListener('drain', this.#onDrain)
+    stream.addEventListener('idle', this.#onIdle)
     stream.addEventListener('close', this.#onStreamClose)
     stream.addEventListener('end', this.#onEnd)
     // Add this listener last, because it immediately gets the data that has been read already.
     stream.addEventListener('message', this.#onMessage)
     addReadShortcut(stream, data => {
+      // The decoder may free the data.
+      const { byteLength } = data
       if (!this.#over) this.#onBytes(data)
-      return data.byteLength
+      return byteLength
     })
     // The stream may have ended before the listeners were added. Those events do not come again.
     if (stream.status !== 'open' || stream.readableEnded) this.#finish()
@@ -129,6 +136,9 @@ export class FramedStream {
     if (!this.#over) this.init.onDrain?.()
   }
 
+  // The stream's queue has become empty. Data that is sent during this event would stay in it.
+  readonly #onIdle = (): void => { queueMicrotask(this.#onDrain) }
+
   readonly #onStreamClose = (event: Event & { error?: Error }): void => {
     this.#finish(event.error)
   }
@@ -147,6 +157,7 @@ export class FramedStream {
     this.init.partial?.hold(this, 0, false)
     this.stream.removeEventListener('message', this.#onMessage)
     this.stream.removeEventListener('drain', this.#onDrain)
+    this.stream.removeEventListener('idle', this.#onIdle)
     this.stream.removeEventListener('close', this.#onStreamClose)
     this.stream.removeEventListener('end', this.#onEnd)
     if (this.#started) this.init.onClose?.(error)

@@ -1,6 +1,7 @@
 import { Uint8ArrayList } from 'uint8arraylist'
 import { allocateShared, writeLength } from '../../bytes.js'
 import { MalformedFrameError } from '../../errors.js'
+import { freeHandedOver } from '../../free.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
@@ -47,13 +48,14 @@ export function encodedLengthBytes (length: number): number {
 
 /** Splits the data of a stream into frames. A frame that is too long is refused as soon as its length has been read. */
 export class FrameDecoder {
-  /** The beginning of a frame whose end has not arrived. */
-  readonly #incomplete = new Uint8ArrayList()
-  /** Number of bytes that `#incomplete` must have before it is worth another look. */
+  /** The beginning of a frame whose end has not arrived. Joining the parts at every read would take quadratic time. */
+  #parts: Uint8Array[] = []
+  #held = 0
+  /** Number of bytes that the parts must have before they are worth another look. */
   #needed = 0
 
   /** Number of bytes read of a frame that is not complete. */
-  get held (): number { return this.#incomplete.byteLength }
+  get held (): number { return this.#held }
 
   constructor (readonly maxFrameBytes: number) {}
 
@@ -88,18 +90,25 @@ export class FrameDecoder {
 
   /** Returns `data` after what was kept before. Returns undefined if the frame is still incomplete. */
   #withIncomplete (data: Uint8Array | Uint8ArrayList): Uint8Array | undefined {
-    if (this.#incomplete.byteLength === 0) return asPlainBytes(data.subarray())
-    this.#incomplete.append(data)
-    // Joining the parts at every read would take quadratic time for a large frame.
-    if (this.#incomplete.byteLength < this.#needed) return undefined
-    const bytes = asPlainBytes(this.#incomplete.subarray())
-    this.#incomplete.consume(bytes.byteLength)
+    if (data.byteLength === 0) return undefined
+    // libp2p still uses the arrays of a list. New views of them are never freed.
+    if (this.#held === 0) return asPlainBytes(data instanceof Uint8Array ? data : data.subarray().subarray())
+    if (data instanceof Uint8Array) this.#parts.push(data)
+    else for (const part of data) this.#parts.push(part.subarray())
+    this.#held += data.byteLength
+    if (this.#held < this.#needed) return undefined
+    const bytes = asPlainBytes(Buffer.concat(this.#parts))
+    for (const part of this.#parts) freeHandedOver(part)
+    this.#parts = []
+    this.#held = 0
     return bytes
   }
 
   #keep (bytes: Uint8Array, at: number, missing: number): void {
-    this.#incomplete.append(bytes.subarray(at))
-    this.#needed = this.#incomplete.byteLength + missing
+    // A view is never freed, which protects the frames before `at`.
+    this.#parts = [at === 0 ? bytes : bytes.subarray(at)]
+    this.#held = bytes.byteLength - at
+    this.#needed = this.#held + missing
   }
 }
 

@@ -16,6 +16,8 @@ class CloseEvent extends Event {
 export class SocketStream extends TypedEventEmitter<MessageStreamEvents> implements FrameSource {
   status: MessageStreamStatus = 'open'
   readableEnded = false
+  /** There is no queue before the socket's own buffer. */
+  readonly writeBufferLength = 0
   #error: Error | undefined
   #reading = false
 

@@ -2,11 +2,13 @@ import { Socket } from 'node:net'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { StreamState } from '@chainsafe/libp2p-yamux/stream'
+import { free, isWorthFreeing } from '../../free.js'
 import { hasFields } from './known-object.js'
 import { addNoiseShortcuts } from './noise-shortcuts.js'
 import { addSendShortcut } from './shortcuts.js'
 import { addYamuxShortcuts } from './yamux-shortcuts.js'
 import type { StreamMuxerFactory } from '@libp2p/interface'
+import type { Uint8ArrayList } from 'uint8arraylist'
 
 /**
  * Versions of noise and yamux with lower costs for each frame, which are the main costs of a Raft link. There are five changes:
@@ -69,13 +71,13 @@ export function tunedYamux (init?: TunedYamuxInit): () => StreamMuxerFactory {
   }
 }
 
-interface SocketConnection { socket: Socket, sendData: (data: unknown) => unknown }
+interface SocketConnection { socket: Socket, sendData: (data: Uint8ArrayList) => { sentBytes: number, canSendMore: boolean } }
 
 /** Corks the connection's socket while a turn writes to it. Returns false if the object does not have the expected form. */
 export function corkSocket (connection: unknown): boolean {
   if (!hasFields(connection, { socket: 'object', sendData: 'function' })) return false
   const known = connection as unknown as SocketConnection
-  const { socket, sendData } = known
+  const { socket } = known
   if (!(socket instanceof Socket)) return false
   raiseHighWaterMark(socket)
   let corked = false
@@ -90,16 +92,17 @@ export function corkSocket (connection: unknown): boolean {
     // This runs before the event loop continues, so nothing waits longer than the callback that sends it.
     process.nextTick(uncork)
   }
-  known.sendData = data => {
+  const write = (data: Uint8Array): boolean => {
     cork()
-    return sendData.call(known, data)
+    // Only noise writes to the connection, and it keeps no ciphertext.
+    return isWorthFreeing(data) ? socket.write(data, () => { free(data) }) : socket.write(data)
   }
-  addSendShortcut(connection, {
-    write: data => {
-      cork()
-      return socket.write(data)
-    }
-  })
+  known.sendData = data => {
+    let canSendMore = true
+    for (const part of data) canSendMore = write(part)
+    return { sentBytes: data.byteLength, canSendMore }
+  }
+  addSendShortcut(connection, { write })
   return true
 }
 

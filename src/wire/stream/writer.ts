@@ -25,6 +25,9 @@ export function encodeFrame<T> (codec: Codec<T>, message: T, into?: Uint8Array):
   }
 }
 
+/** Returns whether a result of {@link encodeFrame} without `into` is too long to share its buffer with others. */
+export const hasOwnBuffer = (frame: Uint8Array): boolean => frame.length > SHARED_BYTES
+
 function encodeWith<T> (writer: FrameWriter, codec: Codec<T>, message: T): Uint8Array {
   // FrameWriter has only the methods that the generated code calls. A test compares its result with the library's for every message.
   codec.encode(message, writer as unknown as Writer, { lengthDelimited: false })

@@ -1,12 +1,16 @@
 import { StreamState } from '@chainsafe/libp2p-yamux/stream'
 import { allocateShared } from '../../bytes.js'
+import { withoutHeader } from '../../free.js'
 import { hasFields } from './known-object.js'
 import { MAX_NOISE_PLAINTEXT } from './noise-shortcuts.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
 import type { MessageStream } from './shortcuts.js'
+import type { Uint8ArrayList } from 'uint8arraylist'
 
 /** Version, type and flags have 4 bytes, the stream's id and the length of the data also 4 each. */
 const HEADER_BYTES = 12
+/** Most data in a frame that fits one noise message. */
+const MAX_DATA_BYTES = MAX_NOISE_PLAINTEXT - HEADER_BYTES
 
 interface YamuxStream extends MessageStream {
   readonly streamId: number
@@ -14,6 +18,8 @@ interface YamuxStream extends MessageStream {
   sendWindowCapacity: number
   recvWindowCapacity: number
   readonly sendWindowUpdate: () => void
+  /** Sends data from the stream's queue. The result says how much was sent. */
+  sendData: (data: Uint8ArrayList) => unknown
 }
 
 interface YamuxMuxer {
@@ -31,7 +37,7 @@ function isYamuxMuxer (value: unknown): value is YamuxMuxer {
 
 function isYamuxStream (value: unknown): value is YamuxStream {
   const numbers = { streamId: 'number', state: 'number', sendWindowCapacity: 'number', recvWindowCapacity: 'number' } as const
-  return isMessageStream(value) && hasFields(value, { ...numbers, sendWindowUpdate: 'function' })
+  return isMessageStream(value) && hasFields(value, { ...numbers, sendWindowUpdate: 'function', sendData: 'function' })
 }
 
 /**
@@ -55,9 +61,12 @@ export function addYamuxShortcuts (connection: unknown, muxer: unknown): boolean
 }
 
 function addStreamShortcut (connection: MessageStream, muxer: YamuxMuxer, stream: YamuxStream): void {
+  // The receiver's shortcut reads only frames that arrive in one noise message.
+  const { sendData } = stream
+  stream.sendData = data => sendData.call(stream, data.byteLength > MAX_DATA_BYTES ? data.sublist(0, MAX_DATA_BYTES) : data)
   addSendShortcut(stream, {
     fits: ({ byteLength }) => stream.state === StreamState.Established && byteLength <= stream.sendWindowCapacity &&
-      byteLength <= MAX_NOISE_PLAINTEXT - HEADER_BYTES && connection.writeStatus === 'writable',
+      byteLength <= MAX_DATA_BYTES && connection.writeStatus === 'writable',
     write: data => {
       stream.sendWindowCapacity -= data.byteLength
       return muxer.send(encodeDataFrame(stream.streamId, data))
@@ -84,7 +93,7 @@ function readDataFrames (muxer: YamuxMuxer, data: Uint8Array): number {
     const stream = muxer.streams.find(stream => stream.streamId === streamId)
     if (end > data.byteLength || stream === undefined || end - start > stream.recvWindowCapacity) break
     stream.recvWindowCapacity -= end - start
-    stream.onData(data.subarray(start, end))
+    stream.onData(end - at === data.byteLength ? withoutHeader(data, HEADER_BYTES) : data.subarray(start, end))
     stream.sendWindowUpdate()
     at = end
   }

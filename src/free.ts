@@ -1,0 +1,48 @@
+/**
+ * Frees large buffers at once, without a garbage collection.
+ *
+ * V8 starts a full collection after each few MB of new buffers, however soon they die. And until then, each new buffer needs fresh pages.
+ */
+import { MessageChannel } from 'node:worker_threads'
+import type { MessagePort } from 'node:worker_threads'
+
+/** Size below which freeing a buffer costs more than it saves. */
+const MIN_BYTES = 8 * 1024
+
+let closedPort: MessagePort | undefined
+const handedOver = new WeakSet<Uint8Array>()
+
+/** Returns whether an array is large and fills its buffer, so that the buffer has no other data. */
+export const isWorthFreeing = (bytes: Uint8Array): boolean => bytes.length >= MIN_BYTES && bytes.length === bytes.buffer.byteLength
+
+/** Frees an array if that is worth it. The array and all of its views are then empty, so only its owner may call this. */
+export function free (bytes: Uint8Array): void {
+  if (isWorthFreeing(bytes)) detach(bytes)
+}
+
+/** Allows the code that gets this array next to free it with {@link freeHandedOver}. The caller must own the array, and keep no view. */
+export function handOver (bytes: Uint8Array): Uint8Array {
+  if (isWorthFreeing(bytes)) handedOver.add(bytes)
+  return bytes
+}
+
+/** Returns an array without its header, which the caller has read. The result is handed over if the array was. */
+export function withoutHeader (bytes: Uint8Array, headerBytes: number): Uint8Array {
+  const body = bytes.subarray(headerBytes)
+  if (bytes.length >= MIN_BYTES && handedOver.delete(bytes)) handedOver.add(body)
+  return body
+}
+
+/** Frees an array if it was handed over. Other views of such an array do not count. */
+export function freeHandedOver (bytes: Uint8Array): void {
+  if (handedOver.delete(bytes)) detach(bytes)
+}
+
+/** Node 20 has no `ArrayBuffer.transfer`. But a closed port takes the buffers of a message, and drops them. */
+function detach ({ buffer }: Uint8Array): void {
+  if (closedPort === undefined) {
+    closedPort = new MessageChannel().port1
+    closedPort.close()
+  }
+  closedPort.postMessage(undefined, [buffer as ArrayBuffer])
+}
