@@ -1,4 +1,5 @@
 import { asError } from '../errors.js'
+import { freeHandedOver } from '../free.js'
 import type { Clock } from '../async/clock.js'
 import type { OrderedStore, StoreOp } from '../storage/types.js'
 import type { DurableWrite, PendingWrites } from './pending-writes.js'
@@ -116,6 +117,7 @@ export class WriteQueue {
       if (ops.length > 0) {
         this.#batches++
         await this.#store.batch(ops, { sync })
+        for (const op of ops) if (op.type === 'put') freeHandedOver(op.value)
       }
       if (this.#store.failure !== undefined) throw this.#store.failure
     } catch (thrown) {

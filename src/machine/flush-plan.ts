@@ -4,7 +4,7 @@ export interface FlushOptions {
   /** Write to the store when about this many rows, or bytes, have changed. Defaults 16,384 and 16 MiB. */
   readonly flushRows?: number
   readonly flushBytes?: number
-  /** Make `apply` wait for the store when this many rows, or bytes, are not written yet. Defaults 65,536 and 48 MiB. */
+  /** Make `apply` wait for the store when this many rows, or bytes, are not written yet. Defaults 65,536 and 24 MiB. */
   readonly maxPendingRows?: number
   readonly maxPendingBytes?: number
   /**
@@ -41,7 +41,7 @@ export class FlushPlan {
     this.#rows = options.flushRows ?? 16_384
     this.#bytes = options.flushBytes ?? 16 * 1024 * 1024
     this.#maxRows = options.maxPendingRows ?? 65_536
-    this.#maxBytes = options.maxPendingBytes ?? 48 * 1024 * 1024
+    this.#maxBytes = options.maxPendingBytes ?? 24 * 1024 * 1024
     this.#random = options.random ?? (() => 0.5)
     this.#part = 0.75 + this.#random() / 2
   }

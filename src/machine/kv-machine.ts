@@ -2,6 +2,7 @@ import { pipe } from 'it-pipe'
 import { systemClock } from '../async/clock.js'
 import { Stopping } from '../async/stopping.js'
 import { ClosedError } from '../errors.js'
+import { free } from '../free.js'
 import { plainVault, prefixRange } from '../storage/index.js'
 import { ApplyRun } from './apply-run.js'
 import { BackgroundDeletion, findGenerations } from './background-deletion.js'
@@ -362,6 +363,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       if (canFlush) await this.flush()
     } finally {
       this.#closing.abort()
+      // A large write that has paused could otherwise land after the namespace's data is deleted.
+      await this.#writes.settled()
       this.#writes.close()
       await this.cleaned()
     }
@@ -383,7 +386,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     const { compacted } = this
     const meta = this.#tables.putMeta({ applied: this.#applied, revision: this.#revision, compacted })
     const ops = this.#opsOf(changes, meta, frames)
-    const durable = changes.size > LARGE_WRITE && this.#vault === plainVault
+    const durable = (changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES) && this.#vault === plainVault
       ? this.#store.largeBatch(ops, { sync: true, pause: async () => { await this.#pause() } })
       : this.#store.batch([...ops], { sync: true })
     return { durable, landed: () => { this.#landed(changes, frames, compacted) } }
@@ -395,6 +398,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     for (const encoded of changes.history.frames()) {
       frames.push(encoded.frame)
       yield this.#tables.putFrame(encoded)
+      free(encoded.body)
     }
     yield meta
   }
@@ -429,5 +433,6 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 }
 
 const EMPTY = new Uint8Array(0)
-/** Number of changed rows from which on a write to the store pauses, so that it does not delay heartbeats. */
-const LARGE_WRITE = 512
+/** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
+const LARGE_WRITE_ROWS = 512
+const LARGE_WRITE_BYTES = 1024 * 1024

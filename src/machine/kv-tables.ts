@@ -7,6 +7,7 @@ import { RareMap } from '../rare-collections.js'
 import { ChangeList } from './change-list.js'
 import { FRAME_BYTES, FrameBuilder } from './frame-builder.js'
 import { loadValues } from './logged-values.js'
+import { handOver } from '../free.js'
 import type { EncodedFrame } from './frame-builder.js'
 import type { ReadValue } from './kv-change.js'
 import type { Frame } from './history.js'
@@ -71,7 +72,7 @@ export class KvTables {
   put (cell: Cell): StoreOp {
     const at = this.storeKey(cell)
     if (isDeleted(cell)) return { type: 'del', key: at }
-    return this.#vault.put(at, cell.row !== undefined ? encodeRow(cell.row) : encodeRecord(at, cell.value as Uint8Array))
+    return this.#vault.put(at, cell.row !== undefined ? handOver(encodeRow(cell.row)) : encodeRecord(at, cell.value as Uint8Array))
   }
 
   putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {
@@ -88,7 +89,7 @@ export class KvTables {
 
   putFrame ({ frame, body }: EncodedFrame): StoreOp {
     const at = this.#frameAt(frame)
-    return this.#vault.put(at, encodeFrame(at, body))
+    return this.#vault.put(at, handOver(encodeFrame(at, body)))
   }
 
   /** Returns the start of the key of the frame that ends with `revision`. */

@@ -1,4 +1,5 @@
 import { blockHeader, decodeBlock, encodeBlock } from '../raft/block.js'
+import { handOver } from '../free.js'
 import { decodeConfiguration } from '../raft/configuration.js'
 import { allocateShared, prefixRange } from '../bytes.js'
 import { allocateBody, readU32, readU64, sealInPlace, unseal, writeU32 } from './codec.js'
@@ -134,7 +135,7 @@ export class FrameLog {
     const key = this.#keys.frame(first)
     const previousChecksum = this.#lastChecksum
     const value = sealInPlace(FRAME, context(key, previousChecksum), encodeBlock(entries, allocateBody))
-    ops.push(this.#vault.put(key, value))
+    ops.push(this.#vault.put(key, handOver(value)))
     const end = this.#end + value.length
     this.#frames.push({ first, count: entries.length, end, checksum: readU32(value, 1), previousChecksum, landed: false })
     this.#lastTerm = entries[entries.length - 1].term

@@ -95,6 +95,7 @@ export class JournaledStore implements OrderedStore {
     }
   }
 
+  /** It may overtake a waiting batch that changes both logs and other keys. So don't write the same keys in both at once. */
   async largeBatch (ops: Iterable<StoreOp>, options: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
     this.#assertUsable()
     await this.level.largeBatch(withoutLogs(ops), options)

@@ -4,6 +4,7 @@ import { erase } from './erase.js'
 import { LevelBatchPool } from './level-batch.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
+import { freeHandedOver } from '../free.js'
 import type { ByteRange } from '../bytes.js'
 import type { LevelBatch } from './level-batch.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from './types.js'
@@ -22,8 +23,9 @@ const PAGE_BYTES = 256 * 1024
 const PAGE_ENTRIES = 1024
 /** A range with this many entries is not kept in memory. */
 const PRELOAD_ENTRIES = 128
-/** Number of operations that a large batch takes without a pause, which takes a ms or two. */
+/** Number of operations, and of bytes, that a large batch takes without a pause, which takes a ms or two. */
 const PART_OPS = 256
+const PART_BYTES = 1024 * 1024
 /** A write of this size takes no further batches, so that one sync does not wait for megabytes of another group's snapshot. */
 const GATHER_BYTES = 4 * 1024 * 1024
 
@@ -107,20 +109,18 @@ export class LevelOrderedStore implements OrderedStore {
   async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
     this.#assertUsable()
     const chain = this.#largeBatches.take()
-    let part: StoreOp[] = []
-    const add = (): void => {
-      checkOps(part)
-      chain.add(part)
-      part = []
-    }
+    let [partOps, partStart] = [0, 0]
     try {
       for (const op of ops) {
-        if (part.push(op) < PART_OPS) continue
-        add()
+        checkOps([op])
+        chain.add([op])
+        if (op.type === 'put') freeHandedOver(op.value)
+        if (++partOps < PART_OPS && chain.bytes - partStart < PART_BYTES) continue
+        partOps = 0
+        partStart = chain.bytes
         await pause()
         this.#assertUsable()
       }
-      add()
     } catch (error) {
       await chain.release()
       throw error

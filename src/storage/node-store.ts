@@ -26,10 +26,10 @@ const CONVERTING_KEY = nodeKey('converting')
 const PEER_KEY = nodeKey('peer-id')
 
 /**
- * Size of LevelDB's write buffer, in bytes. LevelDB may hold two of them in memory. With its default of 4 MiB, LevelDB merges its files
- * more often, and a write to one of a million keys takes a fifth more CPU time.
+ * Size of LevelDB's write buffer, in bytes. LevelDB may hold two of them, and glibc keeps that memory for each thread that has written.
+ * With the default of 4 MiB, LevelDB merges its files more often, which costs CPU time if there are many keys.
  */
-const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
+const WRITE_BUFFER_BYTES = 8 * 1024 * 1024
 
 /**
  * Maximum number of LevelDB's tables that stay open, which is enough for 8 GB. With its default of 1,000, a write to one of ten million

@@ -31,7 +31,7 @@ export interface OrderedStore {
   /**
    * Like `batch`, for many operations. It takes them in parts and waits for `pause` in between, so that this thread can do other work. The
    * batch is as atomic as any other, and lands like one that was passed to `batch` after the last pause. Don't pass operations of a vault
-   * that encrypts, because they would be sealed too early.
+   * that encrypts, because they would be sealed too early. Values that were handed over (see `handOver`) may be freed.
    */
   largeBatch: (ops: Iterable<StoreOp>, options: { sync: boolean, pause: () => Promise<void> }) => Promise<void>
   /**

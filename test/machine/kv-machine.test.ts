@@ -53,6 +53,22 @@ describe('KvMachine', () => {
     expect([again.appliedIndex, await get(again, 'a')]).toEqual([2, '1'])
   })
 
+  it('closes only when a running write has ended, also after a command has failed', async () => {
+    const store = new MemoryOrderedStore()
+    const machine = await open(store, { flushRows: 1 })
+    const events: string[] = []
+    let land = (): void => {}
+    store.batch = async () => { await new Promise<void>(resolve => { land = resolve }) }
+    await machine.apply(fill(1, 2))
+    expect(() => machine.apply([entry(3, { type: 'require', version: COMMAND_SET + 1 })])).toThrow(ProtocolVersionError)
+    const closed = machine.close().then(() => events.push('closed'))
+    await new Promise(resolve => { setImmediate(resolve) })
+    events.push('landed')
+    land()
+    await closed
+    expect(events).toEqual(['landed', 'closed'])
+  })
+
   it('keeps no memory of the log in its cache of rows', () => {
     const block = new ArrayBuffer(1 << 20)
     const cache = new RowCache()

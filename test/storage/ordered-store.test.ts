@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { LevelBatch } from '../../src/storage/level-batch.js'
 import { ClosedError, StorePoisonedError } from '../../src/errors.js'
+import { handOver } from '../../src/free.js'
 import { LevelOrderedStore } from '../../src/storage/level-store.js'
 import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
 import { orderedStoreSuite } from './ordered-store.suite.js'
@@ -68,6 +69,18 @@ describe('LevelOrderedStore', () => {
     await store.largeBatch([put('c', 'new')], options)
     expect(await dump(store)).toEqual([['a', 'new'], ['b', 'new'], ['c', 'new']])
     expect(created).toHaveBeenCalledTimes(2)
+  })
+
+  it('pauses after each MiB of a large batch, and frees the values that were handed over', async () => {
+    const store = new LevelOrderedStore(await openLevel(await temporaryDirectory()))
+    closeAfterTest(async () => { await store.close() })
+    const values = [1, 2, 3].map(byte => new Uint8Array(600_000).fill(byte))
+    handOver(values[1])
+    const pause = vi.fn(async () => {})
+    await store.largeBatch(values.map((value, i) => ({ type: 'put', key: bytes(`k${i}`), value })), { sync: true, pause })
+    expect(pause).toHaveBeenCalledTimes(1)
+    expect(values.map(value => value.length)).toEqual([600_000, 0, 600_000])
+    expect(store.getNow(bytes('k1'))?.[599_999]).toBe(2)
   })
 
   it('writes nothing after a failed write, and reports the failure once', async () => {
