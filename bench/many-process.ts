@@ -1,7 +1,7 @@
 /** A raftmesh node in a process of its own that hosts many namespaces. */
 import { setImmediate } from 'node:timers/promises'
 import v8 from 'node:v8'
-import vm from 'node:vm'
+import { collectGarbage } from '../examples/support/collect-garbage.js'
 import { createNode } from '../src/index.js'
 import { profilerMethods } from '../examples/support/profiler.js'
 import { now, release, serve } from '../examples/support/rpc.js'
@@ -18,9 +18,6 @@ function node (): RunningNode {
   if (running === undefined) throw new Error('The node has not been started')
   return running
 }
-
-v8.setFlagsFromString('--expose-gc')
-const collectGarbage = vm.runInNewContext('gc') as () => void
 
 /** Resolves with the number of namespaces for which `isDone` is still false after `timeoutMs`. */
 async function untilAll (isDone: (cluster: Cluster) => boolean, timeoutMs: number): Promise<number> {

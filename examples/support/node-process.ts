@@ -2,9 +2,8 @@
  * A raftmesh node in a process of its own. The parent process controls it through the methods in node-api.ts.
  */
 import { setImmediate, setTimeout as pause } from 'node:timers/promises'
-import v8 from 'node:v8'
-import vm from 'node:vm'
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
+import { collectGarbage } from './collect-garbage.js'
 import { createNode } from '../../src/index.js'
 import { profilerMethods } from './profiler.js'
 import { emit, release, serve } from './rpc.js'
@@ -75,9 +74,6 @@ async function until<T> (
 
 /** Resources of the channel to the parent process, and of the standard output. */
 const OF_PARENT: ReadonlySet<string> = new Set(['PipeWrap', 'TTYWrap'])
-
-v8.setFlagsFromString('--expose-gc')
-const collectGarbage = vm.runInNewContext('gc') as () => void
 
 const decoder = new TextDecoder()
 const text = (value: Uint8Array | undefined): string | undefined => value === undefined ? undefined : decoder.decode(value)

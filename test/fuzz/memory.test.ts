@@ -1,6 +1,5 @@
-import v8 from 'node:v8'
-import vm from 'node:vm'
 import { describe, expect, it } from 'vitest'
+import { collectGarbage } from '../../examples/support/collect-garbage.js'
 import { joined } from './mutations.js'
 import { wireDecoders } from './wire-decoders.js'
 
@@ -9,9 +8,6 @@ const HELD_FOR_EACH_BYTE = 32
 const FRAME_BYTES = 1 << 20
 /** Maximum memory that one frame may use, whatever it contains. */
 const HELD_AT_MOST = 64 << 20
-
-v8.setFlagsFromString('--expose-gc')
-const collectGarbage = vm.runInNewContext('gc') as () => void
 
 function held (): number {
   collectGarbage()

@@ -117,6 +117,16 @@ async function connect (cut: (data: Uint8Array) => Iterable<Uint8Array>): Promis
   return [{ connection: a, muxer: muxer(securedA) }, { connection: b, muxer: muxer(securedB) }]
 }
 
+/** Opens a stream, and resolves with its sending end when the receiver has accepted it. */
+async function openStream (from: End, to: End, onFrame: (frame: Uint8Array) => void): Promise<FramedStream> {
+  const accepted = new Promise<FramedStream>(resolve => {
+    to.muxer.addEventListener('stream', ({ detail }) => { resolve(new FramedStream(detail, { onFrame })) })
+  })
+  const sender = new FramedStream(await from.muxer.createStream() as Stream, { onFrame: () => {} })
+  await accepted
+  return sender
+}
+
 describe('tuned noise and yamux', () => {
   it('deliver all frames in order, however the network cuts the data', async () => {
     let sizes = [1]
@@ -131,13 +141,7 @@ describe('tuned noise and yamux', () => {
     })
     const received: Uint8Array[] = []
     let arrived = (): void => {}
-    const accepted = new Promise<FramedStream>(resolve => {
-      b.muxer.addEventListener('stream', ({ detail }) => {
-        resolve(new FramedStream(detail, { onFrame: frame => { received.push(frame.slice()); arrived() } }))
-      })
-    })
-    const sender = new FramedStream(await a.muxer.createStream() as Stream, { onFrame: () => {} })
-    await accepted
+    const sender = await openStream(a, b, frame => { received.push(frame.slice()); arrived() })
     const frame = fc.integer({ min: 1, max: 3_000 }).map(size => new Uint8Array(size).fill(size))
     const turn = fc.array(frame, { minLength: 1, maxLength: 5 })
     const cuts = fc.array(fc.integer({ min: 1, max: 5_000 }), { minLength: 1, maxLength: 4 })
@@ -189,13 +193,7 @@ describe('tuned noise and yamux', () => {
     gatherSends(a.connection)
     const received: Uint8Array[] = []
     let arrived = (): void => {}
-    const accepted = new Promise<FramedStream>(resolve => {
-      b.muxer.addEventListener('stream', ({ detail }) => {
-        resolve(new FramedStream(detail, { onFrame: frame => { received.push(frame); arrived() } }))
-      })
-    })
-    const sender = new FramedStream(await a.muxer.createStream() as Stream, { onFrame: () => {} })
-    await accepted
+    const sender = await openStream(a, b, frame => { received.push(frame); arrived() })
     const sizes = fc.array(fc.constantFrom(1, 500, 9_000, 30_000, 70_000, 300_000), { minLength: 1, maxLength: 8 })
     const cut = fc.record({ size: fc.constantFrom(1, 600, 9_000, 20_000, 65_536), skipsShortcut: fc.boolean() })
     await fc.assert(fc.asyncProperty(sizes, fc.array(cut, { maxLength: 3 }), async (sizes, someCuts) => {
