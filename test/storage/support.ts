@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Level } from 'level'
-import { afterEach } from 'vitest'
+import { onTestFinished } from 'vitest'
 import { Journal } from '../../src/storage/journal/journal.js'
 import { JournaledStore } from '../../src/storage/journaled-store.js'
 import { LevelOrderedStore } from '../../src/storage/level-store.js'
@@ -11,17 +11,10 @@ import type { RootLevel } from '../../src/storage/level-store.js'
 import type { Configuration, Entry, HardState, SnapshotMeta, StorageWrite } from '../../src/raft/types.js'
 import type { GroupIdentity, GroupStorage, OrderedStore, StoreOp } from '../../src/storage/types.js'
 
-const directories: string[] = []
-const closers: Array<() => Promise<void>> = []
-
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close()
-  for (const path of directories.splice(0)) await rm(path, { recursive: true, force: true })
-})
-
+/** Creates a directory that is removed after the test. */
 export async function temporaryDirectory (): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'raftmesh-storage-'))
-  directories.push(path)
+  closeAfterTest(async () => { await rm(path, { recursive: true, force: true }) })
   return path
 }
 
@@ -43,9 +36,10 @@ export async function filesWith (path: string, text: string): Promise<string[]> 
   return (await filesOf(path)).filter(([, content]) => content.includes(text)).map(([name]) => name)
 }
 
-/** Calls `close` after the test, before its directories are removed. The test may have called it already. */
+/** Calls `close` after the test, before everything that was registered earlier. The test may have called it already. */
 export function closeAfterTest (close: () => Promise<void>): void {
-  closers.push(close)
+  // Test files share this module, so an `afterEach` at its top would run only for the first file.
+  onTestFinished(close)
 }
 
 export async function openLevel (path: string, options: { writeBufferSize?: number } = {}): Promise<RootLevel> {
