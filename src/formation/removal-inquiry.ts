@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { peerOf } from '../wire/link/member-id.js'
 import { areVotersSilent, judgeRemoval } from './pure/removal-proof.js'
 import { requestMembers } from './request-members.js'
@@ -40,6 +41,8 @@ export class RemovalInquiry {
    * a removal. Rejects only when `signal` is aborted.
    */
   async ask (signal: AbortSignal, leader?: string): Promise<Findings> {
+    // Each request listens to the signal, and Node would warn of a leak at the eleventh.
+    setMaxListeners(0, signal)
     const reports = new Map<string, MembersReport>()
     if (leader !== undefined) {
       await this.#ask([leader], reports, signal)

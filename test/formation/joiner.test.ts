@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/async/deferred.js'
 import { TaskLimit } from '../../src/async/task-limit.js'
 import { NotLeaderError, RemovedError, UnavailableError } from '../../src/errors.js'
@@ -26,6 +26,7 @@ let bars: boolean[]
 let settled: number
 let byHand: boolean
 let stranded: string | undefined
+let inquiries: TaskLimit
 
 beforeEach(() => {
   clock = new ManualClock()
@@ -38,6 +39,7 @@ beforeEach(() => {
   bars = []
   settled = 0
   stranded = undefined
+  inquiries = new TaskLimit(1)
   answer = async () => ({})
   members = async () => ({ clusterId: CLUSTER, members: [], configurationIndex: 0, pending: false, term: 2 })
 })
@@ -48,7 +50,7 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
     clock,
     random: generator(5),
     clusterId: CLUSTER,
-    inquiries: new TaskLimit(1),
+    inquiries,
     group: { self: 'X.1', status: () => statusOf(shape) },
     role,
     wasMember,
@@ -423,5 +425,40 @@ describe('Joiner', () => {
       abort.abort(new Error('still a member'))
       expect(await result).toBe('still a member')
     })
+  })
+})
+
+describe('a Joiner without a leader', () => {
+  beforeEach(() => {
+    shape = { voters: ['A.1', 'B.1', 'X.1'], leader: undefined, role: 'follower' }
+    members = async peer => {
+      asked.push(peer)
+      throw new UnavailableError('not reachable')
+    }
+  })
+
+  it('asks many peers at once without a warning from Node', async () => {
+    using warn = vi.spyOn(process, 'emitWarning')
+    peers = Array.from({ length: 16 }, (_, i) => `P${i}`)
+    const { joiner } = start()
+    await clock.advance(60_000)
+    await joiner.stop()
+    expect(asked).toContain('P15')
+    expect(warn).not.toHaveBeenCalled()
+  })
+
+  it.each([['asks', undefined], ['does not ask if it has found a leader', 'A.1']])('waits for the inquiries of other groups, and then %s', async (_, leader) => {
+    const other = defer<void>()
+    const running = inquiries.run(async () => { await other.promise })
+    const { joiner } = start()
+    await clock.advance(60_000)
+    expect(asked).toEqual([])
+    shape = { ...shape, leader }
+    other.resolve()
+    await running
+    await quiet()
+    await clock.advance(5_000)
+    await joiner.stop()
+    expect(asked.length > 0).toBe(leader === undefined)
   })
 })
