@@ -52,7 +52,11 @@ export async function openLevel (path: string, options: { writeBufferSize?: numb
 /** Returns a store as a node has it: a journal, and a LevelDB database. Small files and buffers make the store do in a test what takes days. */
 export async function diskStore (path?: string, { fileBytes, ...options }: { writeBufferSize?: number, fileBytes?: number } = {}): Promise<JournaledStore> {
   const at = path ?? await temporaryDirectory()
-  const store = await JournaledStore.open(new LevelOrderedStore(await openLevel(at, options)), await Journal.open(at, { fileBytes }), at)
+  const level = new LevelOrderedStore(await openLevel(at, options))
+  const journal = await Journal.open(at, { fileBytes })
+  // If the store refuses the journal, nothing else closes it.
+  closeAfterTest(async () => { await journal.close() })
+  const store = await JournaledStore.open(level, journal, at)
   closeAfterTest(async () => { await store.close() })
   return store
 }
