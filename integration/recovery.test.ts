@@ -8,8 +8,10 @@ import { findFreePorts } from '../examples/support/free-ports.js'
 import { createNode, EncryptionKeyError, generateEncryptionKey, KeyRing } from '../src/index.js'
 import { BackupError, ConflictError } from '../src/errors.js'
 import { inspectNode } from '../src/offline/inspect.js'
+import { readPeerId } from '../src/offline/node-identity.js'
 import { recoverGroup } from '../src/offline/recover.js'
 import { restoreGroup } from '../src/offline/restore.js'
+import { bytes, openLevel } from '../test/storage/support.js'
 import type { Cluster, Command, JoinOptions, RaftNode, Row, StateMachine } from '../src/index.js'
 
 const NS = '/raft/orders'
@@ -247,5 +249,41 @@ describe('an encrypted group that has a checkpoint and no snapshot', () => {
     const joined = await (await start('new', 0, [survivor])).join(NS, { preset: 'local', encryptionKey })
     await expect.poll(() => joined.stats().snapshotsInstalled, { timeout: 60_000 }).toBe(1)
     expect(await joined.getText('key', { consistency: 'stale' })).toBe('value')
+  })
+})
+
+describe('a data directory of an older version', () => {
+  const FORMAT_KEY = bytes('n/format')
+
+  async function directoryOf (format: string): Promise<string> {
+    const node = await start('a')
+    const two = [node, await start('b', 0, [node])]
+    const [cluster] = await Promise.all(two.map(async each => await each.join(NS, { preset: 'local', bootstrap: { mode: 'expect', expect: 2 } })))
+    await cluster.barrier(soon())
+    await Promise.all(two.map(stop))
+    const dataDir = join(directory, 'a')
+    await using level = await openLevel(dataDir)
+    await level.put(FORMAT_KEY, bytes(format))
+    return dataDir
+  }
+
+  async function formatOf (dataDir: string): Promise<string | undefined> {
+    await using level = await openLevel(dataDir)
+    return utf8(await level.get(FORMAT_KEY))
+  }
+
+  it('keeps format 3 until a recovery is confirmed, and in the copy of the recovery', async () => {
+    const dataDir = await directoryOf('raftmesh 3')
+    expect(await inspectNode({ dataDir })).toMatchObject({ peer: await readPeerId(dataDir), groups: [{ namespace: NS, kv: { leases: 0 } }] })
+    await recoverGroup({ dataDir, namespace: NS, confirm: async () => false })
+    expect(await formatOf(dataDir)).toBe('raftmesh 3')
+    const recovered = await recoverGroup({ dataDir, namespace: NS, confirm: async () => true })
+    expect([await formatOf(recovered?.copy as string), await formatOf(dataDir)]).toEqual(['raftmesh 3', 'raftmesh 4'])
+  })
+
+  it('is not inspected in format 2, which would need a conversion', async () => {
+    const dataDir = await directoryOf('raftmesh 2')
+    await expect(inspectNode({ dataDir })).rejects.toThrow(/has format 2.*start the node once/)
+    expect(await formatOf(dataDir)).toBe('raftmesh 2')
   })
 })

@@ -57,7 +57,7 @@ export interface GroupReport {
  * @throws StoreInUseError if the node is running; the other errors of `openNodeStore`
  */
 export async function inspectNode ({ dataDir, keys, signal }: InspectOptions): Promise<NodeReport> {
-  await using store = await openExistingStore(dataDir, { signal })
+  await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
   const groups: Array<GroupReport | DamagedGroup> = []
   for (const namespace of await storedNamespaces(store.store)) {
     signal?.throwIfAborted()

@@ -3,20 +3,19 @@ import { join } from 'node:path'
 import { loadOrCreateSelfKey } from '@libp2p/config'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { NotFoundError } from '../errors.js'
-import { openNodeStore } from '../storage/index.js'
-import type { NodeStore } from '../storage/index.js'
+import { NodeStore } from '../storage/index.js'
 import type { AbortOptions } from '../async/signals.js'
 
 /**
- * Opens the store of a node that has been started before.
+ * Opens the store of a node that has been started before. See {@link NodeStore.open} for `keepFormat`.
  *
  * @throws NotFoundError if the directory has none; StoreInUseError if the node is running; the other errors of `openNodeStore`
  */
-export async function openExistingStore (dataDir: string, options?: AbortOptions): Promise<NodeStore> {
+export async function openExistingStore (dataDir: string, options: AbortOptions & { keepFormat?: boolean } = {}): Promise<NodeStore> {
   await access(join(dataDir, 'CURRENT')).catch((cause: unknown) => {
     throw new NotFoundError(`${dataDir} has no data of a node: name its data directory`, { cause })
   })
-  return await openNodeStore(dataDir, options)
+  return await NodeStore.open(dataDir, { signal: options.signal }, { keepFormat: options.keepFormat })
 }
 
 /** Returns the peer id of a node's store. Creates the node's identity if it has none yet. */
@@ -32,6 +31,6 @@ export async function identityOf (store: NodeStore): Promise<string> {
  * @throws StoreInUseError if it is running; the other errors of `openNodeStore`
  */
 export async function readPeerId (dataDir: string): Promise<string> {
-  await using store = await openNodeStore(dataDir)
+  await using store = await NodeStore.open(dataDir, {}, { keepFormat: true })
   return await identityOf(store)
 }

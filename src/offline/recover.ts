@@ -77,7 +77,7 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
 }
 
 async function inspectForRecovery ({ dataDir, namespace, keys, signal }: RecoverOptions): Promise<RecoveryFacts> {
-  await using store = await openExistingStore(dataDir, { signal })
+  await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
   const group = await openStoredGroup(store, namespace, keys)
   try {
     const { initial } = group

@@ -43,6 +43,13 @@ const PRIVATE_MODE = 0o700
 const LEVELDB_DATA = /^\d+\.(log|ldb|sst)$/
 const LEVELDB_FILE = /^(CURRENT|LOCK|LOG|LOG\.old|journal-\d+|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/
 
+/** Options of {@link openNodeStore}. */
+export interface NodeStoreOptions {
+  /** See {@link NodeStore.bindPeerId}. */
+  readonly peerId?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
 /**
  * The database of a node. It has libp2p's datastore and the log and data of every group. So one sync covers all groups, and a thousand
  * namespaces need no more file descriptors than one.
@@ -58,7 +65,8 @@ export class NodeStore implements AsyncDisposable {
     this.datastore = new OrderedDatastore(level, this.store)
   }
 
-  static async open (dataDir: string, options: { peerId?: string | undefined, signal?: AbortSignal | undefined } = {}): Promise<NodeStore> {
+  /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
+  static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
     const path = resolve(dataDir)
     await prepareDirectory(path)
@@ -69,7 +77,8 @@ export class NodeStore implements AsyncDisposable {
     try {
       journal = await Journal.open(path)
       const inLevel = new LevelOrderedStore(level)
-      await convert(inLevel, journal)
+      if (!keepFormat) await raiseFormat(inLevel)
+      await finishConversion(inLevel, journal)
       const node = new NodeStore(path, level, await JournaledStore.open(inLevel, journal, path))
       await node.datastore.open()
       await node.#checkFormat()
@@ -118,7 +127,12 @@ export class NodeStore implements AsyncDisposable {
     const bytes = await this.store.get(FORMAT_KEY)
     if (bytes !== undefined) {
       const text = new TextDecoder().decode(bytes)
-      if (text === `raftmesh ${FORMAT}`) return
+      // Formats 2 and 3 get here only with `keepFormat`. Format 3 can be read as it is.
+      if (text === `raftmesh ${FORMAT}` || text === 'raftmesh 3') return
+      if (text === 'raftmesh 2') {
+        throw new StoreIdentityError(`The data directory ${this.dataDir} has format 2, of an older version of raftmesh: ` +
+          'use that version, or start the node once with this one, which converts the directory')
+      }
       const version = /^raftmesh (\d+)$/.exec(text)?.[1]
       if (version === undefined) throw this.#foreign()
       const [writer, advice] = Number(version) > FORMAT
@@ -153,26 +167,27 @@ export class NodeStore implements AsyncDisposable {
 /**
  * Opens the database in `dataDir`, or creates it.
  *
- * @param options.peerId - see {@link NodeStore.bindPeerId}
  * @throws StoreInUseError if another node is using the directory
  * @throws StoreIdentityError if the directory belongs to another peer, or to another program
  * @throws StoreCorruptError if the database is damaged
  * @throws InvalidArgumentError if the directory can't be created or read, or other users may read it
  */
-export async function openNodeStore (
-  dataDir: string, options?: { peerId?: string | undefined, signal?: AbortSignal | undefined }
-): Promise<NodeStore> {
+export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
   return await NodeStore.open(dataDir, options)
 }
 
-/** Converts a database of format 2 or 3. */
-async function convert (level: LevelOrderedStore, journal: Journal): Promise<void> {
+/** Gives a database of format 2 or 3 the current format. Older versions refuse it from then on. */
+async function raiseFormat (level: LevelOrderedStore): Promise<void> {
   const format = await level.get(FORMAT_KEY)
   if (format !== undefined && equalBytes(format, utf8Bytes('raftmesh 2'))) {
     // The format changes first. After a crash, the old version would otherwise start without the votes that were already moved.
     await level.batch([formatRecord(FORMAT), { type: 'put', key: CONVERTING_KEY, value: format }], { sync: true })
   }
   if (format !== undefined && equalBytes(format, utf8Bytes('raftmesh 3'))) await level.batch([formatRecord(FORMAT)], { sync: true })
+}
+
+/** Moves the logs of a database that had format 2 into the journal. */
+async function finishConversion (level: LevelOrderedStore, journal: Journal): Promise<void> {
   if (await level.get(CONVERTING_KEY) === undefined) return
   await adoptLogs(level, journal)
   await level.batch([{ type: 'del', key: CONVERTING_KEY }], { sync: true })
