@@ -114,3 +114,10 @@ export interface ByteRange { readonly gte: Uint8Array, readonly lt: Uint8Array }
 
 /** Returns the range of all keys that begin with `prefix`. */
 export const prefixRange = (prefix: Uint8Array): ByteRange => ({ gte: prefix, lt: prefixEnd(prefix) })
+
+/** Returns the key that sorts directly after `key`. */
+export function keyAfter (key: Uint8Array): Uint8Array {
+  const next = new Uint8Array(key.length + 1)
+  next.set(key)
+  return next
+}

@@ -1,4 +1,5 @@
-import { concat, equalBytes, u64 } from '../storage/index.js'
+import { keyAfter } from '../bytes.js'
+import { equalBytes, u64 } from '../storage/index.js'
 import { attachedKey, endLease, grant, leaseAt } from './leases.js'
 import {
   decodeCounters, decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, encodeSettings, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES,
@@ -125,7 +126,7 @@ export class Queue {
         found.push({ sequence, row })
       }
       if (found.length >= limit || page.length < pageSize) return found
-      next = concat(page[page.length - 1].key, Uint8Array.of(0))
+      next = keyAfter(page[page.length - 1].key)
     }
   }
 

@@ -1,3 +1,4 @@
+import { keyAfter } from '../bytes.js'
 import type { ByteRange } from '../bytes.js'
 import type { OrderedStore } from './types.js'
 
@@ -10,12 +11,17 @@ const KEYS_PER_BATCH = 1000
  * cut. Use that only for data that the next start looks for and deletes again.
  */
 export async function deleteRange (store: OrderedStore, range: ByteRange, options: { sync: boolean, signal?: AbortSignal }): Promise<void> {
+  let { gte } = range
   while (true) {
     options.signal?.throwIfAborted()
     const keys: Uint8Array[] = []
-    for await (const page of store.range({ ...range, limit: KEYS_PER_BATCH, keysOnly: true })) keys.push(...page.map(([key]) => key))
+    for await (const page of store.range({ gte, lt: range.lt, limit: KEYS_PER_BATCH, keysOnly: true })) {
+      keys.push(...page.map(([key]) => key))
+    }
     if (keys.length === 0) return
     await store.batch(keys.map(key => ({ type: 'del', key })), { sync: options.sync })
+    // LevelDB keeps a tombstone for each deleted key. A scan from the start of the range would step over all of them again.
+    gte = keyAfter(keys[keys.length - 1])
   }
 }
 

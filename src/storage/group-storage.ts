@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { concat, hex } from '../bytes.js'
+import { hex, keyAfter } from '../bytes.js'
 import { corruptError, decodeStored } from './damage.js'
 import { deleteRange } from './delete-range.js'
 import { FrameLog, termAt } from './frame-log.js'
@@ -244,7 +244,7 @@ class LevelGroupStorage implements GroupStorage {
     if (await this.#store.get(destroying) === undefined) return
     // Synced, because data that returned after a power cut would be taken for the next incarnation's.
     await deleteRange(this.#store, { gte, lt: destroying }, { sync: true })
-    await deleteRange(this.#store, { gte: concat(destroying, Uint8Array.of(0)), lt }, { sync: true })
+    await deleteRange(this.#store, { gte: keyAfter(destroying), lt }, { sync: true })
     await this.#store.batch([{ type: 'del', key: destroying }], { sync: true })
   }
 

@@ -1,6 +1,6 @@
 import { Arena } from '../arena.js'
 import { ClosedError, StoreCorruptError } from '../errors.js'
-import { concat, copyOf, isBefore } from '../bytes.js'
+import { concat, copyOf, isBefore, keyAfter } from '../bytes.js'
 import { checkOps } from './check-ops.js'
 import { encodeOps, NO_CHANGE, readRecord, RECORD_HEADER, writeRecordHeader } from './journal/record.js'
 import { isLogOnly, isOfLog, mayHaveLog, nodeKey } from './keys.js'
@@ -144,7 +144,7 @@ export class JournaledStore implements OrderedStore {
         this.#toErase.push({ resolve, reject })
         this.#writing ??= this.#work()
       })
-      await this.level.compact({ gte: SPLIT_BATCH, lt: after(SPLIT_BATCH) }, options)
+      await this.level.compact({ gte: SPLIT_BATCH, lt: keyAfter(SPLIT_BATCH) }, options)
     }
     await this.level.compact(range, options)
   }
@@ -176,7 +176,7 @@ export class JournaledStore implements OrderedStore {
         const value = keysOnly === true ? NOTHING : this.journal.get(key)
         if (value !== undefined) page.push([key, value])
         bytes += key.length + (value?.length ?? 0)
-        from = after(key)
+        from = keyAfter(key)
       }
       yield page
     }
@@ -321,9 +321,6 @@ const isSplit = ({ task }: Waiting): boolean => 'level' in task && task.level.le
 const copyOp = (op: StoreOp): StoreOp => op.type === 'put'
   ? { type: 'put', key: copyOf(op.key), value: copyOf(op.value) }
   : { type: 'del', key: copyOf(op.key) }
-
-/** Returns the first key after `key`. */
-const after = (key: Uint8Array): Uint8Array => concat(key, Uint8Array.of(0))
 
 function * withoutLogs (ops: Iterable<StoreOp>): Generator<StoreOp> {
   for (const op of ops) {

@@ -1,4 +1,4 @@
-import { concat } from '../bytes.js'
+import { keyAfter } from '../bytes.js'
 import { isOfLog } from './keys.js'
 import type { ByteRange } from '../bytes.js'
 import type { OrderedStore } from './types.js'
@@ -37,7 +37,7 @@ export async function reseal (
       // Synced. A power cut could otherwise undo this batch and keep the later record that says that the old key is not needed any more.
       await store.rewrite(keys, change, { sync: true })
     }
-    from = concat(page[page.length - 1][0], Uint8Array.of(0))
+    from = keyAfter(page[page.length - 1][0])
     // A log must stay in one slice, because each slice with a part of it rewrites the whole journal.
     slice += page.reduce((sum, [key, stored]) => isOfLog(key) ? sum : sum + key.length + stored.length, 0)
     if (slice < SLICE_BYTES) continue

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isWithin } from '../../src/bytes.js'
-import { after } from '../../src/service/protocol/spans.js'
+import { isWithin, keyAfter } from '../../src/bytes.js'
 import { Waiters } from '../../src/service/kv/waiters.js'
 import { bytes, random } from '../storage/support.js'
 import type { KvChange } from '../../src/machine/kv-types.js'
@@ -16,7 +15,7 @@ function waiting (waiters: Waiters, span: KeySpan): Woken {
 }
 
 const deleted = (revision: number, ...keys: string[]): KvChange => ({ revision, events: keys.map(key => ({ type: 'delete', key: bytes(key) })) })
-const only = (key: string): KeySpan => ({ from: bytes(key), to: after(bytes(key)) })
+const only = (key: string): KeySpan => ({ from: bytes(key), to: keyAfter(bytes(key)) })
 
 describe('waiters', () => {
   it('get the first change in their range, the same as with a comparison of every change', () => {
@@ -30,7 +29,7 @@ describe('waiters', () => {
       const [count, singles] = seed % 2 === 0 ? [40, 0.4] : [1 + pick(6), 0]
       const all = Array.from({ length: count }, () => {
         const from = key()
-        return waiting(waiters, next() < singles ? { from, to: after(from) } : next() < 0.2 ? { from } : { from, to: key() })
+        return waiting(waiters, next() < singles ? { from, to: keyAfter(from) } : next() < 0.2 ? { from } : { from, to: key() })
       })
       const changes = Array.from({ length: 1 + pick(5) }, (_, i): KvChange => ({ revision: 7 + 3 * i, events: Array.from({ length: 1 + pick(3) }, () => ({ type: 'delete', key: key() })) }))
       waiters.changed(changes)

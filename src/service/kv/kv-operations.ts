@@ -4,7 +4,8 @@ import { checkBoolean, checkNumber, checkOneOf, checkOptions, describe, toBytes,
 import { encodeKvCommand } from '../../machine/index.js'
 import { MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../machine/kv-types.js'
 import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
-import { after, toSpan } from '../protocol/spans.js'
+import { keyAfter } from '../../bytes.js'
+import { toSpan } from '../protocol/spans.js'
 import { showKey } from '../api/validate.js'
 import type {
   BatchOperation, Comparison, Condition, Consistency, DeleteOptions, DeleteRangeOptions, KeysOptions, ReadOptions, ScanOptions, SetOptions,
@@ -166,7 +167,7 @@ export function resolveScan (options: ScanOptions = {}): ResolvedScan {
 /** Returns the rest of a span after a key, in the direction of the scan. */
 export function spanAfter (span: KeySpan, key: Uint8Array, reverse: boolean): KeySpan {
   if (reverse) return { ...span, to: span.to === undefined || Buffer.compare(key, span.to) < 0 ? key : span.to }
-  const next = after(key)
+  const next = keyAfter(key)
   return { ...span, from: Buffer.compare(next, span.from) > 0 ? next : span.from }
 }
 

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from '../../errors.js'
 import { toBytes } from '../../arguments.js'
-import { prefixEnd } from '../../storage/index.js'
+import { keyAfter, prefixEnd } from '../../bytes.js'
 import type { KeyRange } from '../api/api.js'
 import type { KeySpan } from '../../machine/types.js'
 
@@ -9,7 +9,6 @@ import type { KeySpan } from '../../machine/types.js'
  * includes them.
  */
 const FIRST = Uint8Array.of(1)
-const ZERO = Uint8Array.of(0)
 
 /**
  * Returns the first key of a range and the first one after it.
@@ -22,7 +21,7 @@ export function toSpan ({ key, prefix, from, to }: KeyRange): KeySpan {
   if (key !== undefined) {
     const bytes = toBytes(key, 'key')
     if (bytes.byteLength === 0) throw new InvalidArgumentError('The key is empty: it must have at least one byte')
-    return { from: bytes, to: after(bytes) }
+    return { from: bytes, to: keyAfter(bytes) }
   }
   if (prefix !== undefined) {
     const bytes = toBytes(prefix, 'prefix')
@@ -31,13 +30,6 @@ export function toSpan ({ key, prefix, from, to }: KeyRange): KeySpan {
     return { from: named(bytes), ...(hasEnd ? { to: prefixEnd(bytes) } : {}) }
   }
   return { from: named(toBytes(from ?? '', 'from')), ...(to === undefined ? {} : { to: toBytes(to, 'to') }) }
-}
-
-/** Returns the key that sorts directly after `key`. */
-export function after (key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.byteLength + ZERO.byteLength)
-  next.set(key)
-  return next
 }
 
 function named (from: Uint8Array): Uint8Array { return from.byteLength === 0 ? FIRST : from }
