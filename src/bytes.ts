@@ -121,3 +121,15 @@ export function keyAfter (key: Uint8Array): Uint8Array {
   next.set(key)
   return next
 }
+
+/** Returns the position of the first string at or after `text` in a sorted list, for example of {@link byteString}s. */
+export function lowerBound (sorted: readonly string[], text: string): number {
+  let low = 0
+  let high = sorted.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (sorted[middle] < text) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -300,7 +300,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     this.#assertUsable()
     // The layers must be copied now, because later commands change them while the store is being read.
-    const moment = { snapshot: this.#store.snapshot(), layers: this.#writes.layers.map(layer => new Map(layer)) }
+    const moment = { snapshot: this.#store.snapshot(), layers: this.#writes.layers.map(layer => layer.copyCells()) }
     const recent = this.#writes.layers.flatMap(({ history }) => [...history.frames()])
     const items = this.#tables.items(moment, { compacted: this.compacted, revision: this.#revision }, recent)
     const releaseLog = this.#logUse.hold(this.durableIndex)

@@ -1,3 +1,4 @@
+import { keyAfter } from '../bytes.js'
 import { prefixEnd, u64 } from '../storage/index.js'
 import { selectChanges } from './history.js'
 import { changeBytes } from './kv-change.js'
@@ -56,7 +57,7 @@ export class KvReads {
   async rows (options: RowsOptions): Promise<RowsPage> { return await this.#page(options) }
 
   async keys (prefix: Uint8Array, { limit, after }: { limit: number, after?: Uint8Array }): Promise<Uint8Array[]> {
-    const from = after !== undefined && Buffer.compare(after, prefix) >= 0 ? Buffer.concat([after, Uint8Array.of(0)]) : prefix
+    const from = after !== undefined && Buffer.compare(after, prefix) >= 0 ? keyAfter(after) : prefix
     const to = prefix.every(byte => byte === 0xff) ? undefined : prefixEnd(prefix)
     if (to !== undefined && Buffer.compare(from, to) >= 0) return []
     const { rows } = await this.#page({ from: new Uint8Array(from), to, limit, keysOnly: true, maxBytes: Infinity }, true)

@@ -15,13 +15,13 @@ import type { ReadableLog } from './logged-values.js'
 import type { KvMeta, Table } from './kv-rows.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange, KvRow } from './kv-types.js'
-import type { Cell, Layer, NamedCell, SpanRead } from './overlay.js'
+import type { Cell, NamedCell, Overlay, SpanRead } from './overlay.js'
 import type { ByteRange, OrderedStore, StoreOp, StoreSnapshot, Vault } from '../storage/index.js'
 
 interface ScanOptions extends SpanRead { readonly keysOnly?: boolean, readonly withoutValues?: boolean }
 
 /** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
-export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: readonly Layer[] }
+export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: readonly Overlay[] }
 
 /** Parts that all generations of the tables share. Without `log`, the history must not refer to log entries. */
 export interface KvTablesParts {

@@ -3,6 +3,7 @@ import { RareMap } from '../rare-collections.js'
 import { Arena } from '../arena.js'
 import { FrameBuilder } from './frame-builder.js'
 import { MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
+import { SortedNames } from './sorted-names.js'
 import type { ChangeList } from './change-list.js'
 import type { KvRow, RecordTable } from './kv-types.js'
 import type { KnownRow } from './row-cache.js'
@@ -32,25 +33,32 @@ export const cellName = (table: Cell['table'], key: Uint8Array): string => PREFI
 
 export const isDeleted = (cell: Cell): boolean => cell.row === undefined && cell.value === undefined
 
-/** Cells by their names. */
-export interface Layer {
-  keys: () => Iterable<string>
-  get: (name: string) => Cell | undefined
-}
-
 /** Changes that are applied and not in the store yet: the newest cell of each key, and the history of changes. */
-export class Overlay implements Layer {
+export class Overlay {
   readonly history = new FrameBuilder()
   /** Most cells are small rows. These are packed, and the map has their offset in `#rows`. */
   readonly #cells = new RareMap<string, Cell | number>()
   readonly #rows = new Arena()
+  /** The names of the cells in order. It exists only after a range was read. */
+  #names: SortedNames | undefined
   /** Size of everything but the packed rows. */
   #bytes = 0
 
   get size (): number { return this.#cells.size }
   get bytes (): number { return this.#bytes + this.#rows.used }
 
-  keys (): Iterable<string> { return this.#cells.keys() }
+  /** See {@link SortedNames.between}. */
+  namesBetween (first: string, end: string, reverse: boolean): Iterator<string, undefined> {
+    this.#names ??= new SortedNames(this.#cells.keys())
+    return this.#names.between(first, end, reverse)
+  }
+
+  /** Returns an overlay with the same cells, and without history. */
+  copyCells (): Overlay {
+    const copy = new Overlay()
+    for (const [name, cell] of this) copy.set(name, cell)
+    return copy
+  }
 
   /** Returns a cell, which later changes do not affect. `key`: the cell's key, if the caller has it. */
   get (name: string, key?: Uint8Array): Cell | undefined {
@@ -78,6 +86,7 @@ export class Overlay implements Layer {
 
   set (name: string, cell: Cell): void {
     const before = this.#cells.get(name)
+    if (before === undefined) this.#names?.add(name)
     if (typeof before === 'object') this.#bytes -= sizeOf(before)
     const { row } = cell
     if (row !== undefined && row.value.length <= MAX_PACKED_VALUE) {
@@ -105,6 +114,7 @@ export class Overlay implements Layer {
   clear (): void {
     this.history.clear()
     this.#cells.clear()
+    this.#names = undefined
     this.#rows.clear()
     this.#bytes = 0
   }
@@ -129,20 +139,34 @@ export interface TableSpan { readonly table: Cell['table'], readonly from: Uint8
 export interface SpanRead extends TableSpan { readonly reverse?: boolean, readonly limit?: number }
 
 /** Returns the cells of a span from all layers, in the order of the read. Layers come oldest first, and newer ones win. */
-export function pendingCells (layers: readonly Layer[], { table, from, to, reverse, limit = Infinity }: SpanRead): NamedCell[] {
+export function pendingCells (layers: readonly Overlay[], { table, from, to, reverse = false, limit = Infinity }: SpanRead): NamedCell[] {
   const first = cellName(table, from)
   // After all names of the table, because no byte is over 0xff.
   const end = to === undefined ? `${PREFIXES[table]}\u0100` : cellName(table, to)
-  const layerOf = new Map<string, Layer>()
-  for (const layer of layers) for (const name of layer.keys()) if (name >= first && name < end) layerOf.set(name, layer)
-  const names = [...layerOf.keys()].sort()
-  if (reverse === true) names.reverse()
+  const cursors = layers.filter(({ size }) => size > 0).map((layer): Cursor => {
+    const rest = layer.namesBetween(first, end, reverse)
+    return { layer, rest, name: rest.next().value }
+  })
   const cells: NamedCell[] = []
-  let left = limit
-  for (const name of names) {
-    const cell = layerOf.get(name)?.get(name) as Cell
-    cells.push({ name, cell })
-    if (!isDeleted(cell) && --left <= 0) break
+  for (let left = limit; left > 0;) {
+    const next = takeNext(cursors, reverse)
+    if (next === undefined) break
+    cells.push(next)
+    if (!isDeleted(next.cell)) left--
   }
   return cells
+}
+
+/** A position in the names of a layer. `name` is undefined at the end. */
+interface Cursor { readonly layer: Overlay, readonly rest: Iterator<string, undefined>, name: string | undefined }
+
+/** Returns the next cell of a read, from the newest layer that has it. Moves all cursors past its name. */
+function takeNext (cursors: readonly Cursor[], reverse: boolean): NamedCell | undefined {
+  let next: { name: string, layer: Overlay } | undefined
+  for (const { name, layer } of cursors) {
+    if (name !== undefined && (next === undefined || (reverse ? name >= next.name : name <= next.name))) next = { name, layer }
+  }
+  if (next === undefined) return undefined
+  for (const cursor of cursors) if (cursor.name === next.name) cursor.name = cursor.rest.next().value
+  return { name: next.name, cell: next.layer.get(next.name) as Cell }
 }

@@ -1,5 +1,5 @@
 import { ClosedError, StorePoisonedError } from '../errors.js'
-import { byteString, copyOf } from '../bytes.js'
+import { byteString, copyOf, lowerBound } from '../bytes.js'
 import { checkOps } from './check-ops.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from './types.js'
 
@@ -26,16 +26,7 @@ class Rows {
   clone (): Rows { return new Rows([...this.keys], new Map(this.byKey)) }
 
   /** Returns the position of the first key at or after `key`. */
-  place (key: string): number {
-    let low = 0
-    let high = this.keys.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.keys[middle] < key) low = middle + 1
-      else high = middle
-    }
-    return low
-  }
+  place (key: string): number { return lowerBound(this.keys, key) }
 
   set (key: string, row: Row | undefined): void {
     const known = this.byKey.has(key)

@@ -54,11 +54,34 @@ it('a deleted key does not keep the buffer that it was read from', () => {
 
 it('deleted cells do not count for the limit of pending cells', () => {
   fc.assert(fc.property(fc.tuple(cells, cells), fc.integer({ min: 1, max: 5 }), fc.boolean(), (written, limit, reverse) => {
-    const layers = written.map(cells => new Map(cells.map(cell => [nameOf(cell), cell])))
+    const layers = written.map(cells => {
+      const layer = new Overlay()
+      for (const cell of cells) layer.set(nameOf(cell), cell)
+      return layer
+    })
     const all = [...new Map([...layers[0], ...layers[1]]).values()].sort((a, b) => (a.key[0] - b.key[0]) * (reverse ? -1 : 1))
     const last = all.filter(cell => !isDeleted(cell)).at(limit - 1)
     const found = pendingCells(layers, { table: 'row', from: bytes(''), limit, reverse })
     expect(found.map(({ cell }) => shown(cell))).toEqual(all.slice(0, last === undefined ? undefined : all.indexOf(last) + 1).map(shown))
+  }))
+})
+
+it('pending cells are in order, whether few or many are added between two reads, and after the overlay is cleared', () => {
+  const name = fc.nat(2_000).map(String)
+  const added = fc.oneof(fc.array(name), fc.array(name, { minLength: 300 }))
+  const step = fc.record({ added, from: name, to: name, reverse: fc.boolean(), clears: fc.nat(4).map(n => n === 0) })
+  fc.assert(fc.property(fc.array(step), steps => {
+    const [overlay, model] = [new Overlay(), new Set<string>()]
+    for (const { added, from, to, reverse, clears } of steps) {
+      if (clears) for (const each of [overlay, model]) each.clear()
+      for (const name of added) {
+        overlay.set(name, { table: 'row', key: bytes(name) })
+        model.add(name)
+      }
+      const expected = [...model].filter(name => name >= from && name < to).sort()
+      const found = pendingCells([overlay], { table: 'row', from: bytes(from), to: bytes(to), reverse })
+      expect(found.map(({ name }) => name)).toEqual(reverse ? expected.reverse() : expected)
+    }
   }))
 })
 
