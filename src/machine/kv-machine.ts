@@ -7,7 +7,7 @@ import { plainVault, prefixRange } from '../storage/index.js'
 import { ApplyRun } from './apply-run.js'
 import { BackgroundDeletion, findGenerations } from './background-deletion.js'
 import { ChangeList } from './change-list.js'
-import { cellName } from './overlay.js'
+import { cellName, isDeleted } from './overlay.js'
 import { History } from './history.js'
 import { KvReads } from './kv-reads.js'
 import { KvTables } from './kv-tables.js'
@@ -241,8 +241,14 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   }
 
   setCell (name: string, cell: Cell): void {
-    this.#writes.newest.set(name, cell)
+    // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
+    if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#writes.newest.forget(name)
+    else this.#writes.newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
+  }
+
+  #isUnstored (name: string, cell: Cell): boolean {
+    return this.#writes.isOnlyInNewest(name) && this.#store.getNow(this.#tables.storeKey(cell)) === undefined
   }
 
   addChanges (changes: readonly KvChange[], entry: Entry): void {

@@ -47,6 +47,8 @@ export class Overlay {
   get size (): number { return this.#cells.size }
   get bytes (): number { return this.#bytes + this.#rows.used }
 
+  has (name: string): boolean { return this.#cells.has(name) }
+
   /** See {@link SortedNames.between}. */
   namesBetween (first: string, end: string, reverse: boolean): Iterator<string, undefined> {
     this.#names ??= new SortedNames(this.#cells.keys())
@@ -96,6 +98,13 @@ export class Overlay {
       this.#cells.set(name, keptCell(cell))
       this.#bytes += sizeOf(cell)
     }
+  }
+
+  /** Removes a cell as if it had never been set. */
+  forget (name: string): void {
+    const before = this.#cells.get(name)
+    if (typeof before === 'object') this.#bytes -= sizeOf(before)
+    if (this.#cells.delete(name)) this.#names?.delete(name)
   }
 
   /**

@@ -3,7 +3,7 @@ import { lowerBound } from '../bytes.js'
 /** Number of new names from which one sort is cheaper than inserting each of them. */
 const MANY_NAMES = 128
 
-/** A growing set of names, in order. New names are put in their place at the next lookup, so adding one costs almost nothing. */
+/** A set of names, in order. New names are put in their place at the next lookup, so adding one costs almost nothing. */
 export class SortedNames {
   #sorted: string[] = []
   #added: string[]
@@ -13,7 +13,13 @@ export class SortedNames {
   /** Adds a name that the set does not have yet. */
   add (name: string): void { this.#added.push(name) }
 
-  /** Returns the names from `first` (inclusive) to `end` (exclusive). Don't add names before the iteration ends. */
+  /** Deletes a name that the set has. */
+  delete (name: string): void {
+    this.#sort()
+    this.#sorted.splice(lowerBound(this.#sorted, name), 1)
+  }
+
+  /** Returns the names from `first` (inclusive) to `end` (exclusive). Don't change the set before the iteration ends. */
   * between (first: string, end: string, reverse: boolean): Generator<string, undefined> {
     this.#sort()
     const sorted = this.#sorted

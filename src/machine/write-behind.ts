@@ -54,6 +54,9 @@ export class WriteBehind {
 
   metadata (name: string): KnownRow | undefined { return this.#newest.metadata(name) ?? this.#landing?.metadata(name) }
 
+  /** Returns whether a cell has changed since the last write began, and is not part of a running write. */
+  isOnlyInNewest (name: string): boolean { return this.#newest.has(name) && this.#landing?.has(name) !== true }
+
   /** Starts again without changes. `index`: last index in the store. */
   reset (index: number): void {
     this.#durable = index

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { defer } from '../../src/async/deferred.js'
 import { ClosedError, MalformedFrameError, ProtocolVersionError, StoreCorruptError, StorePoisonedError } from '../../src/errors.js'
 import { COMMAND_SET, encodeKvCommand } from '../../src/machine/kv-command.js'
 import { KvMachine } from '../../src/machine/kv-machine.js'
@@ -510,5 +511,35 @@ describe('a restore of the KV', () => {
     gate.open()
     // The key only exists in the new state, which was in force before the answer.
     expect(await read).toBe('new')
+  })
+})
+
+describe('a key that is deleted while it is pending', () => {
+  it('leaves no tombstone if the store never had it, and stays in the history', async () => {
+    const store = new MemoryOrderedStore({ record: true })
+    const machine = await open(store)
+    await machine.apply([entry(1, kvPut('a', '1')), entry(2, kvPut('b', '1'))])
+    expect(await contents(machine)).toHaveLength(2)
+    await machine.apply([entry(3, kvDelete('a'))])
+    expect(await contents(machine)).toEqual([['b', '1']])
+    await machine.close()
+    expect(store.history.flatMap(({ ops }) => ops).filter(({ type }) => type === 'del')).toEqual([])
+    const { changes } = await (await open(store)).changes({ from: 1, span: { from: bytes('') }, maxBytes: 1_000 })
+    expect(changes.map(({ events }) => events[0].type)).toEqual(['put', 'put', 'delete'])
+  })
+
+  it.each(['stored', 'being stored'])('does not return with an older value that is %s', async state => {
+    const disk = defer()
+    const store = new MemoryOrderedStore({ beforeWrite: async () => { if (state === 'being stored') await disk.promise } })
+    const machine = await open(store)
+    await machine.apply([entry(1, kvPut('a', 'old'))])
+    const flushed = machine.flush()
+    if (state === 'stored') await flushed
+    await machine.apply([entry(2, kvPut('a', 'new')), entry(3, kvDelete('a'))])
+    expect(await get(machine, 'a')).toBeUndefined()
+    disk.resolve()
+    await flushed
+    await machine.close()
+    expect(await rowsIn(store)).toEqual([])
   })
 })

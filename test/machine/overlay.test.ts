@@ -66,17 +66,21 @@ it('deleted cells do not count for the limit of pending cells', () => {
   }))
 })
 
-it('pending cells are in order, whether few or many are added between two reads, and after the overlay is cleared', () => {
+it('pending cells are in order, whether few or many are added and forgotten between two reads, and after the overlay is cleared', () => {
   const name = fc.nat(2_000).map(String)
   const added = fc.oneof(fc.array(name), fc.array(name, { minLength: 300 }))
-  const step = fc.record({ added, from: name, to: name, reverse: fc.boolean(), clears: fc.nat(4).map(n => n === 0) })
+  const step = fc.record({ added, forgotten: added, from: name, to: name, reverse: fc.boolean(), clears: fc.nat(4).map(n => n === 0) })
   fc.assert(fc.property(fc.array(step), steps => {
     const [overlay, model] = [new Overlay(), new Set<string>()]
-    for (const { added, from, to, reverse, clears } of steps) {
+    for (const { added, forgotten, from, to, reverse, clears } of steps) {
       if (clears) for (const each of [overlay, model]) each.clear()
       for (const name of added) {
         overlay.set(name, { table: 'row', key: bytes(name) })
         model.add(name)
+      }
+      for (const name of forgotten) {
+        overlay.forget(name)
+        model.delete(name)
       }
       const expected = [...model].filter(name => name >= from && name < to).sort()
       const found = pendingCells([overlay], { table: 'row', from: bytes(from), to: bytes(to), reverse })

@@ -189,9 +189,23 @@ export const storage = [
       find: ' || this.#host.isPartial || ',
       replace: ' || ',
       caughtBy: 'test/machine/bundle.test.ts'
+    },
+    {
+      name: 'deletion-dropped-during-write',
+      bug: 'A deletion is dropped while an older value of its key is being written, so the key returns',
+      find: ' && this.#landing?.has(name) !== true',
+      replace: '',
+      caughtBy: 'test/machine/kv-machine.test.ts'
     }
   ]),
   ...inFile('src/machine/kv-machine.ts', [
+    {
+      name: 'deletion-dropped-although-stored',
+      bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
+      find: ' && this.#store.getNow(this.#tables.storeKey(cell)) === undefined',
+      replace: '',
+      caughtBy: 'test/machine/kv-machine.test.ts'
+    },
     {
       name: 'applied-index-runs-ahead',
       bug: 'The state machine reports rows as durable before they are on disk',
