@@ -11,6 +11,7 @@ import { enduranceTable, measureEndurance } from './endurance.js'
 import { measureNamespaces, namespacesTable } from './namespaces.js'
 import { DEFAULT_PARTS, help, parseOptions, UsageError } from './options.js'
 import { summarise } from './profile.js'
+import { measureRanges, rangesTable } from './ranges.js'
 import { failoverTable, loadTable, systemsTable, usageTable } from './report.js'
 import { measureSizes, sizesTable } from './sizes.js'
 import { WRITE_CONCURRENCY } from './write-load.js'
@@ -42,6 +43,8 @@ async function run (options: BenchOptions): Promise<void> {
   const writing = `Writes, ${WRITE_CONCURRENCY} at a time, ${machine.cores} cores for everything`
   const sizes = options.parts.includes('sizes') ? await measureSizes(options, say) : []
   if (sizes.length > 0) console.log(`\n${writing}\n\n${sizesTable(sizes)}`)
+  const ranges = options.parts.includes('ranges') ? await measureRanges(options, say) : []
+  if (ranges.length > 0) console.log(`\nRanges, on a group of one member\n\n${rangesTable(ranges)}`)
   const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
   if (endurance !== undefined) console.log(`\n${writing}\n\n${enduranceTable(endurance)}`)
 
@@ -59,7 +62,8 @@ async function run (options: BenchOptions): Promise<void> {
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)
   const { loads, failovers } = bench
-  await writeFile(path, JSON.stringify({ startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes, endurance }, null, 2))
+  const report = { startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes, ranges, endurance }
+  await writeFile(path, JSON.stringify(report, null, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)
   for (const { name, path } of bench.profiles) {
     console.log(`\nCPU profile of ${name} (open ${relative(process.cwd(), path)} in a browser's developer tools): ${await summarise(path)}`)

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 import { PEERS } from './peers.js'
 import type { PeerName } from './peers.js'
 
-export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'endurance'
+export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'ranges' | 'endurance'
 
 export interface BenchOptions {
   readonly seconds: number
@@ -26,8 +26,8 @@ export interface BenchOptions {
   readonly namespaces: readonly number[]
 }
 
-const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'endurance']
-/** The parts that run by default. The others take minutes each. */
+const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'ranges', 'endurance']
+/** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['writes', 'reads', 'failover']
 
 export const help = `npm run bench [-- OPTIONS]
@@ -37,7 +37,7 @@ export const help = `npm run bench [-- OPTIONS]
   --warmup N          seconds of load before the first measurement of writes and of reads (default 30)
   --concurrency LIST  numbers of requests in flight at the same time (default 1,16,64,256,1024)
   --only PART         measure only this part (repeatable): writes, reads, failover, namespaces, sizes (many keys, large values,
-                      five members), or endurance (long load). Default: the first three
+                      five members), ranges (scans, queues and locks), or endurance (long load). Default: the first three
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft (default), some of them, or none. "own" is the leader's
                       own handle. The others are built with Go, if it is installed. An etcd on the PATH is used as it is
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
