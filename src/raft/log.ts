@@ -227,9 +227,9 @@ export class RaftLog {
    */
   timeAt (index: number): number { return this.#window.get(index)?.time ?? this.#appliedTime }
 
-  /** Removes all entries from memory that are stored and applied. They are read from storage if somebody still needs them. */
-  dropCache (): void {
-    this.#window.shrink(Math.min(this.stored, this.applied), 0)
+  /** Removes the stored and applied entries before `index` from memory. They are read from storage if somebody still needs them. */
+  dropCache (index = Infinity): void {
+    this.#window.dropTo(Math.min(this.stored, this.applied, index - 1))
     this.#memo = undefined
   }
 

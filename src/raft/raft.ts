@@ -9,8 +9,8 @@ import {
   tickForwarded
 } from './read-index.js'
 import {
-  advanceCommit, appendOwn, onAppendReply, onFetched, onHeartbeatReply, onOwnStored, onSnapshotFailed, onSnapshotSent, replicate,
-  sendHeartbeats
+  advanceCommit, appendOwn, firstUnsent, onAppendReply, onFetched, onHeartbeatReply, onOwnStored, onSnapshotFailed, onSnapshotSent,
+  replicate, sendHeartbeats
 } from './replication.js'
 import { goOn, restingMember } from './rest.js'
 import { becomeFollower, setLeader, startHint } from './roles.js'
@@ -61,7 +61,9 @@ export class Raft implements Core {
   get term (): number { return this.#s.term }
   get leader (): MemberId | undefined { return this.#s.leader }
   get commit (): number { return this.#s.log.commit }
+  get firstIndex (): number { return this.#s.log.prevIndex + 1 }
   get lastIndex (): number { return this.#s.log.lastIndex }
+  get replicated (): number { return this.#s.isLeader ? this.#s.tracker.lowestMatch : this.commit }
   get quiesced (): boolean { return this.#s.quiesced }
   get closed (): boolean { return this.#s.options.closes?.(this.#s.configuration.policy) ?? false }
 
@@ -429,6 +431,7 @@ export class Raft implements Core {
   canQuiesce (isLinked: LinkCheck = () => true): boolean { return canQuiesce(this.#s, isLinked) }
   quiesce (isLinked: LinkCheck = () => true): void { quiesce(this.#s, isLinked) }
   dropCache (): void { this.#s.log.dropCache() }
+  dropSent (): void { this.#s.log.dropCache(this.#s.isLeader ? firstUnsent(this.#s) : Infinity) }
   rest (): RestingMember | undefined { return this.hasReady() ? undefined : restingMember(this.#s, this.#savedCommit) }
 
   wake (): void { wake(this.#s) }

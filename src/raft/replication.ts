@@ -36,6 +36,13 @@ export function replicate (s: RaftState): void {
   }
 }
 
+/** Returns the first entry that a reachable follower waits for, or Infinity if there is no such follower. */
+export function firstUnsent (s: RaftState): number {
+  let first = Infinity
+  for (const p of s.tracker.all) if (p.id !== s.id && !p.unreachable && p.state !== 'snapshot') first = Math.min(first, p.next)
+  return first
+}
+
 /** Sends the next append to a follower, if one is due. Returns true if there may be more to send. */
 function sendNext (s: RaftState, p: Progress): boolean {
   const { log } = s

@@ -18,6 +18,8 @@ export class Tracker {
   /** Returns whether this member is the only voter, so that it decides alone. */
   isQuorumOf (id: MemberId): boolean { return this.#voters.length === 1 && this.#voters[0].id === id && this.#outgoing.length === 0 }
   get voters (): readonly Progress[] { return this.#voters }
+  /** The last index that all members are known to have. */
+  get lowestMatch (): number { return this.all.reduce((lowest, p) => Math.min(lowest, p.match), Infinity) }
 
   /**
    * Applies a configuration. Replication to a new member starts at `next`. A removed member stays for a while, so that it learns of its

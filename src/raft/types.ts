@@ -392,6 +392,8 @@ export interface Core {
   wake: () => void
   /** Removes all entries from memory that are stored and applied. They are read from storage if somebody still needs them. */
   dropCache: () => void
+  /** Like {@link dropCache}, but keeps the entries that this leader still has to send to a reachable member. */
+  dropSent: () => void
   /**
    * Returns the state of a quiet member that waits for nothing, and undefined for any other. Another `Raft` that is made from it replaces
    * this one, which must not be used any more.
@@ -405,7 +407,10 @@ export interface Core {
   readonly term: number
   readonly leader: MemberId | undefined
   readonly commit: number
+  readonly firstIndex: number
   readonly lastIndex: number
+  /** The last index that all members have. Only a leader knows that, and the others report their commit index. */
+  readonly replicated: number
   readonly quiesced: boolean
   /**
    * The last configuration in this member's log closes it. Once that configuration is committed, every leader has it and takes no more

@@ -23,8 +23,6 @@ import type { Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/ty
 export interface GroupStorageOptions {
   /** Number of snapshots to keep when one arrives from a peer. Default 3. */
   readonly retain?: number
-  /** Bytes of applied entries that the core gets at start, for followers that are a little behind. Default 64 KiB. */
-  readonly cachedBytes?: number
   /** Returns 16 random hex digits, for snapshot ids and incarnations. Default: the system's randomness. A simulator provides its own. */
   readonly randomId?: () => string
   /** Turns encryption at rest on. New records are sealed with the ring's current key. */
@@ -61,7 +59,6 @@ const silent: VaultLog = Object.assign(() => {}, { error: () => {} })
 class LevelGroupStorage implements GroupStorage {
   readonly #store: OrderedStore
   readonly #keys: GroupKeys
-  readonly #cachedBytes: number
   readonly #snapshotOptions: { retain: number, randomId: () => string }
   /** Undefined without encryption. */
   #sealed: SealedVault | undefined
@@ -76,7 +73,6 @@ class LevelGroupStorage implements GroupStorage {
   private constructor (store: OrderedStore, readonly namespace: string, readonly slot: number, options: GroupStorageOptions) {
     this.#store = store
     this.#keys = new GroupKeys(namespace, slot)
-    this.#cachedBytes = options.cachedBytes ?? 64 * 1024
     this.#snapshotOptions = { retain: options.retain ?? 3, randomId: options.randomId ?? (() => randomBytes(8).toString('hex')) }
   }
 
@@ -116,7 +112,7 @@ class LevelGroupStorage implements GroupStorage {
       throw this.#corrupt(
         `its state machine has applied index ${applied}, but its log begins after ${start.index}: entries between them are missing`)
     }
-    const entries = await this.#log.read(this.#log.tailStart(applied, this.#cachedBytes), Number.MAX_SAFE_INTEGER)
+    const entries = await this.#log.read(this.#log.tailStart(applied, 0), Number.MAX_SAFE_INTEGER)
     const known = snapshot !== undefined ? [{ index: snapshot.configurationIndex, configuration: snapshot.configuration }] : []
     return {
       // The commit index on disk may be old. Entries that are applied, or in a snapshot, were committed.

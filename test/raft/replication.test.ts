@@ -319,6 +319,21 @@ describe('a leader', () => {
     expect(ofType(n.take(), 'append')).toEqual([])
   })
 
+  it.each([['keeps', true, 0], ['drops', false, 1]])('%s applied entries that were not sent, if the member is reachable: %s', (_, isReachable, fetches) => {
+    const n = new Node(options('a'), founded(ABC, [], [], { hardState: { term: 1, commit: 1 } }))
+    n.raft.campaign(false)
+    n.drain()
+    n.step({ type: 'vote-reply', from: 'b', to: 'a', term: 2, granted: true })
+    n.step(ack('b', 2, 2))
+    n.propose('x')
+    n.step(ack('b', 2, 3))
+    expect(n.status.applied).toBe(3)
+    if (!isReachable) n.raft.unreachable('c')
+    n.raft.dropSent()
+    n.raft.step(ack('c', 2, 2))
+    expect(n.raft.ready().fetches).toHaveLength(fetches)
+  })
+
   it('reads entries that are not in memory from storage, and then sends them', () => {
     const n = new Node(options('a', { maxCachedBytes: 0 }), founded(ABC, logOf(1, 1, 1), [], { hardState: { term: 1, commit: 4 } }))
     n.drain()

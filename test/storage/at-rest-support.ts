@@ -31,7 +31,7 @@ export interface Opened { readonly group: GroupStorage, readonly kv: KvMachine }
 let seeds = 0
 
 export async function open (on: OrderedStore, keys?: KeyRing, log?: VaultLog): Promise<Opened> {
-  const group = await openGroupStorage(on, NAMESPACE, { cachedBytes: 1 << 30, randomId: ids(++seeds), log, ...(keys !== undefined ? { keys } : {}) })
+  const group = await openGroupStorage(on, NAMESPACE, { randomId: ids(++seeds), log, ...(keys !== undefined ? { keys } : {}) })
   const kv = new KvMachine({ store: on, namespace: NAMESPACE, vault: group.vault, slot: group.slot, clock: new ManualTimers() })
   await kv.open()
   return { group, kv }

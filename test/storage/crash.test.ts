@@ -71,9 +71,9 @@ async function compaction (group: GroupStorage, on: MemoryOrderedStore, model: M
 }
 
 async function found (batches: readonly RecordedBatch[]): Promise<{ log: string, prevIndex: number, hardState: HardState }> {
-  const group = await openGroupStorage(MemoryOrderedStore.replay(batches), NAMESPACE, { cachedBytes: 1 << 30 })
-  const { entries, prevIndex, hardState } = await group.initial(group.snapshots()[0]?.meta.index ?? 0)
-  return { log: show(entries), prevIndex, hardState }
+  const group = await openGroupStorage(MemoryOrderedStore.replay(batches), NAMESPACE)
+  const { prevIndex, hardState } = await group.initial(group.snapshots()[0]?.meta.index ?? 0)
+  return { log: show(await group.read(prevIndex + 1, Infinity)), prevIndex, hardState }
 }
 
 const show = (entries: readonly Entry[]): string => entries.map(({ index, term, data }) => `${index}@${term}/${data.length}`).join(' ')

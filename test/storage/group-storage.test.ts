@@ -23,7 +23,7 @@ async function compact (group: GroupStorage, on: OrderedStore, index: number, te
 const indexes = (entries: readonly Entry[]): string => entries.map(({ index, term }) => `${index}@${term}`).join(' ')
 
 describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', async () => await diskStore()]] as const)('group storage on %s', (_, create) => {
-  const reopen = async (on: OrderedStore): Promise<GroupStorage> => await openGroupStorage(on, NAMESPACE, { cachedBytes: 0 })
+  const reopen = async (on: OrderedStore): Promise<GroupStorage> => await openGroupStorage(on, NAMESPACE)
 
   it('stores nothing before it is created', async () => {
     const on = await create()
@@ -81,8 +81,6 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     expect(all.entries.at(-1)?.index).toBe(40)
     expect(all.entries.length).toBeLessThanOrEqual(3)
     expect(all.terms).toEqual([{ index: 1, term: 1 }])
-    const cached = await (await openGroupStorage(on, NAMESPACE, { cachedBytes: 1 << 20 })).initial(30)
-    expect(cached.entries).toHaveLength(40)
   })
 
   it('writes an append with one operation, and a replacement of the last entries with two', async () => {
