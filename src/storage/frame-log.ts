@@ -5,7 +5,9 @@ import { allocateShared, prefixRange } from '../bytes.js'
 import { allocateBody, readU32, readU64, sealInPlace, unseal, writeU32 } from './codec.js'
 import { corruptError, decodeStored } from './damage.js'
 import { deleteRange } from './delete-range.js'
+import { FrameIndex } from './frame-index.js'
 import { decodeLogStart, encodeLogStart } from './records.js'
+import type { Frame } from './frame-index.js'
 import type { GroupKeys } from './keys.js'
 import type { Vault } from './vault.js'
 import type { LogStart } from './records.js'
@@ -14,20 +16,6 @@ import type { Configuration, Entry } from '../raft/types.js'
 
 /** Format 1 did not include the checksum of the previous frame. */
 const FRAME = 2
-
-/** One value of the log in the store: a packed block of entries, of which [first, first + count) are valid. */
-interface Frame {
-  readonly first: number
-  /** Number of valid entries. The block may have more: a later frame that starts inside this one replaces them. */
-  count: number
-  /** Position of the frame's end, in bytes. Positions are only comparable, because the log does not begin at 0 after a compaction. */
-  readonly end: number
-  readonly checksum: number
-  /** Checksum of the previous frame, or 0; see {@link context}. */
-  readonly previousChecksum: number
-  /** False until the frame was read from the store. Until then its batch may still be on the way. */
-  landed: boolean
-}
 
 /** Index and term of the entry before the log's first. */
 export interface LogPosition { readonly index: number, readonly term: number }
@@ -65,7 +53,9 @@ export class FrameLog {
   readonly #keys: GroupKeys
   readonly #namespace: string
   readonly #vault: Vault
-  readonly #frames: Frame[] = []
+  readonly #frames = new FrameIndex()
+  /** The frames up to this first index are known to be in the store. The batches of later ones may still be on their way. */
+  #landed = 0
   #start: LogStart = { index: 0, term: 0, frame: 1, previousChecksum: 0 }
   #lastTerm = 0
   /** Position of the first frame's start. */
@@ -115,7 +105,7 @@ export class FrameLog {
   get isEmpty (): boolean { return this.#frames.length === 0 }
 
   get lastIndex (): number {
-    const frame = this.#frames.at(-1)
+    const frame = this.#frames.last
     return frame !== undefined ? lastOf(frame) : this.#start.index
   }
 
@@ -133,19 +123,17 @@ export class FrameLog {
     const truncates = first <= this.lastIndex
     if (truncates) this.#truncate(ops, first)
     const key = this.#keys.frame(first)
-    const previousChecksum = this.#lastChecksum
-    const value = sealInPlace(FRAME, context(key, previousChecksum), encodeBlock(entries, allocateBody))
+    const value = sealInPlace(FRAME, context(key, this.#lastChecksum), encodeBlock(entries, allocateBody))
     ops.push(this.#vault.put(key, handOver(value)))
-    const end = this.#end + value.length
-    this.#frames.push({ first, count: entries.length, end, checksum: readU32(value, 1), previousChecksum, landed: false })
+    this.#frames.push({ first, count: entries.length, end: this.#end + value.length, checksum: readU32(value, 1) })
     this.#lastTerm = entries[entries.length - 1].term
     return truncates
   }
 
   /** Replaces the whole log, because a snapshot was installed. */
   reset (ops: StoreOp[], start: LogPosition): void {
-    for (const frame of this.#frames) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
-    this.#frames.length = 0
+    for (const frame of this.#frames.removeFrom(0)) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
+    this.#landed = 0
     this.#from = 0
     this.#epoch++
     this.#lastTerm = start.term
@@ -166,10 +154,8 @@ export class FrameLog {
       throw new Error(
         `Cannot compact up to index ${start.index}, which is beyond the log of ${this.#namespace}, which ends at ${this.lastIndex}`)
     }
-    let gone = 0
     let { previousChecksum } = this.#start
-    while (gone < this.#frames.length && lastOf(this.#frames[gone]) <= start.index) gone++
-    for (const frame of this.#frames.splice(0, gone)) {
+    for (const frame of this.#frames.removeBefore(this.#frames.placeOf(start.index + 1))) {
       ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
       this.#from = frame.end
       previousChecksum = frame.checksum
@@ -187,9 +173,9 @@ export class FrameLog {
     let bytes = 0
     const epoch = this.#epoch
     if (from <= this.#start.index) return entries
-    for (let place = this.#frameOf(from); place < this.#frames.length; place++) {
-      const frame = this.#frames[place]
-      const block = await this.#load(frame)
+    for (let place = this.#frames.placeOf(from); place < this.#frames.length; place++) {
+      const frame = this.#frames.at(place) as Frame
+      const block = await this.#load(frame, this.#checksumBefore(place))
       // Some of the entries may just have been replaced by another leader's. The mixture would be a log that no member has.
       if (epoch !== this.#epoch) return await this.read(from, maxBytes)
       if (block === undefined) break
@@ -203,70 +189,62 @@ export class FrameLog {
   }
 
   /** Returns the size of the frames that have entries after `index`. */
-  bytesAfter (index: number): number { return this.#end - this.#startOf(this.#frameOf(index + 1)) }
+  bytesAfter (index: number): number { return this.#end - this.#startOf(this.#frames.placeOf(index + 1)) }
 
   /**
    * Returns the first index from which the entries up to `latest` take at most `maxBytes` on disk. Counts whole frames, also the one that
    * has `latest`. Returns `latest` itself if no frame fits, and the first index of the log if `latest` is compacted.
    */
   tailStart (latest: number, maxBytes: number): number {
-    let place = this.#frameOf(latest)
-    const end = this.#frames[place]?.end ?? this.#end
+    let place = this.#frames.placeOf(latest)
+    const end = this.#frames.at(place)?.end ?? this.#end
     while (place > 0 && end - this.#startOf(place - 1) <= maxBytes) place--
-    const frame = this.#frames[place]
+    const frame = this.#frames.at(place)
     return frame === undefined ? latest : Math.max(Math.min(frame.first, latest), this.#start.index + 1)
   }
 
-  /** Returns the position of the frame that has `index`, or of the first frame after it. */
-  #frameOf (index: number): number {
-    let low = 0
-    let high = this.#frames.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (lastOf(this.#frames[middle]) < index) low = middle + 1
-      else high = middle
-    }
-    return low
-  }
-
   /** Checksum of the last frame. The next frame refers to it. */
-  get #lastChecksum (): number { return this.#frames.at(-1)?.checksum ?? this.#start.previousChecksum }
+  get #lastChecksum (): number { return this.#checksumBefore(this.#frames.length) }
+
+  /** Returns the checksum of the frame before a place, or 0; see {@link context}. */
+  #checksumBefore (place: number): number { return this.#frames.at(place - 1)?.checksum ?? this.#start.previousChecksum }
 
   /** Position of the log's end. */
-  get #end (): number { return this.#frames.at(-1)?.end ?? this.#from }
+  get #end (): number { return this.#frames.last?.end ?? this.#from }
 
   /** Returns the position where a frame starts. */
-  #startOf (place: number): number { return this.#frames[place - 1]?.end ?? this.#from }
+  #startOf (place: number): number { return this.#frames.at(place - 1)?.end ?? this.#from }
 
   /** @param previousChecksum - checksum of the frame before the oldest one that is left */
   #setStart (ops: StoreOp[], { index, term }: LogPosition, previousChecksum: number): void {
-    this.#start = { index, term, frame: this.#frames[0]?.first ?? index + 1, previousChecksum }
+    this.#start = { index, term, frame: this.#frames.at(0)?.first ?? index + 1, previousChecksum }
     ops.push(this.#vault.put(this.#keys.logStart, encodeLogStart(this.#keys.logStart, this.#start)))
   }
 
+  /** Removes the frames that begin at or after `from`. The frame before them is cut off when the next one is added. */
   #truncate (ops: StoreOp[], from: number): void {
-    const place = this.#frameOf(from)
-    const cut = this.#frames[place]
+    const place = this.#frames.placeOf(from)
+    const cut = this.#frames.at(place) as Frame
     // A frame that begins at `from` is also overwritten under its own key. Deleting it first is harmless, and needs no special case.
-    const gone = this.#frames.splice(cut.first < from ? place + 1 : place)
-    if (cut.first < from) cut.count = from - cut.first
+    const gone = this.#frames.removeFrom(cut.first < from ? place + 1 : place)
+    this.#landed = Math.min(this.#landed, from - 1)
     for (const frame of gone) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
     this.#epoch++
   }
 
   /** Returns all entries of the frame's block. Undefined if the frame was removed meanwhile, or is not in the store yet. */
-  async #load (frame: Frame): Promise<Entry[] | undefined> {
+  async #load (frame: Frame, previousChecksum: number): Promise<Entry[] | undefined> {
     const epoch = this.#epoch
     const key = this.#keys.frame(frame.first)
     const stored = await this.#store.get(key)
     const value = stored === undefined ? undefined : decodeStored(this.#namespace, `the log at index ${frame.first}`,
       () => this.#vault.open(key, stored))
     if (value !== undefined && value.length >= 5 && readU32(value, 1) === frame.checksum) {
-      frame.landed = true
+      if (epoch === this.#epoch) this.#landed = Math.max(this.#landed, frame.first)
       return decodeStored(this.#namespace, `the log at index ${frame.first}`,
-        () => decodeBlock(unseal(FRAME, context(key, frame.previousChecksum), value)))
+        () => decodeBlock(unseal(FRAME, context(key, previousChecksum), value)))
     }
-    if (epoch !== this.#epoch || !frame.landed) return undefined
+    if (epoch !== this.#epoch || frame.first > this.#landed) return undefined
     throw corruptError(this.#namespace, `the log at index ${frame.first} ${value === undefined ? 'is missing' : 'has changed on disk'}`)
   }
 
@@ -290,27 +268,22 @@ export class FrameLog {
       }
       return { value, entries }
     })
-    const frame: Frame = {
-      first: at, count: entries.length, end: this.#end + value.length, checksum: readU32(value, 1), previousChecksum, landed: true
-    }
+    const frame: Frame = { first: at, count: entries.length, end: this.#end + value.length, checksum: readU32(value, 1) }
     if (lastOf(frame) <= this.#start.index) {
       throw corruptError(this.#namespace,
         `entries ${at} to ${lastOf(frame)} are compacted, but their frame is still valid: the log begins after index ${this.#start.index}`)
     }
     if (at < expected) this.#cut(at, contents)
     this.#frames.push(frame)
+    this.#landed = at
     for (const entry of entries) this.#addToContents(entry, contents)
   }
 
-  /** Ends the last frame before index `at`, because the next frame replaces the rest of it. */
+  /** Forgets the contents from index `at` on, because the next frame replaces them. */
   #cut (at: number, contents: LogContents): void {
-    const before = this.#frames.at(-1)
-    if (before !== undefined) {
-      if (at <= this.#start.index) {
-        throw corruptError(this.#namespace,
-          `the log was replaced from ${at} on, but that part is compacted (it begins after ${this.#start.index})`)
-      }
-      before.count = at - before.first
+    if (!this.isEmpty && at <= this.#start.index) {
+      throw corruptError(this.#namespace,
+        `the log was replaced from ${at} on, but that part is compacted (it begins after ${this.#start.index})`)
     }
     const { terms, configurations } = contents
     while (terms.length > 0 && (terms.at(-1)?.index ?? 0) >= at) terms.pop()
