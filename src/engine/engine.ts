@@ -2,6 +2,7 @@ import { systemClock } from '../async/clock.js'
 import { byteString } from '../bytes.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../async/fifo.js'
+import { SharedBudget } from '../shared-budget.js'
 import { Cooling } from './cooling.js'
 import { OpenGroup } from './open-group.js'
 import { defaultEngineOptions } from './options.js'
@@ -54,6 +55,7 @@ export class Engine implements GroupHost {
   readonly peers: Peers<OpenGroup>
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
+  readonly logBudget: SharedBudget<OpenGroup>
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
   readonly #groups = new Map<string, OpenGroup>()
@@ -80,6 +82,9 @@ export class Engine implements GroupHost {
     this.peers = new Peers(network, this.clock, this.options)
     this.builder = new SnapshotBuilder(this.clock, this.options.snapshotBuilds, this.log)
     this.sender = new SnapshotSendQueue(network, this.clock, this.options.snapshotSends, this.log)
+    this.logBudget = new SharedBudget(this.options.spareEntries, ({ group }) => {
+      this.builder.requestInBackground(group.snapshots, 'trim')
+    })
     this.writes = new WriteQueue(store, this.clock, {
       onBatchDurable: () => { this.#schedule() },
       onStoreFailure: error => { this.#onStoreFailure(error) }

@@ -1,6 +1,7 @@
 import type { Clock } from '../async/clock.js'
 import type { Cooling } from './cooling.js'
 import type { Core } from '../raft/types.js'
+import type { SharedBudget } from '../shared-budget.js'
 import type { Network } from '../wire/link/types.js'
 import type { Group } from './group.js'
 import type { GroupSnapshots } from './group-snapshots.js'
@@ -25,6 +26,8 @@ export interface GroupHost {
   readonly peers: Peers<OpenGroup>
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
+  /** Limits the logs of all groups together; see {@link EngineOptions.spareEntries}. */
+  readonly logBudget: SharedBudget<OpenGroup>
   /** Gives the group a turn soon, because it has work to do. */
   requestTurn: (group: Group) => void
   /** The group's handle was closed. Its cluster id can be opened again. */

@@ -14,6 +14,12 @@ import type { SendingGroup } from './snapshot-send-queue.js'
 const RETRY_MS = 5_000
 /** The log may grow to this many times `maxLogBytes` if the state is large. */
 const LARGE_STATE = 4
+/** Number of entries that a trimmed log keeps at least. A follower needs them if it becomes leader while another one is a little behind. */
+const MIN_KEPT = 8
+/** Part of its spare entries that a trimmed log keeps too, because the members of a busy group are further apart. */
+const KEPT_PART = 1 / 4
+/** Size of log data that costs as much as one more entry when the node starts. */
+const ENTRY_BYTES = 4096
 
 interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uint8Array>, readonly close: () => Promise<void> }
 
@@ -72,19 +78,51 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     else if (isWorthwhile) this.#host.builder.watch(this)
   }
 
+  /** Reports to the node's budget how much a trim could remove from the log. */
+  reportSpareEntries (): void {
+    const { core, storage, owner, ended } = this.#group
+    const spare = ended ? 0 : this.#spareEntries
+    const bytes = spare === 0 ? 0 : storage.logBytes * spare / (core.lastIndex - core.firstIndex + 1)
+    this.#host.logBudget.set(owner, spare + Math.floor(bytes / ENTRY_BYTES))
+  }
+
+  /**
+   * Number of entries that no member needs. A trim leaves the others, because a member that is away would need a snapshot without them. A
+   * state machine that is not in the store has no spare entries, because its snapshots are expensive.
+   */
+  get #spareEntries (): number {
+    const { core, applies, machine } = this.#group
+    if (machine.isInStore !== true) return 0
+    return Math.max(0, Math.min(core.replicated, applies.applied) - core.firstIndex + 1 - MIN_KEPT)
+  }
+
   installed (): void {
     this.#updateNewest()
     this.#group.counters.snapshotsInstalled++
   }
 
   async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
+    if (purpose === 'trim') return await this.#trim()
     this.#lastBuildAt = this.#host.clock.now()
     const needsCopy = purpose === 'copy' || this.#group.machine.isInStore !== true
     const meta = needsCopy ? await this.#saveSnapshot(signal) : await this.#saveCheckpoint()
     if (meta === undefined) return
     this.#updateNewest()
     this.#group.counters.snapshotsTaken++
-    await this.#compact(meta)
+    const { init: { snapshots }, limits } = this.#group
+    const trailingFrom = Math.max(meta.index - snapshots.trailing + 1, this.storage.logTailStart(meta.index, limits.maxTrailingBytes))
+    await this.#compact(meta, trailingFrom - 1)
+  }
+
+  /** Removes most of the spare entries, whatever the snapshot policy says. */
+  async #trim (): Promise<void> {
+    const count = Math.ceil(this.#spareEntries * (1 - KEPT_PART))
+    if (count === 0) return
+    const last = this.#group.core.firstIndex - 1 + count
+    if (this.#newest < last) await this.#saveCheckpoint()
+    this.#updateNewest()
+    const { base } = this.storage
+    if (base !== undefined) await this.#compact(base, Math.min(last, base.index))
   }
 
   async snapshotToSend (): Promise<SnapshotManifest> {
@@ -125,7 +163,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   /** Returns the newest snapshot, if the log continues from it without a gap. */
   #newestUsable (): SnapshotManifest | undefined {
     const newest = this.storage.snapshots()[0]
-    return newest !== undefined && newest.meta.index >= this.#group.core.status().firstIndex - 1 ? newest : undefined
+    return newest !== undefined && newest.meta.index >= this.#group.core.firstIndex - 1 ? newest : undefined
   }
 
   async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {
@@ -180,18 +218,20 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     }
   }
 
-  /** Removes old log entries now that the snapshot is durable. Entries that the machine would have to replay after a restart must stay. */
-  async #compact (meta: SnapshotMeta): Promise<void> {
-    const { machine, init, core, limits } = this.#group
+  /**
+   * Removes the log entries up to `last`, now that the snapshot is durable. Entries that the machine would have to replay after a restart
+   * must stay.
+   */
+  async #compact (meta: SnapshotMeta, last: number): Promise<void> {
+    const { machine, core } = this.#group
     if (this.#group.ended || this.installs.inProgress) return
-    await machine.flush()
+    if (machine.durableIndex < meta.index) await machine.flush()
     if (this.#group.ended || this.installs.inProgress) return
-    const trailingFrom = Math.max(meta.index - init.snapshots.trailing + 1, this.storage.logTailStart(meta.index, limits.maxTrailingBytes))
-    const unneeded = Math.min(trailingFrom - 1, machine.durableIndex, this.#neededAfter())
-    if (unneeded < core.status().firstIndex) return
+    const unneeded = Math.min(last, machine.durableIndex, this.#neededAfter())
+    if (unneeded < core.firstIndex) return
     const released = machine.releaseLog === undefined ? unneeded : await machine.releaseLog(unneeded)
     const to = Math.min(released, this.#neededAfter())
-    if (this.#group.ended || this.installs.inProgress || to < core.status().firstIndex) return
+    if (this.#group.ended || this.installs.inProgress || to < core.firstIndex) return
     this.#group.run(core => {
       const { term } = core.snapshotMeta(to)
       const prevIndex = core.compact(meta, meta.index - to)
@@ -199,5 +239,6 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       this.#group.writes.compact(prevIndex, term)
       this.#host.writes.add(this.#group)
     })
+    this.reportSpareEntries()
   }
 }

@@ -323,6 +323,8 @@ export class Group {
     this.counters.applied += entries.length
     if (this.#softState.role === 'leader') this.owner.latency.add(entries, this.#softState.term, this.#host.clock.wall())
     this.core.applied(index)
+    // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.
+    this.core.dropSent()
     this.proposals.applied(entries, results)
     this.counters.reads += this.reads.applied(index)
     // Report the new leader only now. Before, its state may lack writes that the previous leader acknowledged, and programs that learn who
@@ -332,6 +334,7 @@ export class Group {
       this.events.push('leader', this.#softState)
     }
     this.snapshots.considerBuild()
+    this.snapshots.reportSpareEntries()
     this.events.push('applied', index)
   }
 
@@ -377,6 +380,7 @@ export class Group {
     if (this.#ended) return undefined
     this.machine.dropCache?.()
     this.core.dropCache()
+    this.snapshots.reportSpareEntries()
     // This may be a commit index, which waits for other writes to join.
     this.#host.writes.makeUrgent(this)
     if (this.#isBusy) {
@@ -464,6 +468,7 @@ export class Group {
     this.#host.peers.flush()
     this.#host.sender.cancel(this.snapshots)
     void this.#host.builder.cancel(this.snapshots)
+    this.#host.logBudget.set(this.owner, 0)
     const refused = endedError(this.namespace, this.failure)
     this.proposals.end(refused, unknown)
     this.reads.end(this.failure ?? refused)

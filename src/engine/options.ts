@@ -43,10 +43,16 @@ export interface EngineOptions {
   readonly snapshotBuilds: number
   /** Maximum number of snapshots that this node sends at the same time. Default 2. */
   readonly snapshotSends: number
+  /**
+   * Number of log entries that all groups together keep although no member needs them. Each 4 KiB of data count as one more entry. Beyond
+   * it, the longest logs of the built-in KV are trimmed. Default 131,072.
+   */
+  readonly spareEntries: number
 }
 
 export const defaultEngineOptions: EngineOptions = {
-  turnMs: 4, tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 2
+  turnMs: 4, tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 2,
+  spareEntries: 131_072
 }
 
 /** Limits of one group. Sizes in bytes count the data of log entries. */
@@ -61,7 +67,7 @@ export interface GroupLimits {
   readonly maxUncommittedBytes: number
   /** Maximum size of the committed entries that the state machine gets at a time. Default 1 MiB. */
   readonly maxCommittedBytes: number
-  /** Size of the end of the log that stays in memory after it is applied, for followers that are behind. Default 1 MiB. */
+  /** Maximum size of the applied entries that a leader keeps in memory until it has sent them to all followers. Default 1 MiB. */
   readonly maxCachedBytes: number
   /**
    * Number of received messages that may wait to be processed. More appends are dropped, and the leader sends them again. Other messages

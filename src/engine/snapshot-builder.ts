@@ -5,8 +5,21 @@ import type { Clock, Timer } from '../async/clock.js'
 import type { Deferred } from '../async/deferred.js'
 import type { EngineLog } from './options.js'
 
-/** Why a snapshot is built. `copy`: a caller needs the state, for a member or a backup. `compaction`: the log has grown. */
-export type Purpose = 'copy' | 'compaction'
+/**
+ * Why a snapshot is built. If a group has several reasons, the last one in this list counts.
+ *
+ * - `trim`: the logs of all groups together are too long
+ * - `compaction`: the log of this group has grown
+ * - `copy`: a caller needs the state, for a member or a backup
+ */
+const PURPOSES = ['trim', 'compaction', 'copy'] as const
+export type Purpose = typeof PURPOSES[number]
+
+/** Number of trims that run at the same time. They copy no state, and share their syncs. */
+const TRIMS_AT_ONCE = 64
+
+/** The groups that wait for one kind of build, and the number of such builds that may still start. */
+interface Lane<G> { readonly order: Fifo<G>, free: number }
 
 /** The part of a group that {@link SnapshotBuilder} uses. */
 export interface Buildable {
@@ -34,19 +47,19 @@ interface State {
  */
 export class SnapshotBuilder<G extends Buildable> {
   readonly #clock: Clock
-  readonly #atOnce: number
   readonly #log: EngineLog
   readonly #states = new Map<G, State>()
-  readonly #order = new Fifo<G>()
+  readonly #builds: Lane<G>
+  /** Trims have a lane of their own, so that thousands of them and a long build do not wait for each other. */
+  readonly #trims: Lane<G> = { order: new Fifo(), free: TRIMS_AT_ONCE }
   /** Groups that have applied enough entries for a snapshot, with the time when their interval ends. */
   readonly #watched = new Map<G, number>()
-  #running = 0
   #timer: Timer | undefined
   #timerAt = Infinity
 
   constructor (clock: Clock, atOnce: number, log: EngineLog) {
     this.#clock = clock
-    this.#atOnce = atOnce
+    this.#builds = { order: new Fifo(), free: atOnce }
     this.#log = log
   }
 
@@ -55,21 +68,20 @@ export class SnapshotBuilder<G extends Buildable> {
 
   async #request (group: G, purpose: Purpose): Promise<void> {
     const state = this.#states.get(group) ?? { purpose }
-    if (purpose === 'copy') state.purpose = purpose
+    const queuedIn = state.queued === undefined ? undefined : this.#laneOf(state)
+    if (PURPOSES.indexOf(purpose) > PURPOSES.indexOf(state.purpose)) state.purpose = purpose
     this.#states.set(group, state)
-    if (state.queued === undefined) {
-      state.queued = defer()
-      if (state.running === undefined) this.#order.push(group)
-    }
+    state.queued ??= defer()
+    if (state.running === undefined && this.#laneOf(state) !== queuedIn) this.#laneOf(state).order.push(group)
     const { promise } = state.queued
     this.#pump()
     await promise
   }
 
   /** Requests a snapshot that no caller waits for. Logs an error if it fails. */
-  requestInBackground (group: G): void {
+  requestInBackground (group: G, purpose: Exclude<Purpose, 'copy'> = 'compaction'): void {
     if (this.#states.has(group)) return
-    this.#request(group, 'compaction').catch((error: Error) => {
+    this.#request(group, purpose).catch((error: Error) => {
       if (error instanceof ClosedError) return
       this.#log.error('cannot take a snapshot of %s, will try again after the next interval: %s', group.namespace, error.message)
     })
@@ -104,12 +116,17 @@ export class SnapshotBuilder<G extends Buildable> {
     this.#watched.clear()
   }
 
+  #laneOf ({ purpose }: State): Lane<G> { return purpose === 'trim' ? this.#trims : this.#builds }
+
   #pump (): void {
-    while (this.#running < this.#atOnce) {
-      const group = this.#order.shift()
-      if (group === undefined) return
-      const state = this.#states.get(group)
-      if (state?.queued !== undefined && state.running === undefined) this.#start(group, state, state.queued)
+    for (const lane of [this.#builds, this.#trims]) {
+      while (lane.free > 0 && lane.order.length > 0) {
+        const group = lane.order.shift() as G
+        const state = this.#states.get(group)
+        if (state === undefined || state.running !== undefined || this.#laneOf(state) !== lane) continue
+        if (state.queued === undefined) this.#states.delete(group)
+        else this.#start(group, state, state.queued)
+      }
     }
   }
 
@@ -118,12 +135,13 @@ export class SnapshotBuilder<G extends Buildable> {
     const ended = defer()
     state.queued = undefined
     state.running = { abort, ended: ended.promise }
-    this.#watched.delete(group)
-    this.#running++
+    if (state.purpose !== 'trim') this.#watched.delete(group)
+    const lane = this.#laneOf(state)
+    lane.free--
     group.buildSnapshot(abort.signal, state.purpose).then(waiting.resolve, thrown => { waiting.reject(asError(thrown)) }).finally(() => {
-      this.#running--
+      lane.free++
       state.running = undefined
-      if (state.queued !== undefined) this.#order.push(group)
+      if (state.queued !== undefined) this.#laneOf(state).order.push(group)
       else this.#states.delete(group)
       ended.resolve()
       this.#pump()

@@ -47,6 +47,8 @@ export class History {
   get bytes (): number { return this.#bytes }
   /** The store has all changes up to this revision. */
   get stored (): number { return this.#stored }
+  /** Estimated size of the window in memory. */
+  get windowBytes (): number { return this.#windowBytes }
   /** The window has all changes from this revision on. */
   get windowFrom (): number { return this.#windowFrom }
 

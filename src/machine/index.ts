@@ -1,6 +1,7 @@
 export { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from './bundle.js'
 export { decodeKvCommand, encodeKvCommand, KvCommandError } from './kv-command.js'
 export { TooManyItemsError } from './kv-bytes.js'
+export { KvBudgets } from './kv-budgets.js'
 export { KvMachine } from './kv-machine.js'
 export type { KvMachineOptions } from './kv-machine.js'
 export { decodeKvResult } from './kv-result.js'

@@ -23,6 +23,7 @@ import type { RangeRequest } from './command-view.js'
 import type { ApplyState } from './apply-run.js'
 import type { FlushOptions } from './flush-plan.js'
 import type { Changes, ChangesOptions, Frame } from './history.js'
+import type { KvBudgets } from './kv-budgets.js'
 import type { ReadableLog } from './logged-values.js'
 import type { KvChange, KvRow } from './kv-types.js'
 import type { Cell, NamedCell, Overlay } from './overlay.js'
@@ -41,6 +42,8 @@ export interface KvMachineOptions extends FlushOptions {
   /** The group's log. With it, values that are in the log are not written to the history, too. */
   readonly log?: ReadableLog
   readonly clock?: MachineClock
+  /** Limits the memory of all machines of a node together. Default: only the limits of this machine apply. */
+  readonly budgets?: KvBudgets | undefined
 }
 
 /** The parts of the clock that the machine uses: timers, and the duration of a run. */
@@ -62,6 +65,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   readonly #vault: Vault
   readonly #log: ReadableLog | undefined
   readonly #writes: WriteBehind
+  readonly #cacheBudget: KvBudgets['caches'] | undefined
   readonly clock: MachineClock
   readonly #closing = new Stopping()
   readonly #history: History
@@ -99,7 +103,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#logUse = new LogUse({ store, history: this.#history, tables: () => this.#openTables() })
     this.#deletion = new BackgroundDeletion(options.store, this.#closing, error => { this.#writes.fail(error) })
     this.clock = options.clock ?? systemClock
-    this.#writes = new WriteBehind(this, options)
+    this.#writes = new WriteBehind(this, options, options.budgets?.pending)
+    this.#cacheBudget = options.budgets?.caches
   }
 
   get isInStore (): boolean { return true }
@@ -156,6 +161,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       if (run.changes.length > 0) observer.changed?.(run.changes)
       if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
     }
+    if (this.#history.windowBytes > 0) this.#reportCaches()
     const room = this.#writes.applied()
     return room === undefined ? results : this.#returnAfter(room, results)
   }
@@ -214,7 +220,10 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#history.clearWindow()
     this.#tables.dropCache()
     this.#madeReads = undefined
+    this.#reportCaches()
   }
+
+  #reportCaches (): void { this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : this.#rows.bytes + this.#history.windowBytes) }
 
   get #reads (): KvReads {
     return this.#madeReads ??= new KvReads({
@@ -252,7 +261,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   }
 
   addChanges (changes: readonly KvChange[], entry: Entry): void {
-    const list = changes.length === 0 ? undefined : new ChangeList(changes, this.#log === undefined ? undefined : entry)
+    const refersToLog = this.#log !== undefined && entry.data.length >= REFERRED_ENTRY_BYTES
+    const list = changes.length === 0 ? undefined : new ChangeList(changes, refersToLog ? entry : undefined)
     this.#writes.newest.change(list, entry.data.length)
     if (list !== undefined) this.#history.add(list)
   }
@@ -279,6 +289,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     if (known !== undefined) return known.row
     const row = this.cell(name, 'row', key)?.row
     this.#rows.read(name, row)
+    this.#reportCaches()
     return row
   }
 
@@ -372,6 +383,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       // A large write that has paused could otherwise land after the namespace's data is deleted.
       await this.#writes.settled()
       this.#writes.close()
+      this.#reportCaches()
       await this.cleaned()
     }
   }
@@ -414,6 +426,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   #landed (changes: Overlay, frames: readonly Frame[], compacted: number): void {
     this.#history.landed(frames)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
+    this.#reportCaches()
     this.#deleteHistory(compacted)
   }
 
@@ -439,6 +452,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 }
 
 const EMPTY = new Uint8Array(0)
+/** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
+const REFERRED_ENTRY_BYTES = 1024
 /** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
 const LARGE_WRITE_ROWS = 512
 const LARGE_WRITE_BYTES = 1024 * 1024

@@ -6,6 +6,8 @@ import type { KvRow } from './kv-types.js'
 const HALF_ROWS = 16_384
 /** Size at which a half is full, in bytes. With its last row, it stays below 4 MiB. */
 const HALF_BYTES = 4 * 1024 * 1024 - 2 * MAX_PACKED_VALUE
+/** Estimated bytes of a row's name and its place in a Map. */
+const ROW_OVERHEAD = 80
 /** The offset of a row that the store does not have. */
 const ABSENT = -1
 
@@ -13,6 +15,8 @@ const ABSENT = -1
 export interface KnownRow { readonly row?: KvRow | undefined }
 
 interface Half { readonly offsets: Map<string, number>, readonly arena: Arena }
+
+const sizeOf = (half?: Half): number => half === undefined ? 0 : half.arena.bytes.length + half.offsets.size * ROW_OVERHEAD
 
 /**
  * Caches stored rows. A row that was read is kept whole. For a row that was written, only the metadata is kept, which is all that the next
@@ -23,6 +27,9 @@ interface Half { readonly offsets: Map<string, number>, readonly arena: Arena }
 export class RowCache {
   #young: Half | undefined
   #old: Half | undefined
+
+  /** Estimated size in memory. */
+  get bytes (): number { return sizeOf(this.#young) + sizeOf(this.#old) }
 
   /** Returns a row without its key and value, or undefined if it is not cached. */
   metadata (name: string): KnownRow | undefined {

@@ -2,9 +2,13 @@ import { FlushPlan } from './flush-plan.js'
 import { Overlay } from './overlay.js'
 import type { Timer } from '../async/clock.js'
 import type { FlushOptions } from './flush-plan.js'
+import type { KvBudgets } from './kv-budgets.js'
 import type { MachineClock } from './kv-machine.js'
 import type { Cell } from './overlay.js'
 import type { KnownRow } from './row-cache.js'
+
+/** Size from which on an overlay is used again. Many busy namespaces with small changes would each keep two overlays otherwise. */
+const REUSED_BYTES = 1024 * 1024
 
 /** The part of the key-value machine that {@link WriteBehind} uses. */
 export interface WriteBehindHost {
@@ -23,6 +27,7 @@ export interface WriteBehindHost {
 export class WriteBehind {
   readonly #host: WriteBehindHost
   readonly #plan: FlushPlan
+  readonly #budget: KvBudgets['pending'] | undefined
   #durable = 0
   #newest = new Overlay()
   /** Changes that are being written. Reads use them until they are in the store. */
@@ -34,9 +39,10 @@ export class WriteBehind {
   #held = false
   #failure: Error | undefined
 
-  constructor (host: WriteBehindHost, options: FlushOptions) {
+  constructor (host: WriteBehindHost, options: FlushOptions, budget: KvBudgets['pending'] | undefined) {
     this.#host = host
     this.#plan = new FlushPlan(options)
+    this.#budget = budget
   }
 
   /** Last index whose changes are in the store. */
@@ -61,6 +67,7 @@ export class WriteBehind {
   reset (index: number): void {
     this.#durable = index
     this.#newest = new Overlay()
+    this.#budget?.set(this, 0)
     this.#held = false
   }
 
@@ -72,6 +79,7 @@ export class WriteBehind {
    */
   applied (): Promise<void> | undefined {
     this.#continue()
+    this.#budget?.set(this, this.#newest.bytes)
     return this.#mustWait ? this.#waitForRoom() : undefined
   }
 
@@ -85,6 +93,7 @@ export class WriteBehind {
     this.#newest = this.#spare ?? new Overlay()
     this.#spare = undefined
     this.#landing = landing
+    this.#budget?.set(this, 0)
     this.#plan.next()
     const { durable, landed } = this.#host.write(landing)
     this.#writing = durable.then(
@@ -115,19 +124,28 @@ export class WriteBehind {
 
   release (): void { this.#held = false }
 
-  close (): void { this.#stopTimer() }
+  close (): void {
+    this.#stopTimer()
+    this.#budget?.set(this, 0)
+  }
 
-  /** Keeps the memory of an overlay that has landed if more changes have come meanwhile. Otherwise, frees that of both overlays. */
+  /** Keeps the memory of a large overlay that has landed if more changes have come meanwhile. Otherwise, frees that of both overlays. */
   #recycle (landed: Overlay): void {
     if (this.#host.appliedIndex === this.#durable && !this.#host.isPartial) {
       this.#newest = new Overlay()
       return
     }
+    if (landed.bytes < REUSED_BYTES) return
     landed.clear()
     this.#spare = landed
   }
 
-  get #mustWait (): boolean { return !this.#held && this.#plan.isFull(this.#newest) }
+  get #mustWait (): boolean { return !this.#held && (this.#plan.isFull(this.#newest) || this.#isStoreBehind) }
+
+  /** Whether the store is so slow that the changes of all namespaces are far over their budget, and this one cannot write its part yet. */
+  get #isStoreBehind (): boolean {
+    return this.#writing !== undefined && this.#budget !== undefined && this.#budget.total > 2 * this.#budget.limit
+  }
 
   async #waitForRoom (): Promise<void> {
     while (this.#mustWait && this.#failure === undefined) {

@@ -4,7 +4,7 @@ import { SnapshotBuilder } from '../../src/engine/snapshot-builder.js'
 import { SnapshotSendQueue } from '../../src/engine/snapshot-send-queue.js'
 import { SimClock } from './support/sim-clock.js'
 import type { Deferred } from '../../src/async/deferred.js'
-import type { Buildable } from '../../src/engine/snapshot-builder.js'
+import type { Buildable, Purpose } from '../../src/engine/snapshot-builder.js'
 import type { SendingGroup } from '../../src/engine/snapshot-send-queue.js'
 import type { GroupStorage, SnapshotManifest } from '../../src/storage/types.js'
 import type { Network, SnapshotOffer } from '../../src/wire/link/types.js'
@@ -18,7 +18,9 @@ class FakeBuild implements Buildable {
   readonly snapshotPhase = 0.5
   readonly builds: Array<Deferred<void>> = []
   readonly signals: AbortSignal[] = []
-  async buildSnapshot (signal: AbortSignal): Promise<void> {
+  readonly purposes: Purpose[] = []
+  async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
+    this.purposes.push(purpose)
     const build = defer()
     this.builds.push(build)
     this.signals.push(signal)
@@ -43,6 +45,22 @@ describe('building snapshots', () => {
     await settle()
     expect(answered).toBe(3)
     expect(group.builds).toHaveLength(2)
+  })
+
+  it('trims do not wait for a long build, but a queued trim that becomes a copy does', async () => {
+    const builder = new SnapshotBuilder<FakeBuild>(new SimClock(), 1, log)
+    const [long, ...trimmed] = Array.from({ length: 66 }, () => new FakeBuild())
+    void builder.request(long)
+    for (const group of trimmed) builder.requestInBackground(group, 'trim')
+    expect(trimmed.filter(({ builds }) => builds.length === 1)).toHaveLength(64)
+    const last = trimmed[64]
+    void builder.request(last)
+    trimmed[0].builds[0].resolve()
+    await settle()
+    expect(last.builds).toHaveLength(0)
+    long.builds[0].resolve()
+    await settle()
+    expect(last.purposes).toEqual(['copy'])
   })
 
   it('the number of simultaneous builds is limited, and a failed one ends', async () => {

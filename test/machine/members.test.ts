@@ -22,7 +22,7 @@ function log (seed: number, length: number): Entry[] {
   const lease = (): number => next() < 0.4 ? 0 : granted()
   const grant: KvCommand = { type: 'grant', ttl: 1000 }
   // The history refers to long values in the log, and copies short ones.
-  const value = (i: number): Uint8Array => bytes(`v${i}`.padEnd(next() < 0.5 ? 40 : 0, '.'))
+  const value = (i: number): Uint8Array => bytes(`v${i}`.padEnd(next() < 0.5 ? 1_024 : 0, '.'))
   const txnOp = (i: number): TxnOp => {
     const d = pick(7)
     if (d < 2) return { type: 'put', key: key(), value: value(i), lease: lease() }

@@ -363,10 +363,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   }
 
   #makeMachine (storage: GroupStorage): HostedMachine | (HostedMachine & KvState) {
-    const { namespace, node: { clock, random }, options: { machine } } = this
+    const { namespace, node: { clock, random, kvBudgets: budgets }, options: { machine } } = this
     if (machine !== undefined) return new MachineAdapter(machine)
     const { vault, slot } = storage
-    return new KvMachine({ store: this.node.store as OrderedStore, namespace, vault, slot, log: storage, clock, random })
+    return new KvMachine({ store: this.node.store as OrderedStore, namespace, vault, slot, log: storage, clock, random, budgets })
   }
 
   #onLeader (group: GroupHandle, { leader, role, term }: LeaderChange): void {

@@ -3,6 +3,7 @@ import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../async/clock.js'
 import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
+import { KvBudgets } from '../../machine/index.js'
 import { openNodeStore } from '../../storage/index.js'
 import { CommandConnections, CommandServer, LinkManager, PartialFrames } from '../../wire/index.js'
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
@@ -166,6 +167,7 @@ class RaftService implements Raft, Startable {
         groupKeys: links.groupKeys,
         newId: () => randomBytes(8).toString('hex'),
         entryPoints: this.#init.entryPoints,
+        kvBudgets: new KvBudgets(),
         openings,
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),

@@ -15,6 +15,7 @@ import type { TaskLimit } from '../../async/task-limit.js'
 import type { TurnShare } from '../../async/turn-share.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
+import type { KvBudgets } from '../../machine/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { GroupKeys, LeaderLoad } from '../../wire/index.js'
 import type {
@@ -84,6 +85,8 @@ export interface NodeContext {
   readonly newId: () => string
   /** Returns the addresses by which this node enters the mesh. Absent if it has none. */
   readonly entryPoints?: () => readonly EntryPoint[]
+  /** Limits the memory of the key-value machines of all namespaces together. */
+  readonly kvBudgets: KvBudgets
   /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */
   readonly openings: TaskLimit
   /** Lets the namespaces of this node form a few at a time. */

@@ -17,6 +17,7 @@ import { signOwnJoin } from '../../../src/service/peers/own-join.js'
 import { Engine } from '../../../src/engine/index.js'
 import { genesisEntry } from '../../../src/formation/genesis.js'
 import { FormingSlots, Rendezvous } from '../../../src/formation/index.js'
+import { KvBudgets } from '../../../src/machine/index.js'
 import { openGroupStorage } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
 import { Life } from './life.js'
@@ -100,7 +101,10 @@ export class SimNode {
     const random = world.random.fork().next
     const store = this.isClient ? undefined : this.disk.open(life)
     const components = this.components.forService
-    const engine = store === undefined ? undefined : new Engine({ store, network: this.network, clock, random, logger: this.components.logger.forComponent('engine') })
+    // Every other node has budgets so small that a short run exceeds them.
+    const isTight = this.index % 2 === 1
+    const options = isTight ? { spareEntries: 16 } : {}
+    const engine = store === undefined ? undefined : new Engine({ store, network: this.network, clock, random, options, logger: this.components.logger.forComponent('engine') })
     this.engine = engine
     const deadlines = new Deadlines(clock)
     const port = new SimPort(world, this)
@@ -133,6 +137,7 @@ export class SimNode {
       turns: new TurnShare(clock, 5),
       readTurns: new TurnShare(clock, 1),
       policyTurns: new Spacing(clock, 250),
+      kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096 } : {}),
       openings: new TaskLimit(2),
       inquiries: new TaskLimit(2),
       memberChecks: new Rounds(clock, 9 * 60 * 60_000),

@@ -74,8 +74,8 @@ export class Workload {
   /** Records a call of another program on the same keys. */
   record (node: SimNode, { group }: NamespacePlan, call: Call): OpenCall { return (this.histories.get(group) as History).begin(`${node.name}.${group}`, call) }
 
-  /** Every other value is so long that the history refers to it in the log. */
-  value (): string { return `v${++this.lastValue}`.padEnd(this.lastValue % 2 * 24, '.') }
+  /** Every third value is so long that the history refers to it in the log. */
+  value (): string { return `v${++this.lastValue}`.padEnd(this.lastValue % 3 === 0 ? 1_024 : 0, '.') }
 
   private loop (node: SimNode, namespace: NamespacePlan, store: () => Store | undefined): void {
     const again = (): void => {

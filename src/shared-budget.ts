@@ -1,0 +1,42 @@
+/** Part of the limit that is released at a time. Small steps keep each pause short. */
+const STEP = 1 / 16
+
+/**
+ * Limits the sum of what the namespaces of a node use of one resource. Limits for each namespace are not enough, because a node may have
+ * thousands of them.
+ *
+ * The limit is soft: when the sum exceeds it, the largest users are asked to release their part, which may take a while.
+ */
+export class SharedBudget<User> {
+  readonly #amounts = new Map<User, number>()
+  #total = 0
+  /** Growth since users were last asked to release something. */
+  #grown = 0
+
+  /** @param release - makes a user release its part. The user must report its new amount with {@link set}, now or later */
+  constructor (readonly limit: number, private readonly release: (user: User) => void) {}
+
+  get total (): number { return this.#total }
+
+  /** Reports how much a user has now, as an integer. A user that ends must report 0. */
+  set (user: User, amount: number): void {
+    const change = amount - (this.#amounts.get(user) ?? 0)
+    if (change === 0) return
+    if (amount === 0) this.#amounts.delete(user)
+    else this.#amounts.set(user, amount)
+    this.#total += change
+    if (change < 0) return
+    this.#grown += change
+    if (this.#total > this.limit && this.#grown >= this.limit * STEP) this.#releaseLargest()
+  }
+
+  #releaseLargest (): void {
+    this.#grown = 0
+    let excess = this.#total - this.limit * (1 - STEP)
+    for (const [user, amount] of [...this.#amounts].sort((a, b) => b[1] - a[1])) {
+      if (excess <= 0) return
+      excess -= amount
+      this.release(user)
+    }
+  }
+}
