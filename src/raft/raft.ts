@@ -38,10 +38,12 @@ export class Raft implements Core {
   #savedVote: MemberId | undefined
   #savedCommit: number
   /**
-   * Whether the next write includes the commit index. That is so once a tick at most: the index is only a hint for a restart, and would be
-   * one more record for each write.
+   * Whether the next write includes the commit index. That is so once in an election timeout at most: the index is only a hint for a
+   * restart, and would be one more record for each write of a group that is written now and then.
    */
   #saveCommit = false
+  /** Tick from which on the commit index may be saved again. */
+  #saveCommitFrom = 0
   #reportedSoft: SoftState
   #reportedConfiguration: { index: number, committed: boolean }
 
@@ -176,7 +178,10 @@ export class Raft implements Core {
     s.now = Math.max(s.now, now)
     if (s.quiesced) return
     s.ticks++
-    if (this.#savedCommit !== s.log.commit) this.#saveCommit = true
+    if (this.#savedCommit !== s.log.commit && s.ticks >= this.#saveCommitFrom) {
+      this.#saveCommit = true
+      this.#saveCommitFrom = s.ticks + s.options.electionTicks
+    }
     if (s.isLeader) this.#tickLeader()
     else {
       tickForwarded(s)
