@@ -8,7 +8,8 @@ export interface FlushOptions {
   readonly maxPendingRows?: number
   readonly maxPendingBytes?: number
   /**
-   * Fewer rows are written when nothing was applied for this many milliseconds, or after {@link MAX_WAITS} times as long. Default 1,000.
+   * Fewer rows are written when nothing was applied for this many milliseconds, or after {@link MAX_WAITS} times as long. Default 1,000,
+   * and ten times as much for a few small changes.
    */
   readonly flushDelay?: number
   /** Returns a number in [0, 1). Default: always 0.5. */
@@ -17,6 +18,8 @@ export interface FlushOptions {
 
 /** Number of delays after which changes are written even if more keep coming. */
 const MAX_WAITS = 10
+/** Changes below this size wait longer. Otherwise, a group that is written every few seconds would write its rows each time. */
+const SMALL_BYTES = 16 * 1024
 
 /**
  * Decides when the key-value machine writes its changes to the store. It waits for long, because a key that changes again meanwhile is
@@ -26,7 +29,7 @@ const MAX_WAITS = 10
  * anything meanwhile.
  */
 export class FlushPlan {
-  readonly delay: number
+  readonly #delay: number | undefined
   readonly #rows: number
   readonly #bytes: number
   readonly #maxRows: number
@@ -37,7 +40,7 @@ export class FlushPlan {
   #waits = 0
 
   constructor (options: FlushOptions) {
-    this.delay = options.flushDelay ?? 1_000
+    this.#delay = options.flushDelay
     this.#rows = options.flushRows ?? 16_384
     this.#bytes = options.flushBytes ?? 16 * 1024 * 1024
     this.#maxRows = options.maxPendingRows ?? 65_536
@@ -50,6 +53,9 @@ export class FlushPlan {
 
   /** Whether there are so many changes that the machine must not apply more before they are written. */
   isFull ({ size, bytes }: Overlay): boolean { return size >= this.#maxRows || bytes >= this.#maxBytes }
+
+  /** Returns how long to wait for further changes, in ms. */
+  delay ({ bytes }: Overlay): number { return this.#delay ?? (bytes < SMALL_BYTES ? 10_000 : 1_000) }
 
   /** Returns whether the changes may wait for one more delay, because more are coming. */
   mayWait (): boolean { return ++this.#waits < MAX_WAITS }

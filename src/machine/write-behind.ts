@@ -162,7 +162,7 @@ export class WriteBehind {
   #schedule (): void {
     if (this.#timer !== undefined) return
     const before = this.#host.appliedIndex
-    this.#timer = this.#host.clock.setTimer(this.#plan.delay, () => {
+    this.#timer = this.#host.clock.setTimer(this.#plan.delay(this.#newest), () => {
       this.#timer = undefined
       if (this.#host.appliedIndex !== before && this.#plan.mayWait()) this.#schedule()
       else this.start()
