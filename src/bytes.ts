@@ -64,11 +64,11 @@ export function utf8Bytes (text: string): Uint8Array {
 const scratch = Buffer.alloc(SHORT_TEXT)
 
 /** Returns a string with one character for each byte. It works as a key of a Map, and `<` orders two of them as it orders the bytes. */
-export function byteString (bytes: Uint8Array): string {
-  const { length } = bytes
-  if (length > SHORT_TEXT) return Buffer.from(bytes.buffer, bytes.byteOffset, length).toString('latin1')
+export function byteString (bytes: Uint8Array, from = 0, end = bytes.length): string {
+  const length = end - from
+  if (length > SHORT_TEXT) return Buffer.from(bytes.buffer, bytes.byteOffset + from, length).toString('latin1')
   // V8 keeps short arrays in its heap. Reading `bytes.buffer` would move them out of it, which costs much more than this copy.
-  for (let i = 0; i < length; i++) scratch[i] = bytes[i]
+  for (let i = 0; i < length; i++) scratch[i] = bytes[from + i]
   return scratch.toString('latin1', 0, length)
 }
 

@@ -1,10 +1,9 @@
 import { readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Arena } from '../../arena.js'
-import { byteString } from '../../bytes.js'
 import { StoreCorruptError } from '../../errors.js'
 import { FILE_HEADER, JournalFile } from './journal-file.js'
-import { KeyIndex } from './key-index.js'
+import { KeyIndex, ReplayedKeys } from './key-index.js'
 import { pack, unpack } from './place.js'
 import { hasLaterRecord, NO_CHANGE, operationsSize, readOp, readOps, readRecord, RECORD_HEADER, writeRecordHeader } from './record.js'
 import { syncDirectory } from '../sync-directory.js'
@@ -254,26 +253,25 @@ export class Journal {
     if (missing !== 0) throw this.#damaged(`${missing} of its files ${missing === 1 ? 'is' : 'are'} missing`)
     // A process that was killed during a write leaves a record that can be read, but may not be on the disk yet.
     await newest.sync()
-    const places = new Map<string, number>()
+    const keys = new ReplayedKeys()
     this.#lastRecord = this.#used[0].firstRecord - 1
-    for (const file of this.#used) await this.#readAll(file, places)
-    this.#index = new KeyIndex(places)
-    for (const place of places.values()) {
+    for (const file of this.#used) await this.#readAll(file, keys)
+    this.#index = new KeyIndex(keys)
+    for (const place of keys.places()) {
       const { file, size } = unpack(place)
       this.#files[file].live += size
     }
     this.#release()
   }
 
-  async #readAll (file: JournalFile, places: Map<string, number>): Promise<void> {
+  async #readAll (file: JournalFile, keys: ReplayedKeys): Promise<void> {
     if (file.firstRecord !== this.#lastRecord + 1) throw this.#unreadable()
     const bytes = await file.read()
     for (let record; (record = readRecord(bytes, file.end, file.salt)) !== undefined; file.end = record.end) {
       if (record.number !== this.#lastRecord + 1) throw this.#unreadable()
       this.#lastRecord = record.number
       for (const { key, value, offset, size } of readOps(bytes, file.end + RECORD_HEADER, record.end)) {
-        if (value === undefined) places.delete(byteString(key))
-        else places.set(byteString(key), pack({ file: file.number, offset, size }))
+        keys.note(key, value === undefined ? undefined : pack({ file: file.number, offset, size }))
       }
     }
     // A record is written only after the one before it is on the disk. So only the last one can be incomplete.

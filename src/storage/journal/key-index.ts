@@ -1,5 +1,5 @@
 import { byteString } from '../../bytes.js'
-import { writeU64 } from '../codec.js'
+import { readU32, writeU64 } from '../codec.js'
 import { SortedPlaces } from './sorted-places.js'
 
 /** The keys of a group begin with its name and a zero byte. */
@@ -8,37 +8,50 @@ const FRAME = 'log/'
 const NUMBER_LENGTH = 8
 
 /** The places of a group's keys: frames of the log by their first index, and a few others by name. */
-interface Group { frames: SortedPlaces, readonly others: Map<string, number> }
+interface Group { readonly frames: SortedPlaces, readonly others: Map<string, number> }
 interface Split { readonly group: string, readonly name: string, readonly frame: number | undefined }
+
+/** Collects the places of keys while the journal is read at the start. Cleaning has moved frames, so they come in any order. */
+export class ReplayedKeys {
+  readonly groups = new Map<string, { readonly frames: Map<number, number>, readonly others: Map<string, number> }>()
+
+  /** `place`: undefined if the key was deleted. */
+  note (key: Uint8Array, place: number | undefined): void {
+    const { group, name, frame } = split(key)
+    let places = this.groups.get(group)
+    if (places === undefined) this.groups.set(group, places = { frames: new Map(), others: new Map() })
+    const map: Map<string | number, number> = frame === undefined ? places.others : places.frames
+    if (place === undefined) map.delete(frame ?? name)
+    else map.set(frame ?? name, place)
+  }
+
+  * places (): Generator<number> {
+    for (const { frames, others } of this.groups.values()) {
+      yield * frames.values()
+      yield * others.values()
+    }
+  }
+}
 
 /** Finds the place of each key, by group, so that the keys of one group are listed without a look at those of thousands of others. */
 export class KeyIndex {
   readonly #groups = new Map<string, Group>()
 
-  /** `entries`: all keys with their places, in any order. */
-  constructor (entries: ReadonlyMap<string, number> = new Map()) {
-    const frames = new Map<string, Array<[number, number]>>()
-    for (const [key, place] of entries) {
-      const { group, name, frame } = split(key)
-      if (frame === undefined) this.#groupOf(group).others.set(name, place)
-      else {
-        const known = frames.get(group)
-        if (known === undefined) frames.set(group, [[frame, place]])
-        else known.push([frame, place])
-      }
+  constructor (replayed = new ReplayedKeys()) {
+    for (const [group, { frames, others }] of replayed.groups) {
+      if (frames.size + others.size > 0) this.#groups.set(group, { frames: new SortedPlaces(frames), others })
     }
-    for (const [group, places] of frames) this.#groupOf(group).frames = new SortedPlaces(places)
   }
 
   get (key: Uint8Array): number | undefined {
-    const { group, name, frame } = split(byteString(key))
+    const { group, name, frame } = split(key)
     const places = this.#groups.get(group)
     return frame === undefined ? places?.others.get(name) : places?.frames.get(frame)
   }
 
   /** Returns the place that the key had before. */
   set (key: Uint8Array, place: number): number | undefined {
-    const { group, name, frame } = split(byteString(key))
+    const { group, name, frame } = split(key)
     const { frames, others } = this.#groupOf(group)
     if (frame !== undefined) return frames.set(frame, place)
     const before = others.get(name)
@@ -48,7 +61,7 @@ export class KeyIndex {
 
   /** Returns the place that the key had. */
   delete (key: Uint8Array): number | undefined {
-    const { group, name, frame } = split(byteString(key))
+    const { group, name, frame } = split(key)
     const places = this.#groups.get(group)
     if (places === undefined) return undefined
     const before = frame === undefined ? places.others.get(name) : places.frames.delete(frame)
@@ -82,12 +95,20 @@ export class KeyIndex {
   }
 }
 
-function split (key: string): Split {
-  const end = key.indexOf(SEPARATOR) + 1
-  const group = key.slice(0, end)
-  const number = end + FRAME.length
-  const frame = key.length === number + NUMBER_LENGTH && key.startsWith(FRAME, end) ? numberAt(key, number) : Infinity
-  return frame === Infinity ? { group, name: key.slice(end), frame: undefined } : { group, name: '', frame }
+/** Works on the bytes, because V8 takes several times as long to look up a part of a string in a Map. */
+function split (key: Uint8Array): Split {
+  const end = key.indexOf(0) + 1
+  const group = byteString(key, 0, end)
+  const frame = frameAt(key, end)
+  return { group, name: frame === undefined ? byteString(key, end) : '', frame }
+}
+
+/** Returns the first index of a frame, if the key has the name of one from `at` on. */
+function frameAt (key: Uint8Array, at: number): number | undefined {
+  if (key.length !== at + FRAME.length + NUMBER_LENGTH) return undefined
+  for (let i = 0; i < FRAME.length; i++) if (key[at + i] !== FRAME.charCodeAt(i)) return undefined
+  const frame = readU32(key, key.length - NUMBER_LENGTH) * 2 ** 32 + readU32(key, key.length - 4)
+  return Number.isSafeInteger(frame) ? frame : undefined
 }
 
 /** Returns the lowest first index of a frame whose name is not before `name`. */

@@ -1,5 +1,5 @@
 /** How many removed entries may stay in front of the others before the arrays are copied. */
-const MOST_REMOVED = 1024
+const MOST_REMOVED = 16
 
 /**
  * A map from numbers to places, in ascending order. It takes 16 bytes for each, less than half of a Map. It is made for logs, which grow at
@@ -11,11 +11,10 @@ export class SortedPlaces {
   /** Number of entries at the beginning that are removed. */
   #removed = 0
 
-  /** `entries`: in any order, each key once. */
-  constructor (entries: ReadonlyArray<readonly [key: number, place: number]> = []) {
-    for (const [key, place] of [...entries].sort(([a], [b]) => a - b)) {
+  constructor (places: ReadonlyMap<number, number> = new Map()) {
+    for (const key of [...places.keys()].sort((a, b) => a - b)) {
       this.#keys.push(key)
-      this.#places.push(place)
+      this.#places.push(places.get(key) as number)
     }
   }
 
