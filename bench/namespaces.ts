@@ -30,6 +30,15 @@ export interface ManyResult {
   readonly writes: { readonly one: number, readonly all: number, readonly inRuns: number }
   /** Time from `join` on a restarted node until it follows a leader in each namespace, in ms. */
   readonly restarted: number
+  /** The cost of namespaces that have been used: after a minute of writes to all of them in turn. */
+  readonly used: {
+    /** Resident memory of the largest node at the end of that minute, in bytes. */
+    readonly busyMemory: number
+    /** Like `memory`, when they are idle again. */
+    readonly memory: number
+    /** Like `restarted`, but with the time to open the data directory. */
+    readonly restarted: number
+  }
   /** Time from SIGKILL of a node until each of its groups has a new leader, in ms. */
   readonly failedOver: number
   /** Like `idle`, with one of the three nodes dead. */
@@ -42,6 +51,7 @@ const IDLE_MS = 20_000
 /** Pause after a garbage collection. V8 looks through the whole heap again some seconds later. */
 const COLLECTED_MS = 20_000
 const WRITE_MS = 5_000
+const USE_MS = 60_000
 const CONCURRENCY = 64
 /** More than any of the steps should take. */
 const limitMs = (namespaces: number): number => 60_000 + 200 * namespaces
@@ -83,6 +93,22 @@ class ManyNodes implements AsyncDisposable {
     return Math.max(...Object.values(await end()).map(({ cpu }) => cpu))
   }
 
+  /** Restarts the second node. Returns the ms until it serves all namespaces: from its start, and from `join`. */
+  async restart (namespaces: readonly string[]): Promise<{ fromStart: number, fromJoin: number }> {
+    await this.nodes[1]?.call('close', null)
+    await this.nodes[1]?.exited
+    const began = performance.now()
+    const { ms, missing } = await (await this.start(1)).call('join', { namespaces, timeoutMs: limitMs(namespaces.length) })
+    if (missing > 0) throw new Error(`A restarted node follows no leader in ${missing} of ${namespaces.length} namespaces`)
+    return { fromStart: performance.now() - began, fromJoin: ms }
+  }
+
+  /** Returns the bytes that a node uses after a garbage collection, on average. */
+  async memory (): Promise<number> {
+    const bytes = await Promise.all(this.running.map(async node => await node.call('memory', null)))
+    return bytes.reduce((sum, each) => sum + each, 0) / bytes.length
+  }
+
   async [Symbol.asyncDispose] (): Promise<void> {
     await Promise.all(this.running.map(async node => await node.kill()))
     await rm(this.directory, { recursive: true, force: true })
@@ -94,11 +120,7 @@ export async function measureNamespaces (count: number, say: (text: string) => v
   const timeoutMs = limitMs(count)
   const step = (text: string): void => { say(`${figure(count)} ${count === 1 ? 'namespace' : 'namespaces'}: ${text}`) }
   await using many = await ManyNodes.start()
-  const memories = async (): Promise<number> => {
-    const bytes = await Promise.all(many.running.map(async node => await node.call('memory', null)))
-    return bytes.reduce((sum, each) => sum + each, 0) / bytes.length
-  }
-  const empty = await memories()
+  const empty = await many.memory()
 
   step('joining on three nodes at once')
   const usage = await watchUsage(many.nodes.map(({ name, pid }) => ({ name, pid })))
@@ -111,7 +133,7 @@ export async function measureNamespaces (count: number, say: (text: string) => v
 
   await pause(SETTLE_MS)
   // Before the idle CPU time, because it collects the garbage. V8 would do so once at any moment of the next minutes, for a second.
-  const memory = (await memories() - empty) / count
+  const memory = (await many.memory() - empty) / count
   await pause(COLLECTED_MS)
   const idle = await many.idleCpu()
   const led = await Promise.all(many.nodes.map(async node => await node.call('led', null)))
@@ -125,11 +147,12 @@ export async function measureNamespaces (count: number, say: (text: string) => v
   const inRuns = await writer.call('write', { ...load, run: CONCURRENCY })
   step(`${figure(all)} writes/s to all, ${figure(one)} to one; restarting a node`)
 
-  await many.nodes[1]?.call('close', null)
-  await many.nodes[1]?.exited
-  const restarted = await (await many.start(1)).call('join', { namespaces, timeoutMs })
-  if (restarted.missing > 0) throw new Error(`A restarted node follows no leader in ${restarted.missing} of ${count} namespaces`)
-  step(`a restarted node serves all after ${ms(restarted.ms)}; killing a node`)
+  const { fromJoin: restarted } = await many.restart(namespaces)
+  step(`a restarted node serves all after ${ms(restarted)}; writing for a minute`)
+
+  await pause(SETTLE_MS / 4)
+  const used = await measureUsed(many, namespaces, empty)
+  step(`${figure(used.busyMemory / 1e6)} MB under load, then ${figure(used.memory / 1_000)} KB for each namespace; killing a node`)
 
   await pause(SETTLE_MS / 4)
   const killedAt = now()
@@ -140,13 +163,24 @@ export async function measureNamespaces (count: number, say: (text: string) => v
   step(`all have a new leader after ${ms(failedOver)}; waiting a minute`)
 
   await pause(SETTLE_MS)
-  await memories()
+  await many.memory()
   await pause(COLLECTED_MS)
   const idleWithoutOne = await many.idleCpu()
   return {
     namespaces: count, formed, formedCpu, led: [Math.min(...led), Math.max(...led)], idle, memory, woken, writes: { one, all, inRuns },
-    restarted: restarted.ms, failedOver, idleWithoutOne
+    restarted, used, failedOver, idleWithoutOne
   }
+}
+
+/** `empty`: the memory of a node without namespaces. */
+async function measureUsed (many: ManyNodes, namespaces: readonly string[], empty: number): Promise<ManyResult['used']> {
+  const usage = await watchUsage(many.nodes)
+  // Half as much again is the time to warm up.
+  await many.nodes[0]?.call('write', { namespaces, concurrency: CONCURRENCY, ms: USE_MS / 1.5 })
+  const busyMemory = Math.max(...Object.values(await usage()).map(({ rss }) => rss))
+  await pause(SETTLE_MS / 2)
+  const memory = (await many.memory() - empty) / namespaces.length
+  return { busyMemory, memory, restarted: (await many.restart(namespaces)).fromStart }
 }
 
 export function namespacesTable (results: readonly ManyResult[]): string {
@@ -162,6 +196,9 @@ export function namespacesTable (results: readonly ManyResult[]): string {
     row('a node is killed: all have a leader after', ({ failedOver }) => ms(failedOver)),
     row('first write to an idle namespace, later write', ({ woken }) => `${woken.map(ms => ms.toFixed(1)).join(', ')} ms`),
     row('writes/s to all ÷ writes/s to one', ({ writes: { all, one } }) => (all / one).toFixed(2)),
-    row(`the same, with ${CONCURRENCY} writes in a row to each`, ({ writes: { inRuns, one } }) => (inRuns / one).toFixed(2))
+    row(`the same, with ${CONCURRENCY} writes in a row to each`, ({ writes: { inRuns, one } }) => (inRuns / one).toFixed(2)),
+    row('after a minute of writes to all: largest node', ({ used }) => `${figure(used.busyMemory / 1e6)} MB`),
+    row('then idle: memory for each namespace', ({ used }) => `${figure(used.memory / 1_000)} KB`),
+    row('then restarted, from the start of the process', ({ used }) => ms(used.restarted))
   ])
 }
