@@ -1,10 +1,22 @@
 /**
- * The objects that each applied write creates. They stay alive until its whole bundle is applied.
+ * The objects that each applied write creates. They hold views of the log entry, and most stay alive until its whole bundle is applied.
  *
  * They are classes, because V8 watches object literals. If most objects of a literal survive one collection, V8 allocates all later ones in
  * its old generation. That happens by chance in the middle of a large bundle, and the node then needs 80 MB more.
  */
 import type { KvChange, KvEvent, KvRow } from './kv-types.js'
+
+export class PutCommand {
+  readonly type = 'put'
+
+  constructor (readonly key: Uint8Array, readonly value: Uint8Array) {}
+}
+
+export class RowCell {
+  readonly table = 'row'
+
+  constructor (readonly key: Uint8Array, readonly row: KvRow) {}
+}
 
 export class WrittenRow implements KvRow {
   constructor (

@@ -1,4 +1,4 @@
-import { DeleteEvent, PutEvent } from './applied-change.js'
+import { DeleteEvent, PutEvent, RowCell } from './applied-change.js'
 import { cellName } from './overlay.js'
 import type { BaseState } from './command-view.js'
 import type { Cell } from './overlay.js'
@@ -36,7 +36,7 @@ export class DirectView implements View {
   row (key: Uint8Array): KvRow | undefined { return this.#base.rowMetadata(this.#nameOf(key), key) }
 
   putRow (row: KvRow): void {
-    this.#set(this.#nameOf(row.key), { table: 'row', key: row.key, row })
+    this.#set(this.#nameOf(row.key), new RowCell(row.key, row))
     this.writes++
     this.event = new PutEvent(row)
   }

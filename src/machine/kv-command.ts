@@ -1,4 +1,5 @@
 import { allocateShared, writeLength } from '../bytes.js'
+import { PutCommand } from './applied-change.js'
 import { Input, lengthBytes, Output } from './kv-bytes.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
 import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET } from './kv-types.js'
@@ -126,7 +127,7 @@ export function decodeKvCommand (bytes: Uint8Array, maxItems?: number): KvComman
 
 function readCommand (input: Input, tag: number): KvCommand {
   switch (tag) {
-    case PUT: return { type: 'put', key: input.key(), value: input.rest() }
+    case PUT: return new PutCommand(input.key(), input.rest())
     case DELETE: return { type: 'delete', key: input.filled(input.rest()) }
     case BATCH: return { type: 'batch', ops: input.list(LEAST_OP, () => readOp(input)) }
     case PUT_LEASED: {
