@@ -117,7 +117,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   /** Removes most of the spare entries, whatever the snapshot policy says. */
   async #trim (): Promise<void> {
     const count = Math.ceil(this.#spareEntries * (1 - KEPT_PART))
-    if (count === 0) return
+    if (count === 0 || this.installs.isBusy) return
     const last = this.#group.core.firstIndex - 1 + count
     if (this.#newest < last) await this.#saveCheckpoint()
     this.#updateNewest()

@@ -15,6 +15,8 @@ import type { EngineLog } from './options.js'
 const PURPOSES = ['trim', 'compaction', 'copy'] as const
 export type Purpose = typeof PURPOSES[number]
 
+const outranks = (purpose: Purpose, other: Purpose): boolean => PURPOSES.indexOf(purpose) > PURPOSES.indexOf(other)
+
 /** Number of trims that run at the same time. They copy no state, and share their syncs. */
 const TRIMS_AT_ONCE = 64
 
@@ -69,7 +71,7 @@ export class SnapshotBuilder<G extends Buildable> {
   async #request (group: G, purpose: Purpose): Promise<void> {
     const state = this.#states.get(group) ?? { purpose }
     const queuedIn = state.queued === undefined ? undefined : this.#laneOf(state)
-    if (PURPOSES.indexOf(purpose) > PURPOSES.indexOf(state.purpose)) state.purpose = purpose
+    if (outranks(purpose, state.purpose)) state.purpose = purpose
     this.#states.set(group, state)
     state.queued ??= defer()
     if (state.running === undefined && this.#laneOf(state) !== queuedIn) this.#laneOf(state).order.push(group)
@@ -80,7 +82,8 @@ export class SnapshotBuilder<G extends Buildable> {
 
   /** Requests a snapshot that no caller waits for. Logs an error if it fails. */
   requestInBackground (group: G, purpose: Exclude<Purpose, 'copy'> = 'compaction'): void {
-    if (this.#states.has(group)) return
+    const known = this.#states.get(group)?.purpose
+    if (known !== undefined && !outranks(purpose, known)) return
     this.#request(group, purpose).catch((error: Error) => {
       if (error instanceof ClosedError) return
       this.#log.error('cannot take a snapshot of %s, will try again after the next interval: %s', group.namespace, error.message)

@@ -76,6 +76,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   #tables: KvTables
   #leases = new LeaseTable()
   #rows = new RowCache()
+  /** Whether nothing was applied since the caches were dropped. A late write must not fill them again then. */
+  #isCold = false
   /** A generation that was never used, not even by an aborted restore, whose rows may not all be deleted yet. */
   #nextGeneration = 2
   #applied = 0
@@ -141,6 +143,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
     this.#assertUsable()
+    this.#isCold = false
     const run = new ApplyRun(this, entries)
     const results = run.run()
     if (Array.isArray(results)) return this.#finishApply(run, results)
@@ -216,6 +219,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   }
 
   dropCache (): void {
+    this.#isCold = true
     this.#rows.clear()
     this.#history.clearWindow()
     this.#tables.dropCache()
@@ -426,8 +430,9 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   #landed (changes: Overlay, frames: readonly Frame[], compacted: number): void {
     this.#history.landed(frames)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
-    this.#reportCaches()
     this.#deleteHistory(compacted)
+    if (this.#isCold) this.dropCache()
+    else this.#reportCaches()
   }
 
   #deleteGenerations (generations: readonly number[]): void {

@@ -36,6 +36,7 @@ export class WriteBehind {
   #spare: Overlay | undefined
   #writing: Promise<void> | undefined
   #timer: Timer | undefined
+  #timerMs = 0
   #held = false
   #failure: Error | undefined
 
@@ -160,9 +161,12 @@ export class WriteBehind {
   }
 
   #schedule (): void {
-    if (this.#timer !== undefined) return
+    const ms = this.#plan.delay(this.#newest)
+    if (this.#timer !== undefined && this.#timerMs <= ms) return
+    this.#stopTimer()
+    this.#timerMs = ms
     const before = this.#host.appliedIndex
-    this.#timer = this.#host.clock.setTimer(this.#plan.delay(this.#newest), () => {
+    this.#timer = this.#host.clock.setTimer(ms, () => {
       this.#timer = undefined
       if (this.#host.appliedIndex !== before && this.#plan.mayWait()) this.#schedule()
       else this.start()

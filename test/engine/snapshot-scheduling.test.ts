@@ -63,6 +63,17 @@ describe('building snapshots', () => {
     expect(last.purposes).toEqual(['copy'])
   })
 
+  it('a compaction that is due during a trim follows it', async () => {
+    const builder = new SnapshotBuilder<FakeBuild>(new SimClock(), 1, log)
+    const group = new FakeBuild()
+    for (const purpose of ['trim', 'trim', 'compaction', 'trim'] as const) builder.requestInBackground(group, purpose)
+    for (let i = 0; i < 2; i++) {
+      group.builds[i].resolve()
+      await settle()
+    }
+    expect([group.purposes, builder.has(group)]).toEqual([['trim', 'compaction'], false])
+  })
+
   it('the number of simultaneous builds is limited, and a failed one ends', async () => {
     const builder = new SnapshotBuilder<FakeBuild>(new SimClock(), 2, log)
     const groups = [new FakeBuild(), new FakeBuild(), new FakeBuild()]

@@ -57,6 +57,28 @@ describe('the key-value machines of a node', () => {
     expect(budgets.caches.total).toBeLessThan(1.1 * LIMIT)
   })
 
+  it('do not fill their caches again if they write after their group has begun to rest', async () => {
+    const budgets = new KvBudgets()
+    const [machine] = await machinesOn(new MemoryOrderedStore(), budgets)
+    await write(machine)
+    machine.dropCache()
+    await machine.flush()
+    expect(budgets.caches.total).toBe(0)
+    await write(machine)
+    await machine.flush()
+    expect(budgets.caches.total).toBeGreaterThan(0)
+  })
+
+  it('wait longer with a few small changes than with many', async () => {
+    const clock = new ManualTimers()
+    const machine = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/a', clock })
+    await machine.open()
+    await write(machine)
+    expect(clock.pending.map(({ ms }) => ms)).toEqual([10_000])
+    await writeInTurn([machine], 20)
+    expect(clock.pending.map(({ ms }) => ms)).toEqual([1_000])
+  })
+
   it('count the history that they keep for watches, and give back everything when they close', async () => {
     const budgets = new KvBudgets()
     const machines = await machinesOn(new MemoryOrderedStore(), budgets)

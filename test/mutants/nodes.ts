@@ -61,6 +61,13 @@ export const engine = [
       caughtBy: 'test/engine/checkpoints.test.ts'
     },
     {
+      name: 'trim-ignores-absent-member',
+      bug: 'A leader trims entries that an absent member needs',
+      find: 'Math.min(core.replicated, applies.applied)',
+      replace: 'applies.applied',
+      caughtBy: 'test/engine/log-budget.test.ts'
+    },
+    {
       name: 'checkpoint-without-state',
       bug: 'A state machine that lives in memory gets a checkpoint in place of a snapshot',
       find: "purpose === 'copy' || this.#group.machine.isInStore !== true",
