@@ -7,9 +7,6 @@ import type { MachineClock } from './kv-machine.js'
 import type { Cell } from './overlay.js'
 import type { KnownRow } from './row-cache.js'
 
-/** Size from which on an overlay is used again. Many busy namespaces with small changes would each keep two overlays otherwise. */
-const REUSED_BYTES = 1024 * 1024
-
 /** The part of the key-value machine that {@link WriteBehind} uses. */
 export interface WriteBehindHost {
   readonly clock: MachineClock
@@ -95,6 +92,7 @@ export class WriteBehind {
     this.#spare = undefined
     this.#landing = landing
     this.#budget?.set(this, 0)
+    const wasFull = this.#plan.isDue(landing)
     this.#plan.next()
     const { durable, landed } = this.#host.write(landing)
     this.#writing = durable.then(
@@ -103,7 +101,7 @@ export class WriteBehind {
         this.#landing = undefined
         this.#writing = undefined
         landed()
-        this.#recycle(landing)
+        this.#recycle(landing, wasFull)
         this.#continue()
       },
       (error: Error) => {
@@ -130,13 +128,16 @@ export class WriteBehind {
     this.#budget?.set(this, 0)
   }
 
-  /** Keeps the memory of a large overlay that has landed if more changes have come meanwhile. Otherwise, frees that of both overlays. */
-  #recycle (landed: Overlay): void {
+  /**
+   * Frees the memory of both overlays if no changes have come during the write. Otherwise, keeps that of the landed one if it was full.
+   * Many namespaces with a few changes each must not keep two overlays.
+   */
+  #recycle (landed: Overlay, wasFull: boolean): void {
     if (this.#host.appliedIndex === this.#durable && !this.#host.isPartial) {
       this.#newest = new Overlay()
       return
     }
-    if (landed.bytes < REUSED_BYTES) return
+    if (!wasFull) return
     landed.clear()
     this.#spare = landed
   }

@@ -168,14 +168,11 @@ it('watches and snapshots get the changes that are stored, being written, and pe
 it('the memory of written changes is used again without their old contents', async () => {
   const store = new MemoryOrderedStore()
   const log = new TestLog()
-  const machine = await open({ store, log })
-  for (let round = 0; round < 6; round++) {
-    const flushed = machine.flush()
-    await write(machine, log, 1, { flush: false })
-    await flushed
-  }
+  // Each entry fills an overlay, and the next ones come while it is being written.
+  const machine = await open({ store, log, flushRows: 1 })
+  await write(machine, log, 30, { flush: false })
   await machine.close()
-  expect(await valuesOf(await open({ store, log }))).toEqual(expected(6))
+  expect(await valuesOf(await open({ store, log }))).toEqual(expected(30))
 })
 
 it('log entries stay in memory only while the history is watched and the group is busy', async () => {

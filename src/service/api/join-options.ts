@@ -73,7 +73,7 @@ export interface SnapshotOptions {
   threshold?: number | undefined
   /**
    * Number of log entries to keep before a snapshot, but at most 64 MiB. A member that is behind by less catches up from the log, without a
-   * snapshot. Default 10,240.
+   * snapshot. Default 10,240. The built-in KV keeps fewer if the logs of all namespaces together are too long.
    */
   trailing?: number | undefined
   /** Maximum number of snapshots to keep. Default 3. */
