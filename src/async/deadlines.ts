@@ -6,12 +6,22 @@ const SLOT_MS = 50
 /** A deadline that can be cancelled. */
 export interface Deadline { cancel: () => void }
 
+/** A deadline in its slot. It forgets its callback when it is cancelled, because V8 keeps old tables of a Set for a while. */
+class PendingDeadline implements Deadline {
+  constructor (private readonly slot: Set<PendingDeadline>, public fire: (() => void) | undefined) {}
+
+  cancel (): void {
+    this.fire = undefined
+    this.slot.delete(this)
+  }
+}
+
 /**
  * Serves many deadlines with one timer, because a timer for each of a thousand requests in flight costs more than the requests. Deadlines
  * are grouped in slots of 50 ms. Each fires up to that much late, but never early.
  */
 export class Deadlines {
-  readonly #slots = new Map<number, Set<() => void>>()
+  readonly #slots = new Map<number, Set<PendingDeadline>>()
   readonly #signals = new Map<number, AbortSignal>()
   #timer: Timer | undefined
   #timerSlot = Infinity
@@ -27,8 +37,9 @@ export class Deadlines {
       this.#slots.set(slot, entries)
       if (slot < this.#timerSlot) this.#arm(slot)
     }
-    entries.add(fire)
-    return { cancel: () => { entries.delete(fire) } }
+    const deadline = new PendingDeadline(entries, fire)
+    entries.add(deadline)
+    return deadline
   }
 
   /**
@@ -77,7 +88,7 @@ export class Deadlines {
         continue
       }
       this.#slots.delete(slot)
-      for (const fire of entries) fire()
+      for (const { fire } of entries) fire?.()
     }
     // A callback may have added a deadline and armed the timer already.
     if (next < this.#timerSlot) this.#arm(next)

@@ -18,7 +18,7 @@ export class Fifo<T> {
       this.#items = this.#items.slice(this.#head)
       this.#head = 0
     } else if (this.#head === this.#items.length) {
-      this.#items = []
+      this.#items.length = 0
       this.#head = 0
     }
     return item

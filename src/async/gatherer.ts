@@ -40,7 +40,7 @@ interface Group<I, K, O> { readonly kind: string, readonly options: K, readonly 
  * on. Otherwise each caller can give up alone, and the group goes on.
  */
 export class Gatherer<I, K, O> {
-  #groups: Array<Group<I, K, O>> = []
+  readonly #groups: Array<Group<I, K, O>> = []
 
   constructor (private readonly init: GathererInit<I, K, O>) {}
 
@@ -66,9 +66,7 @@ export class Gatherer<I, K, O> {
   }
 
   #flush (): void {
-    const groups = this.#groups
-    this.#groups = []
-    for (const group of groups) void this.#send(group)
+    for (const group of this.#groups.splice(0)) void this.#send(group)
   }
 
   async #send ({ options, calls: all }: Group<I, K, O>): Promise<void> {

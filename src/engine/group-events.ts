@@ -12,7 +12,7 @@ type Listener = (event: never) => void
 export class GroupEventQueue {
   /** The type of each listener, and then the listener. An object for each pair would take 40 bytes more. */
   #listening: ReadonlyArray<keyof GroupEvents | Listener> = []
-  #queued: Queued[] = []
+  readonly #queued: Queued[] = []
 
   add<K extends keyof GroupEvents> (type: K, listener: (event: GroupEvents[K]) => void): void {
     this.#listening = this.#listening.concat(type, listener)
@@ -29,9 +29,7 @@ export class GroupEventQueue {
 
   flush (): void {
     if (this.#queued.length === 0) return
-    const queued = this.#queued
-    this.#queued = []
-    for (const { type, event } of queued) {
+    for (const { type, event } of this.#queued.splice(0)) {
       const listening = this.#listening
       for (let i = 0; i < listening.length; i += 2) if (listening[i] === type) call(listening[i + 1] as Listener, event)
     }

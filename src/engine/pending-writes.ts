@@ -58,7 +58,7 @@ type Item = MergedWrite | { readonly compactTo: { readonly index: number, readon
 /** The writes of one group that wait for the next batch, in order. */
 export class PendingWrites {
   readonly #storage: GroupStorage
-  #items: Item[] = []
+  readonly #items: Item[] = []
   #urgent = false
 
   constructor (storage: GroupStorage) {
@@ -88,7 +88,7 @@ export class PendingWrites {
   build (ops: StoreOp[]): { writes: DurableWrite[], sync: boolean } {
     const writes: DurableWrite[] = []
     let sync = false
-    const items = this.#items
+    const items = this.#items.splice(0)
     this.clear()
     for (const item of items) {
       if (!(item instanceof MergedWrite)) {
@@ -108,7 +108,7 @@ export class PendingWrites {
   }
 
   clear (): void {
-    this.#items = []
+    this.#items.length = 0
     this.#urgent = false
   }
 }

@@ -4,8 +4,8 @@ import type { MemberId, ProgressView } from './types.js'
 export class Inflights {
   readonly #maxCount: number
   readonly #maxBytes: number
-  #ends: number[] = []
-  #sizes: number[] = []
+  readonly #ends: number[] = []
+  readonly #sizes: number[] = []
   #head = 0
   #bytes = 0
 
@@ -36,10 +36,7 @@ export class Inflights {
   }
 
   reset (): void {
-    if (this.#ends.length > 0) {
-      this.#ends = []
-      this.#sizes = []
-    }
+    this.#ends.length = this.#sizes.length = 0
     this.#head = 0
     this.#bytes = 0
   }

@@ -25,6 +25,9 @@ import type {
 /** The empty list in every `Ready` that has nothing to report in a field. */
 const NONE: readonly never[] = Object.freeze([])
 
+/** Empties a list in place, and returns its items. Replacing it by a new list would fill V8's old generation (see decision 21). */
+const take = <T>(list: T[]): readonly T[] => list.length > 0 ? list.splice(0) : NONE
+
 /**
  * One member of a Raft group. It is synchronous and deterministic. Pass messages, ticks and requests to it, and after each call do what
  * {@link Raft.ready} returns. After an {@link InvariantError}, it must not be used any more.
@@ -337,21 +340,16 @@ export class Raft implements Core {
     if (s.replicatePending) replicate(s)
     s.reads.open = undefined
     const write = this.#takeWrite()
-    const ready: Ready = {
+    return {
       write,
-      messages: s.messages.length > 0 ? s.messages : NONE,
+      messages: take(s.messages),
       committed: s.log.takeCommitted(s.options.maxCommittedBytes),
-      reads: s.readResults.length > 0 ? s.readResults : NONE,
-      fetches: s.fetches.length > 0 ? s.fetches : NONE,
-      snapshots: s.snapshotsNeeded.length > 0 ? s.snapshotsNeeded : NONE,
+      reads: take(s.readResults),
+      fetches: take(s.fetches),
+      snapshots: take(s.snapshotsNeeded),
       soft: this.#takeSoft(),
       configuration: this.#takeConfiguration()
     }
-    if (s.messages.length > 0) s.messages = []
-    if (s.readResults.length > 0) s.readResults = []
-    if (s.fetches.length > 0) s.fetches = []
-    if (s.snapshotsNeeded.length > 0) s.snapshotsNeeded = []
-    return ready
   }
 
   #takeWrite (): StorageWrite | undefined {
@@ -363,8 +361,7 @@ export class Raft implements Core {
     const changed = s.term !== this.#savedTerm || s.vote !== this.#savedVote
     const mustSync = snapshot !== undefined || entries.length > 0 || changed
     const hardState: HardState | undefined = changed || this.#saveCommit ? { term: s.term, vote: s.vote, commit: log.commit } : undefined
-    const messages = s.afterDurable.length > 0 ? s.afterDurable : NONE
-    if (s.afterDurable.length > 0) s.afterDurable = []
+    const messages = take(s.afterDurable)
     s.installing = undefined
     this.#savedTerm = s.term
     this.#savedVote = s.vote

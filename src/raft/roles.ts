@@ -29,7 +29,8 @@ export function becomeFollower (s: RaftState, term: number, leader: MemberId | u
   const was = s.role
   if (term !== s.term) enterTerm(s, term)
   s.role = 'follower'
-  s.votes.clear()
+  // This runs for each message of the leader, and `clear` always allocates a new table.
+  if (s.votes.size > 0) s.votes.clear()
   if (was === 'leader') {
     s.tracker = new Tracker(s.options)
     s.transfer = undefined

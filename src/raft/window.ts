@@ -82,7 +82,7 @@ export class EntryWindow {
     this.#bytes -= entryBytes(this.#slots[this.#head] as Entry)
     this.#slots[this.#head++] = DROPPED
     if (this.#head === this.#slots.length) {
-      this.#slots = []
+      this.#slots.length = 0
       this.#head = 0
     } else if (this.#head >= 1_024 && this.#head * 2 > this.#slots.length) {
       this.#slots.splice(0, this.#head)

@@ -111,8 +111,8 @@ export const election = [
     {
       name: 'second-vote-after-step-down',
       bug: 'A member that steps down within a term can vote a second time',
-      find: "  s.role = 'follower'\n  s.votes.clear()",
-      replace: "  s.role = 'follower'\n  s.vote = undefined\n  s.votes.clear()",
+      find: "  s.role = 'follower'\n",
+      replace: "  s.role = 'follower'\n  s.vote = undefined\n",
       caughtBy: 'core',
       seeds: 400
     },

@@ -56,7 +56,8 @@ type Item = Pending | Cancel
 export class CommandConnection implements AsyncDisposable {
   readonly #framed: FramedStream
   readonly #outbox: Outbox<Item>
-  readonly #pending = new Map<number, Pending>()
+  /** A slot is emptied when its request ends, because old tables of the Map would keep request and response (see decision 21). */
+  readonly #pending = new Map<number, { pending: Pending | undefined }>()
   /**
    * One listener for each signal, even if many requests share it. With a listener for each request, removing them
    * would take quadratic time.
@@ -112,7 +113,7 @@ export class CommandConnection implements AsyncDisposable {
     // Not an async function, which would create a second promise for each of tens of thousands of requests a second.
     return new Promise<Response>((resolve, reject) => {
       const pending: Pending = { request, size, signal, keys, resolve, reject, sent: false }
-      this.#pending.set(request.id, pending)
+      this.#pending.set(request.id, { pending })
       this.#bytes += size
       if (signal !== undefined) this.#watch(signal, request.id)
       if (keys !== undefined && this.#seal === undefined) this.#waitingForSalt.add(pending)
@@ -147,7 +148,7 @@ export class CommandConnection implements AsyncDisposable {
       this.#onHello(salt)
     }
     for (const response of frame.responses) {
-      const pending = this.#pending.get(response.id)
+      const pending = this.#pending.get(response.id)?.pending
       if (pending?.keys === undefined) this.#onResponse(response)
       // A peer that cannot seal the response does not have the namespace's key, and must not answer for it.
       else {
@@ -183,7 +184,7 @@ export class CommandConnection implements AsyncDisposable {
       return
     }
     for (const response of this.#seal.open(box, key).responses) {
-      const pending = this.#pending.get(response.id)
+      const pending = this.#pending.get(response.id)?.pending
       // The holders of this key may only answer requests for this namespace that were sealed with a key of the same ring.
       if (pending?.keys?.get(key.id) !== undefined && pending.request.namespace === box.namespace) this.#onResponse(response)
     }
@@ -212,10 +213,10 @@ export class CommandConnection implements AsyncDisposable {
   #ringFor ({ namespace, keyId }: SealedCommands): KeyRing | undefined {
     const id = keyName(keyId)
     let ring: KeyRing | undefined
-    for (const { keys, request } of this.#pending.values()) {
-      if (keys === undefined || request.namespace !== namespace) continue
-      ring = keys
-      if (keys.get(id) !== undefined) return keys
+    for (const { pending } of this.#pending.values()) {
+      if (pending?.keys === undefined || pending.request.namespace !== namespace) continue
+      ring = pending.keys
+      if (ring.get(id) !== undefined) break
     }
     return ring
   }
@@ -240,15 +241,17 @@ export class CommandConnection implements AsyncDisposable {
       const boxed: SentBox = { name, ids: requests.map(r => r.id), unanswered: requests.length }
       if (requests.length > 0) this.#boxes.set(boxed.name, boxed)
       for (const { id } of requests) {
-        const pending = this.#pending.get(id)
+        const pending = this.#pending.get(id)?.pending
         if (pending !== undefined) pending.box = boxed
       }
     })
   }
 
   #settle (id: number): Pending | undefined {
-    const pending = this.#pending.get(id)
-    if (pending === undefined) return undefined
+    const slot = this.#pending.get(id)
+    if (slot?.pending === undefined) return undefined
+    const { pending } = slot
+    slot.pending = undefined
     this.#pending.delete(id)
     this.#bytes -= pending.size
     if (pending.box !== undefined && --pending.box.unanswered === 0) this.#boxes.delete(pending.box.name)

@@ -2,6 +2,7 @@ import { BATCH_OVERHEAD, BOX_OVERHEAD, MAX_BATCHES, encodeBatches } from './link
 import { encodeGroupMessages, MAX_GROUP_MESSAGES, messageBytesBound } from './messages.js'
 import { Arena } from '../../arena.js'
 import { asError } from '../../errors.js'
+import { RareMap } from '../../rare-collections.js'
 import { GATHERED_FRAME_BYTES, LARGE_FRAME_BYTES } from '../stream/frames.js'
 import type { GroupKeys, SealedGroup } from './group-keys.js'
 import type { Batch } from './link-frames.js'
@@ -30,9 +31,9 @@ export class LaneQueue {
   readonly #pending: Pending[] = []
   /**
    * The batch of each group that still accepts messages. The key is the array itself, because the engine uses one
-   * array for each cluster id.
+   * array for each cluster id. A Map that lives long would keep sent batches in memory (see decision 21).
    */
-  readonly #open = new Map<Uint8Array, Pending>()
+  readonly #open = new RareMap<Uint8Array, Pending>()
   #queued = 0
 
   constructor (
