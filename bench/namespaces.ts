@@ -142,6 +142,8 @@ export async function measureNamespaces (count: number, say: (text: string) => v
   const [writer] = many.nodes as [Node]
   const woken = await writer.call('wake', { namespaces: namespaces.slice(0, 100) })
   const load = { namespaces, concurrency: CONCURRENCY, ms: WRITE_MS }
+  // V8 is still compiling during the first load, which would halve its speed.
+  await writer.call('write', { ...load, namespaces: namespaces.slice(0, 100), run: CONCURRENCY / 4, ms: 2 * WRITE_MS })
   const one = await writer.call('write', { ...load, namespaces: namespaces.slice(0, 1) })
   const all = await writer.call('write', load)
   const inRuns = await writer.call('write', { ...load, run: CONCURRENCY })
