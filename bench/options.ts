@@ -42,7 +42,7 @@ export const help = `npm run bench [-- OPTIONS]
                       own handle. The others are built with Go, if it is installed. An etcd on the PATH is used as it is
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill the leader (default 3)
-  --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes four minutes for each, or more
+  --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
   --value BYTES       size of a value (default 256)
   --keys N            number of different keys (default 10000)
   --many-keys N       largest number of keys for --only sizes (default 1000000)
