@@ -91,6 +91,10 @@ export class Watch implements OracleWorld {
       const current = host.group
       group = current
       last = current.status().applied
+      // Reads see a change at once. The event comes later if the machine has to wait for the store.
+      host.kv.state?.observe({
+        changed: changes => { if (node.life === life) this.replayAt(node, host, hex(current.clusterId)).applied.note(changes[changes.length - 1].revision) }
+      })
       current.addEventListener('applied', ({ detail: index }) => {
         if (node.life !== life || index <= last) return
         const from = last + 1
@@ -128,7 +132,11 @@ export class Watch implements OracleWorld {
       committed.set(i, stored)
       for (const oracle of this.oracles) oracle.committed(cluster, stored)
     }
-    this.replay(this.replayOf(this.options.freeGroups === true ? cluster : node.wanted.get(host.namespace)?.group ?? host.namespace), index, host.kv.revision ?? 0, at => committed.get(at) ?? entries.get(at))
+    this.replay(this.replayAt(node, host, cluster), index, host.kv.revision ?? 0, at => committed.get(at) ?? entries.get(at))
+  }
+
+  private replayAt (node: SimNode, { namespace }: NamespaceHost, cluster: string): LogReplay {
+    return this.replayOf(this.options.freeGroups === true ? cluster : node.wanted.get(namespace)?.group ?? namespace)
   }
 
   /** Replays entries up to `index`. Entries that are not on the leader's disk yet are replayed when another member applies them. */
