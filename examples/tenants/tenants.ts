@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { PeerId } from '@libp2p/interface'
-import type { Client, Cluster, RaftNode } from '../../src/index.js'
+import type { Client, Cluster, RaftNode, Watch } from '../../src/index.js'
 
 /** Number of nodes that host each tenant. With three, one may fail. */
 const COPIES = 3
 const LIST = '/raft/tenants'
+/** How long a new group may take to form, in ms. On a busy machine, that is longer than a write waits. */
+const FORMING_MS = 60_000
 
 /**
  * Gives each tenant a namespace of its own on three of the nodes, when it is first used.
@@ -21,24 +23,33 @@ export class Tenants implements AsyncDisposable {
   /** `peers`: all nodes, the same on each of them. */
   static async start (node: RaftNode, peers: readonly PeerId[]): Promise<Tenants> {
     const list = await node.join(LIST, { bootstrap: { mode: 'founders', founders: [...peers] } })
+    await list.waitForLeader({ signal: AbortSignal.timeout(FORMING_MS) })
     const tenants = new Tenants(node, list, peers)
-    void tenants.#follow()
+    // The watch comes first, so that no tenant is created unseen between the two calls.
+    const changes = await list.watch({ signal: tenants.#stopping.signal })
+    for (const tenant of await list.keys()) tenants.#hostOwn(tenant)
+    void tenants.#follow(changes)
     return tenants
   }
 
   /** Number of tenants on this node. */
   get hosted (): number { return this.#hosted.size }
 
-  /** Returns the data of a tenant. The first call on any node creates the tenant. */
+  /** Returns the data of a tenant. The first call on any node creates the tenant, and waits until its group has formed. */
   async open (tenant: string): Promise<Cluster | Client> {
     if (await this.list.get(tenant) === undefined) await this.list.set(tenant, new Date().toISOString())
     const hosts = this.#hostsOf(tenant)
-    if (this.#isAmong(hosts)) return await this.#host(tenant)
+    if (this.#isAmong(hosts)) {
+      const cluster = await this.#host(tenant)
+      await cluster.waitForLeader({ signal: AbortSignal.timeout(FORMING_MS) })
+      return cluster
+    }
     let client = this.#clients.get(tenant)
     if (client === undefined) {
       client = this.node.client(namespaceOf(tenant), { peers: hosts })
       this.#clients.set(tenant, client)
     }
+    await client.ready({ timeout: FORMING_MS })
     return client
   }
 
@@ -47,15 +58,12 @@ export class Tenants implements AsyncDisposable {
     await Promise.all([...this.#clients.values()].map(async client => { await client.close() }))
   }
 
-  /** Joins the tenants of this node, those of today and those to come. */
-  async #follow (): Promise<void> {
-    const { signal } = this.#stopping
+  /** Joins the new tenants that belong to this node. */
+  async #follow (changes: Watch): Promise<void> {
     try {
-      const changes = await this.list.watch({ signal })
-      for (const tenant of await this.list.keys()) this.#hostOwn(tenant)
       for await (const change of changes) if (change.type === 'set') this.#hostOwn(new TextDecoder().decode(change.key))
     } catch (error) {
-      if (!signal.aborted) console.error('The list of tenants cannot be watched any more:', error)
+      if (!this.#stopping.signal.aborted) console.error('The list of tenants cannot be watched any more:', error)
     }
   }
 

@@ -47,9 +47,11 @@ describe('retry', () => {
     expect(await run(clock, retry(error, async () => 'done', clock.now(), options))).toBe('done')
   })
 
-  it('reports the lost response of a write as an unknown outcome', async () => {
+  it('reports the lost response of a write as an unknown outcome, and says why it was lost', async () => {
     const { clock, options } = setup()
-    await expect(retry(new RequestLostError('x', true), async () => 'done', clock.now(), options)).rejects.toThrow(UnknownOutcomeError)
+    const outcome = retry(new RequestLostError('the stream ended', true), async () => 'done', clock.now(), options)
+    await expect(outcome).rejects.toThrow(UnknownOutcomeError)
+    await expect(outcome).rejects.toThrow('was lost (the stream ended)')
   })
 
   it('stops after the timeout with the last error, and says that nothing was written', async () => {

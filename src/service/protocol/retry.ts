@@ -60,7 +60,8 @@ export async function retry<T> (failed: unknown, attempt: Attempt<T>, startedAt:
 function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions, 'what' | 'write' | 'signal'>): RaftMeshError {
   if (!(error instanceof RaftMeshError)) throw error
   if (error instanceof RequestLostError && error.sent && write) {
-    throw new UnknownOutcomeError(`The response to ${what} was lost: it may have happened or may still happen. ` +
+    // The message has the reason, because the cause is not sent to a client whose write a member has forwarded.
+    throw new UnknownOutcomeError(`The response to ${what} was lost (${error.message}): it may have happened or may still happen. ` +
       'Read the data to find out, or repeat it if that does no harm', { cause: error })
   }
   // A caller that aborted gets the reason of its signal, unless the outcome of its write is unknown.

@@ -1,5 +1,5 @@
 import {
-  BusyError, ClosedError, EncryptionKeyError, ProtocolVersionError, TooLargeError, UnknownNamespaceError, errorFromWire
+  BusyError, ClosedError, EncryptionKeyError, ProtocolVersionError, TooLargeError, UnknownNamespaceError, asError, errorFromWire
 } from '../../errors.js'
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
@@ -285,7 +285,7 @@ export class CommandConnection implements AsyncDisposable {
     const boxBytes = keys === undefined ? 0 : COMMAND_BOX_OVERHEAD + request.namespace.length
     if (sent) this.#outbox.push({ cancels: pending }, CANCEL_BYTES + boxBytes)
     else if (!this.#waitingForSalt.delete(pending)) this.#outbox.remove(pending)
-    const message = `the request to ${this.peer} was aborted ${sent ? 'after' : 'before'} it was sent`
+    const message = `the request to ${this.peer} was aborted ${sent ? 'after' : 'before'} it was sent: ${asError(signal.reason).message}`
     pending.reject(new RequestLostError(message, sent, { cause: signal.reason }))
   }
 
