@@ -4,12 +4,16 @@
  * They are classes, because V8 watches object literals. If most objects of a literal survive one collection, V8 allocates all later ones in
  * its old generation. That happens by chance in the middle of a large bundle, and the node then needs 80 MB more.
  */
-import type { KvChange, KvEvent, KvRow } from './kv-types.js'
+import type { CommandContext, KvChange, KvEvent, KvRow } from './kv-types.js'
 
 export class PutCommand {
   readonly type = 'put'
 
   constructor (readonly key: Uint8Array, readonly value: Uint8Array) {}
+}
+
+export class EntryContext implements CommandContext {
+  constructor (readonly revision: number, readonly time: number) {}
 }
 
 export class RowCell {

@@ -1,4 +1,4 @@
-import { KeyChange } from './applied-change.js'
+import { EntryContext, KeyChange } from './applied-change.js'
 import { decodeBundle, encodeBundle, isBundle } from './bundle.js'
 import { CommandView, RangeNotLoaded } from './command-view.js'
 import { DirectView } from './direct-view.js'
@@ -157,7 +157,7 @@ export class ApplyRun implements MetadataState {
       if (!(error instanceof KvCommandError)) throw error
       return encodeKvRefused(error.reason)
     }
-    const context = { revision: this.#state.revision + 1, time }
+    const context = new EntryContext(this.#state.revision + 1, time)
     return command.type === 'put' || command.type === 'delete'
       ? this.#runOnKey(command, context)
       : this.#runOnView(command, context)

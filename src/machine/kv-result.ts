@@ -43,9 +43,9 @@ export const encodeKvRefused = (reason: RefusalReason): Uint8Array => Uint8Array
 
 export function encodeKvResult (result: KvResult): Uint8Array {
   if (!result.ok) return encodeKvRefused(result.reason)
+  if (result.type === 'written') return encodeKvOk(result.revision)
   const out = new Output()
   switch (result.type) {
-    case 'written': return encodeKvOk(result.revision)
     case 'counted': return out.byte(COUNTED).number(result.revision).number(result.count).finish()
     case 'txn':
       out.byte(TXN).number(result.revision).byte(result.succeeded ? 1 : 0)

@@ -36,7 +36,7 @@ import type { EventLogOptions } from '../../recipes/event-log.js'
 import type { Lock, LockOptions } from '../../recipes/lock.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Semaphore } from '../../recipes/semaphore.js'
-import type { Answer, Query, QueryType } from '../protocol/queries.js'
+import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
 import type { Clock } from '../../async/clock.js'
@@ -68,6 +68,18 @@ export interface AskOptions extends AbortOptions {
 
 /** Maximum bytes of changes in one response. */
 const WATCH_BYTES = 1 << 20
+
+/** A class, because V8 may decide to allocate the objects of a literal in its old generation (see decision 21). */
+class RowQuery implements Query<'row'> {
+  readonly type = 'row'
+  readonly consistency: RequiredFreshness['consistency']
+  readonly maxAge: number
+
+  constructor (readonly key: Uint8Array, { consistency, maxAge }: RequiredFreshness) {
+    this.consistency = consistency
+    this.maxAge = maxAge
+  }
+}
 
 /**
  * All operations of the built-in state machine, on top of a few that each handle provides: propose a command, and query the state. Members,
@@ -143,7 +155,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
-    return (await this.ask({ type: 'row', key: toKey(key), ...resolveRead(options) }, options)).row?.value
+    return (await this.ask(new RowQuery(toKey(key), resolveRead(options)), options)).row?.value
   }
 
   async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
@@ -157,7 +169,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
-    return await this.ask({ type: 'row', key: toKey(key), ...resolveRead(options) }, options)
+    return await this.ask(new RowQuery(toKey(key), resolveRead(options)), options)
   }
 
   async keys (options?: KeysOptions): Promise<string[]> {
