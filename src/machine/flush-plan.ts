@@ -22,6 +22,12 @@ const MAX_WAITS = 10
 const SMALL_BYTES = 16 * 1024
 
 /**
+ * Returns the bytes that count against the limits. Large values count four times: in the entry, in the cell, and twice more, because
+ * LevelDB copies them into its batch and its write buffer.
+ */
+const weightOf = ({ bytes, unpackedBytes }: Overlay): number => bytes + 2 * unpackedBytes
+
+/**
  * Decides when the key-value machine writes its changes to the store. It waits for long, because a key that changes again meanwhile is
  * written only once. But the log from there on must be replayed after a crash.
  *
@@ -49,10 +55,10 @@ export class FlushPlan {
     this.#part = 0.75 + this.#random() / 2
   }
 
-  isDue ({ size, bytes }: Overlay): boolean { return size >= this.#rows * this.#part || bytes >= this.#bytes * this.#part }
+  isDue (changes: Overlay): boolean { return changes.size >= this.#rows * this.#part || weightOf(changes) >= this.#bytes * this.#part }
 
   /** Whether there are so many changes that the machine must not apply more before they are written. */
-  isFull ({ size, bytes }: Overlay): boolean { return size >= this.#maxRows || bytes >= this.#maxBytes }
+  isFull (changes: Overlay): boolean { return changes.size >= this.#maxRows || weightOf(changes) >= this.#maxBytes }
 
   /** Returns how long to wait for further changes, in ms. */
   delay ({ bytes }: Overlay): number { return this.#delay ?? (bytes < SMALL_BYTES ? 10_000 : 1_000) }

@@ -21,10 +21,15 @@ interface Draft {
   logged: { readonly first: number, last: number } | undefined
 }
 
+const frameOf = ({ last, bytes, logged }: Draft): Frame => logged === undefined ? { last, bytes } : { last, bytes, logged: { ...logged } }
+
 /** Gathers changes into frames of history. It keeps only their encoded form, and no log entries. */
 export class FrameBuilder {
   readonly #arena = new Arena()
   #drafts: Draft[] = []
+
+  /** Size of all frames, without the log entries that they refer to. */
+  get encodedBytes (): number { return this.#arena.used }
 
   add ({ encoded, last, bytes, logged }: ChangeList): void {
     const arena = this.#arena
@@ -43,12 +48,13 @@ export class FrameBuilder {
 
   /** Returns copies of the frames that end at or after `revision`, oldest first. */
   * frames (revision = 0): Generator<EncodedFrame> {
-    for (const { offset, length, last, bytes, logged } of this.#drafts) {
-      if (last < revision) continue
-      const frame = logged === undefined ? { last, bytes } : { last, bytes, logged: { ...logged } }
-      yield { frame, body: this.#arena.copy(offset, length) }
+    for (const draft of this.#drafts) {
+      if (draft.last >= revision) yield { frame: frameOf(draft), body: this.#arena.copy(draft.offset, draft.length) }
     }
   }
+
+  /** Returns all frames without their changes, oldest first. */
+  list (): Frame[] { return this.#drafts.map(frameOf) }
 
   clear (): void {
     this.#arena.clear()

@@ -61,12 +61,11 @@ export class History {
   /** Returns the frames that refer to entries of the log up to `index`, oldest first. */
   loggedUpTo (index: number): Frame[] { return this.#frames.filter(({ logged }) => logged !== undefined && logged.first <= index) }
 
-  /** Replaces a frame by some that have all values themselves. Does nothing if the frame was compacted meanwhile. */
+  /** Replaces a frame by some that have all values themselves. If it was deleted meanwhile, these are deleted next. */
   replace (frame: Frame, complete: readonly Frame[]): void {
     const place = this.#frames.indexOf(frame)
-    if (place === -1) return
-    this.#frames.splice(place, 1, ...complete)
-    this.#bytes += bytesOf(complete) - frame.bytes
+    const replaced = this.#frames.splice(Math.max(0, place), place === -1 ? 0 : 1, ...complete)
+    this.#bytes += bytesOf(complete) - bytesOf(replaced)
   }
 
   /** Starts again with the frames that are in the store, and an empty window. `revision`: the last revision that they cover. */
@@ -107,22 +106,28 @@ export class History {
     this.#window = this.#window.slice(out)
   }
 
-  /** Adds frames that have reached the store. */
-  landed (frames: readonly Frame[]): void {
+  /** Adds frames that have reached the store. Those up to revision `compacted` were left out there. */
+  landed (frames: readonly Frame[], compacted: number): void {
     for (const frame of frames) {
+      this.#stored = frame.last
+      if (frame.last <= compacted) continue
       this.#frames.push(frame)
       this.#bytes += frame.bytes
-      this.#stored = frame.last
     }
   }
 
-  /** Forgets the frames that end at or before `revision`. Returns whether there were any. */
-  forget (revision: number): boolean {
-    // This runs at every flush, and there may be very many frames, so the first one decides.
-    if (this.#frames.length === 0 || this.#frames[0].last > revision) return false
-    this.#frames = this.#frames.filter(({ last }) => last > revision)
+  /** Returns the stored frames that have only compacted changes. */
+  compactedFrames (): Frame[] {
+    const kept = this.#frames.findIndex(({ last }) => last > this.compacted)
+    return this.#frames.slice(0, kept === -1 ? undefined : kept)
+  }
+
+  /** Forgets frames that were deleted from the store. */
+  forget (frames: readonly Frame[]): void {
+    if (frames.length === 0) return
+    const deleted = new Set(frames)
+    this.#frames = this.#frames.filter(frame => !deleted.has(frame))
     this.#bytes = bytesOf(this.#frames)
-    return true
   }
 
   /** Returns the first revision up to which history must be compacted, so that the rest takes at most `most` bytes. */

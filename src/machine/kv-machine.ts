@@ -2,13 +2,13 @@ import { pipe } from 'it-pipe'
 import { systemClock } from '../async/clock.js'
 import { Stopping } from '../async/stopping.js'
 import { ClosedError } from '../errors.js'
-import { free } from '../free.js'
 import { plainVault, prefixRange } from '../storage/index.js'
 import { ApplyRun } from './apply-run.js'
 import { BackgroundDeletion, findGenerations } from './background-deletion.js'
 import { ChangeList } from './change-list.js'
 import { cellName, isDeleted } from './overlay.js'
 import { History } from './history.js'
+import { HISTORY_BATCH_BYTES } from './kv-budgets.js'
 import { KvReads } from './kv-reads.js'
 import { KvTables } from './kv-tables.js'
 import { RowCache } from './row-cache.js'
@@ -19,6 +19,7 @@ import { decodeLease, leaseIdOf } from './leases.js'
 import { restoreInto } from './kv-restore.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './kv-snapshot.js'
 import { WriteBehind } from './write-behind.js'
+import { writeOverlay } from './write-overlay.js'
 import type { RangeRequest } from './command-view.js'
 import type { ApplyState } from './apply-run.js'
 import type { FlushOptions } from './flush-plan.js'
@@ -29,7 +30,7 @@ import type { KvChange, KvRow } from './kv-types.js'
 import type { Cell, NamedCell, Overlay } from './overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from './types.js'
 import type { Clock } from '../async/clock.js'
-import type { OrderedStore, StoreOp, Vault } from '../storage/index.js'
+import type { OrderedStore, Vault } from '../storage/index.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 export interface KvMachineOptions extends FlushOptions {
@@ -55,9 +56,6 @@ export type MachineClock = Pick<Clock, 'setTimer' | 'now' | 'setImmediate'>
  * A command is applied in memory, and its result is returned at once. The command is already durable in the logs of a majority. Rows are
  * written to the store later, many in one batch with the applied index. So a restart finds both or neither, and replays the rest from the
  * log.
- *
- * That batch is synced. Otherwise a power cut could undo it and keep a later batch. The applied index of the later batch would then cover
- * rows that are lost (see LevelOrderedStore).
  */
 export class KvMachine implements HostedMachine, KvState, ApplyState {
   readonly #store: OrderedStore
@@ -66,6 +64,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   readonly #log: ReadableLog | undefined
   readonly #writes: WriteBehind
   readonly #cacheBudget: KvBudgets['caches'] | undefined
+  readonly #historyBatchBytes: number
   readonly clock: MachineClock
   readonly #closing = new Stopping()
   readonly #history: History
@@ -107,6 +106,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.clock = options.clock ?? systemClock
     this.#writes = new WriteBehind(this, options, options.budgets?.pending)
     this.#cacheBudget = options.budgets?.caches
+    this.#historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
   }
 
   get isInStore (): boolean { return true }
@@ -129,7 +129,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       this.#applied = applied
       this.#writes.reset(applied)
       this.#revision = revision
-      this.#history.reset(await this.#tables.frameList(), revision, compacted)
+      await this.#loadHistory(revision, compacted)
       await this.#loadLeases()
     } else {
       this.#tables = this.#tables.of(Math.max(0, ...found) + 1)
@@ -137,7 +137,6 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     const { generation } = this.#tables
     this.#nextGeneration = Math.max(generation, ...found) + 1
     this.#deleteGenerations(found.filter(other => other !== generation))
-    this.#deleteHistory(this.compacted)
     return this.#applied
   }
 
@@ -392,7 +391,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     }
   }
 
-  /** Resolves when all rows of earlier generations and all compacted history are deleted. */
+  /** Resolves when all rows of earlier generations are deleted. */
   async cleaned (): Promise<void> { await this.#deletion.done() }
 
   async #loadLeases (): Promise<void> {
@@ -402,35 +401,29 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     }
   }
 
-  /** Writes changes with the applied index, in one batch. */
+  /** Loads the list of frames, and deletes those that are compacted, or that an interrupted write has left beyond the revision. */
+  async #loadHistory (revision: number, compacted: number): Promise<void> {
+    const frames = await this.#tables.frameList()
+    const isNeeded = ({ last }: Frame): boolean => last > compacted && last <= revision
+    const deletions = frames.filter(frame => !isNeeded(frame)).map(frame => this.#tables.deleteFrame(frame))
+    // Synced, because the same changes are about to be written in other frames.
+    if (deletions.length > 0) await this.#store.batch(deletions, { sync: true })
+    this.#history.reset(frames.filter(isNeeded), revision, compacted)
+  }
+
+  /** Writes changes with the applied index. */
   write (changes: Overlay): { durable: Promise<void>, landed: () => void } {
-    const frames: Frame[] = []
-    const { compacted } = this
-    const meta = this.#tables.putMeta({ applied: this.#applied, revision: this.#revision, compacted })
-    const ops = this.#opsOf(changes, meta, frames)
-    const durable = (changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES) && this.#vault === plainVault
-      ? this.#store.largeBatch(ops, { sync: true, pause: async () => { await this.#pause() } })
-      : this.#store.batch([...ops], { sync: true })
-    return { durable, landed: () => { this.#landed(changes, frames, compacted) } }
+    const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted }
+    const compactedFrames = this.#history.compactedFrames()
+    const target = { store: this.#store, tables: this.#tables, clock: this.clock, historyBatchBytes: this.#historyBatchBytes }
+    const durable = writeOverlay({ changes, meta, compactedFrames, ...target })
+    return { durable, landed: () => { this.#landed(changes, meta.compacted, compactedFrames) } }
   }
 
-  /** Returns the operations of a write, and adds its frames of history to `frames`. */
-  * #opsOf (changes: Overlay, meta: StoreOp, frames: Frame[]): Generator<StoreOp> {
-    for (const [, cell] of changes) yield this.#tables.put(cell)
-    for (const encoded of changes.history.frames()) {
-      frames.push(encoded.frame)
-      yield this.#tables.putFrame(encoded)
-      free(encoded.body)
-    }
-    yield meta
-  }
-
-  async #pause (): Promise<void> { await new Promise<void>(resolve => { this.clock.setImmediate(resolve) }) }
-
-  #landed (changes: Overlay, frames: readonly Frame[], compacted: number): void {
-    this.#history.landed(frames)
+  #landed (changes: Overlay, compacted: number, deleted: readonly Frame[]): void {
+    this.#history.forget(deleted)
+    this.#history.landed(changes.history.list(), compacted)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
-    this.#deleteHistory(compacted)
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
   }
@@ -438,14 +431,6 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   #deleteGenerations (generations: readonly number[]): void {
     const { keys } = this.#tables
     this.#deletion.delete(generations.map(generation => prefixRange(keys.generation(generation))))
-  }
-
-  /**
-   * Deletes compacted history. `compacted` must be the value in the store. A newer value may not survive a restart, and the history would
-   * then have a gap.
-   */
-  #deleteHistory (compacted: number): void {
-    if (this.#history.forget(compacted)) this.#deletion.delete([this.#tables.framesUpTo(compacted)])
   }
 
   get #failure (): Error | undefined { return this.#writes.failure ?? this.#store.failure }
@@ -459,6 +444,3 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 const EMPTY = new Uint8Array(0)
 /** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
 const REFERRED_ENTRY_BYTES = 1024
-/** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
-const LARGE_WRITE_ROWS = 512
-const LARGE_WRITE_BYTES = 1024 * 1024

@@ -1,5 +1,5 @@
 import { allocateShared } from '../bytes.js'
-import { concat, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
+import { concat, plainVault, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
 import { changeSize, decodeChanges } from './kv-change.js'
 import { decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys, RECORD_TABLES } from './kv-rows.js'
 import { cellName, isDeleted, pendingCells } from './overlay.js'
@@ -16,7 +16,7 @@ import type { KvMeta, Table } from './kv-rows.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange, KvRow } from './kv-types.js'
 import type { Cell, NamedCell, Overlay, SpanRead } from './overlay.js'
-import type { ByteRange, OrderedStore, StoreOp, StoreSnapshot, Vault } from '../storage/index.js'
+import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../storage/index.js'
 
 interface ScanOptions extends SpanRead { readonly keysOnly?: boolean, readonly withoutValues?: boolean }
 
@@ -50,6 +50,8 @@ export class KvTables {
   }
 
   get keys (): KvKeys { return this.#keys ??= new KvKeys(this.#namespace, this.#parts.slot) }
+
+  get isEncrypted (): boolean { return this.#vault !== plainVault }
 
   dropCache (): void {
     this.#keys = undefined
@@ -92,14 +94,16 @@ export class KvTables {
     return this.#vault.put(at, handOver(encodeFrame(at, body)))
   }
 
+  deleteFrame (frame: Frame): StoreOp { return { type: 'del', key: this.#frameAt(frame) } }
+
   /** Returns the start of the key of the frame that ends with `revision`. */
-  frameKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
+  #frameKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
 
   /** Returns the key of a frame. It has all that {@link Frame} tells, so that a list of the keys is enough to know the history. */
   #frameAt ({ last, bytes, logged }: Frame): Uint8Array {
     const rest = new Writer().u32(bytes)
     if (logged !== undefined) rest.u64(logged.first).u64(logged.last)
-    return concat(this.frameKey(last), rest.finish())
+    return concat(this.#frameKey(last), rest.finish())
   }
 
   #frameOf (at: Uint8Array): Frame {
@@ -110,7 +114,7 @@ export class KvTables {
 
   /** Returns the changes of each frame that ends at or after `revision`. */
   async * frames (revision: number, options: { snapshot?: StoreSnapshot } = {}): AsyncGenerator<KvChange[]> {
-    const range = { gte: this.frameKey(revision), lt: prefixEnd(this.#prefix('history')) }
+    const range = { gte: this.#frameKey(revision), lt: prefixEnd(this.#prefix('history')) }
     for await (const page of this.#store.range({ ...range, ...options })) {
       for (const [at, stored] of page) yield await this.#readFrame(at, stored)
     }
@@ -139,7 +143,7 @@ export class KvTables {
     const stored = await this.#store.get(at)
     if (stored === undefined) return undefined
     const { ops, frames } = this.putChanges(await this.#readFrame(at, stored))
-    return { ops: [{ type: 'del', key: at }, ...ops], frames }
+    return { ops: [this.deleteFrame(frame), ...ops], frames }
   }
 
   /** Returns all frames, oldest first, without reading their changes. */
@@ -151,9 +155,6 @@ export class KvTables {
     }
     return found
   }
-
-  /** Returns the range of frames that have no change after `revision`. */
-  framesUpTo (revision: number): ByteRange { return { gte: this.#prefix('history'), lt: this.frameKey(revision + 1) } }
 
   decode (table: Cell['table'], key: Uint8Array, at: Uint8Array, stored: Uint8Array): Cell {
     const open = (bytes: Uint8Array): Uint8Array => this.#vault.open(at, bytes)

@@ -40,7 +40,7 @@ export class LogUse {
       if (complete === undefined) continue
       // Synced, because the deletion of the entries must not last without it.
       await store.batch(complete.ops, { sync: true })
-      history.replace(frame, complete.frames)
+      if (tables === this.#parts.tables()) history.replace(frame, complete.frames)
     }
     return Math.min(index, ...[...this.#holds].map(({ from }) => from - 1))
   }

@@ -41,11 +41,15 @@ export class Overlay {
   readonly #rows = new Arena()
   /** The names of the cells in order. It exists only after a range was read. */
   #names: SortedNames | undefined
-  /** Size of everything but the packed rows. */
-  #bytes = 0
+  /** Size of the cells that are not packed. */
+  #cellBytes = 0
+  /** Size of the history and of its log entries. */
+  #changeBytes = 0
 
   get size (): number { return this.#cells.size }
-  get bytes (): number { return this.#bytes + this.#rows.used }
+  get bytes (): number { return this.#cellBytes + this.#changeBytes + this.#rows.used }
+  /** Size of the cells that are not packed. Most of these are rows with large values. */
+  get unpackedBytes (): number { return this.#cellBytes }
 
   has (name: string): boolean { return this.#cells.has(name) }
 
@@ -89,21 +93,21 @@ export class Overlay {
   set (name: string, cell: Cell): void {
     const before = this.#cells.get(name)
     if (before === undefined) this.#names?.add(name)
-    if (typeof before === 'object') this.#bytes -= sizeOf(before)
+    if (typeof before === 'object') this.#cellBytes -= sizeOf(before)
     const { row } = cell
     if (row !== undefined && row.value.length <= MAX_PACKED_VALUE) {
       const at = packRow(this.#rows, row, row.value, typeof before === 'number' ? before : undefined)
       if (at !== before) this.#cells.set(name, at)
     } else {
       this.#cells.set(name, keptCell(cell))
-      this.#bytes += sizeOf(cell)
+      this.#cellBytes += sizeOf(cell)
     }
   }
 
   /** Removes a cell as if it had never been set. */
   forget (name: string): void {
     const before = this.#cells.get(name)
-    if (typeof before === 'object') this.#bytes -= sizeOf(before)
+    if (typeof before === 'object') this.#cellBytes -= sizeOf(before)
     if (this.#cells.delete(name)) this.#names?.delete(name)
   }
 
@@ -114,9 +118,9 @@ export class Overlay {
   change (changes: ChangeList | undefined, bytes: number): void {
     if (changes !== undefined) {
       this.history.add(changes)
-      this.#bytes += changes.encoded.length
+      this.#changeBytes += changes.encoded.length
     }
-    this.#bytes += bytes
+    this.#changeBytes += bytes
   }
 
   /** Forgets all changes, and keeps the memory for the next ones. */
@@ -125,7 +129,7 @@ export class Overlay {
     this.#cells.clear()
     this.#names = undefined
     this.#rows.clear()
-    this.#bytes = 0
+    this.#cellBytes = this.#changeBytes = 0
   }
 
   #unpack (at: number, key: Uint8Array): Cell { return { table: 'row', key, row: unpackRow(this.#rows, at, key) } }

@@ -2,7 +2,7 @@ import { chmod, mkdir, readdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { Level } from 'level'
 import { InvalidArgumentError, StoreCorruptError, StoreIdentityError, StoreInUseError } from '../errors.js'
-import { equalBytes, utf8Bytes } from '../bytes.js'
+import { utf8Bytes } from '../bytes.js'
 import { openToOthers } from '../owner-only.js'
 import { adoptLogs } from './adopt-logs.js'
 import { Journal } from './journal/journal.js'
@@ -16,9 +16,11 @@ import type { StoreOp } from './types.js'
 
 /**
  * Version of everything in the database. Increase it when an older version of raftmesh would misread new data, or this one old data. Format
- * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and format 3 had no checkpoints. These two are converted.
+ * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and is converted.
  */
-const FORMAT = 4
+const FORMAT = 5
+/** Earlier formats that can be read as they are. Format 3 had no checkpoints, and format 4 had no history ahead of its rows. */
+const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4']
 const FORMAT_KEY = nodeKey('format')
 const formatRecord = (format: number): StoreOp => ({ type: 'put', key: FORMAT_KEY, value: utf8Bytes(`raftmesh ${format}`) })
 /** Exists while a database of format 2 is being converted. */
@@ -127,8 +129,8 @@ export class NodeStore implements AsyncDisposable {
     const bytes = await this.store.get(FORMAT_KEY)
     if (bytes !== undefined) {
       const text = new TextDecoder().decode(bytes)
-      // Formats 2 and 3 get here only with `keepFormat`. Format 3 can be read as it is.
-      if (text === `raftmesh ${FORMAT}` || text === 'raftmesh 3') return
+      // Formats that `raiseFormat` knows get here only with `keepFormat`.
+      if (text === `raftmesh ${FORMAT}` || READABLE_FORMATS.includes(text)) return
       if (text === 'raftmesh 2') {
         throw new StoreIdentityError(`The data directory ${this.dataDir} has format 2, of an older version of raftmesh: ` +
           'use that version, or start the node once with this one, which converts the directory')
@@ -176,14 +178,16 @@ export async function openNodeStore (dataDir: string, options?: NodeStoreOptions
   return await NodeStore.open(dataDir, options)
 }
 
-/** Gives a database of format 2 or 3 the current format. Older versions refuse it from then on. */
+/** Gives a database of format 2, 3 or 4 the current format. Older versions refuse it from then on. */
 async function raiseFormat (level: LevelOrderedStore): Promise<void> {
   const format = await level.get(FORMAT_KEY)
-  if (format !== undefined && equalBytes(format, utf8Bytes('raftmesh 2'))) {
+  if (format === undefined) return
+  const text = new TextDecoder().decode(format)
+  if (text === 'raftmesh 2') {
     // The format changes first. After a crash, the old version would otherwise start without the votes that were already moved.
     await level.batch([formatRecord(FORMAT), { type: 'put', key: CONVERTING_KEY, value: format }], { sync: true })
   }
-  if (format !== undefined && equalBytes(format, utf8Bytes('raftmesh 3'))) await level.batch([formatRecord(FORMAT)], { sync: true })
+  if (READABLE_FORMATS.includes(text)) await level.batch([formatRecord(FORMAT)], { sync: true })
 }
 
 /** Moves the logs of a database that had format 2 into the journal. */

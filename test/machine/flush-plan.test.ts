@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { FlushPlan } from '../../src/machine/flush-plan.js'
 import type { Overlay } from '../../src/machine/overlay.js'
 
-const changes = (size: number, bytes = 0): Overlay => ({ size, bytes }) as unknown as Overlay
+const changes = (size: number, bytes = 0, unpackedBytes = 0): Overlay => ({ size, bytes, unpackedBytes }) as unknown as Overlay
 
 describe('the plan of when to write rows', () => {
   it('waits for another number of rows each time, so that not all members write at once', () => {
@@ -14,6 +14,11 @@ describe('the plan of when to write rows', () => {
     expect(due()).toEqual([false, false, false, true, true, true])
     plan.next()
     expect(due()).toEqual([false, false, false, false, true, true])
+  })
+
+  it('writes large values sooner, because LevelDB copies them', () => {
+    const plan = new FlushPlan({ flushBytes: 1_000 })
+    expect([changes(1, 500), changes(1, 500, 250)].map(all => plan.isDue(all))).toEqual([false, true])
   })
 
   it('waits while more changes are coming, but not for ever', () => {

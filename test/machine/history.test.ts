@@ -4,7 +4,7 @@ import { KvMachine } from '../../src/machine/kv-machine.js'
 import { decodeKvResult } from '../../src/machine/kv-result.js'
 import { KvKeys } from '../../src/machine/kv-rows.js'
 import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
-import { bytes, collect, diskStore, random, settled, text } from '../storage/support.js'
+import { bytes, collect, diskStore, random, text } from '../storage/support.js'
 import { entry, kvDelete, kvPut, ManualTimers, metaAt, pieces, randomLog, stateOf } from './support.js'
 import type { KvMachineOptions } from '../../src/machine/kv-machine.js'
 import type { KvChange, KvCommand, TxnOp } from '../../src/machine/kv-types.js'
@@ -119,8 +119,6 @@ describe.each([
     const expected = naive(log, commands).filter(line => parseInt(line) > 150)
     expect(await follow(machine, 151)).toEqual(expected)
     await machine.flush()
-    await settled()
-    await machine.cleaned()
     expect(await frames()).toBeLessThan(before / 2)
     expect(await frames()).toBeGreaterThan(0)
     await machine.close()

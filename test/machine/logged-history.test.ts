@@ -4,10 +4,9 @@ import { UnavailableError } from '../../src/errors.js'
 import { encodeBundle } from '../../src/machine/bundle.js'
 import { encodeKvCommand } from '../../src/machine/kv-command.js'
 import { KvMachine } from '../../src/machine/kv-machine.js'
-import { KvKeys } from '../../src/machine/kv-rows.js'
 import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
-import { bytes, collect, text } from '../storage/support.js'
-import { entry, kvPut, ManualTimers, metaAt, pieces, stateOf, TestLog } from './support.js'
+import { bytes, text } from '../storage/support.js'
+import { entry, historyBytes, kvPut, ManualTimers, metaAt, pieces, stateOf, TestLog } from './support.js'
 import type { KvMachineOptions } from '../../src/machine/kv-machine.js'
 import type { OrderedStore } from '../../src/storage/types.js'
 
@@ -42,13 +41,6 @@ async function valuesOf (machine: KvMachine, revision = 1): Promise<string[]> {
   return found
 }
 
-/** Returns the size of the history in the store. */
-async function storedBytes (store: OrderedStore): Promise<number> {
-  const keys = new KvKeys(NAMESPACE)
-  const frames = (await collect(store.range({ gte: keys.table(1, 'history'), lt: keys.table(1, 'row') }))).flat()
-  return frames.reduce((sum, [, value]) => sum + value.length, 0)
-}
-
 const expected = (entries: number, from = 1): string[] =>
   Array.from({ length: entries - from + 1 }, (_, i) => Array.from({ length: 10 }, (_, k) => `${from + i}.${k}`)).flat()
 
@@ -57,14 +49,14 @@ it('the history refers to values in the log, and has them when the log is compac
   const log = new TestLog()
   const machine = await open({ store, log })
   await write(machine, log, 20)
-  expect(await storedBytes(store)).toBeLessThan(200 * 100)
+  expect(await historyBytes(store)).toBeLessThan(200 * 100)
   expect(machine.history.bytes).toBeGreaterThan(200 * 1_000)
   expect(await valuesOf(machine)).toEqual(expected(20))
   expect(await valuesOf(await open({ store, log }))).toEqual(expected(20))
 
   await log.compact(machine, 12)
   expect(log.deleted).toBe(12)
-  const size = await storedBytes(store)
+  const size = await historyBytes(store)
   expect(size).toBeGreaterThan(120 * 1_000)
   expect(size).toBeLessThan(140 * 1_000)
   expect(await valuesOf(machine)).toEqual(expected(20))
@@ -83,7 +75,7 @@ it('compacted history is not copied from the log', async () => {
   await machine.apply(log.entries.slice(-1))
   await machine.flush()
   await log.compact(machine, 12)
-  expect(await storedBytes(store)).toBeLessThan(30 * 1_000)
+  expect(await historyBytes(store)).toBeLessThan(30 * 1_000)
   expect(await valuesOf(machine, 101)).toEqual(expected(20, 11))
 })
 
@@ -163,6 +155,27 @@ it('watches and snapshots get the changes that are stored, being written, and pe
   await flushed
   await machine.flush()
   expect(await stateOf(machine) === state).toBe(true)
+})
+
+it('values that are copied while their history is being compacted do not stay in the store', async () => {
+  const store = new MemoryOrderedStore()
+  const log = new TestLog()
+  const machine = await open({ store, log })
+  await write(machine, log, 1)
+  const compact = async (): Promise<void> => {
+    log.entries.push(entry(machine.appliedIndex + 1, { type: 'compact', revision: 10 }))
+    await machine.apply(log.entries.slice(-1))
+    await machine.flush()
+  }
+  vi.spyOn(log, 'read').mockImplementationOnce(async () => {
+    await compact()
+    return log.entries.slice(0, 1)
+  })
+  await machine.releaseLog(1)
+  expect(await historyBytes(store)).toBeGreaterThan(10_000)
+  await compact()
+  expect(await historyBytes(store)).toBe(0)
+  expect(machine.history.bytes).toBe(0)
 })
 
 it('the memory of written changes is used again without their old contents', async () => {

@@ -1,11 +1,14 @@
 import { encodeKvCommand } from '../../src/machine/kv-command.js'
-import { bytes, random } from '../storage/support.js'
+import { KvKeys } from '../../src/machine/kv-rows.js'
+import { prefixRange } from '../../src/storage/index.js'
+import { bytes, collect, random } from '../storage/support.js'
 import type { KvCommand, KvOp } from '../../src/machine/kv-command.js'
 import type { Clock, Timer } from '../../src/async/clock.js'
 import type { KvMachine } from '../../src/machine/kv-machine.js'
 import type { ReadableLog } from '../../src/machine/logged-values.js'
 import type { HostedMachine, KvReader } from '../../src/machine/types.js'
 import type { Entry, SnapshotMeta } from '../../src/raft/types.js'
+import type { OrderedStore } from '../../src/storage/types.js'
 
 export const kvPut = (key: string, value: string): KvOp => ({ type: 'put', key: bytes(key), value: bytes(value) })
 export const kvDelete = (key: string): KvOp => ({ type: 'delete', key: bytes(key) })
@@ -78,6 +81,12 @@ export async function contents (machine: KvReader): Promise<Array<[string, strin
     out.push([Buffer.from(key).toString(), Buffer.from(await machine.get(key) ?? bytes('?')).toString()])
   }
   return out
+}
+
+/** Returns the size of the stored history of `/raft/kv`. */
+export async function historyBytes (store: OrderedStore): Promise<number> {
+  const frames = (await collect(store.range(prefixRange(new KvKeys('/raft/kv').table(1, 'history'))))).flat()
+  return frames.reduce((sum, [, value]) => sum + value.length, 0)
 }
 
 export const hex = (results: readonly Uint8Array[]): string[] => results.map(result => Buffer.from(result).toString('hex'))

@@ -214,6 +214,13 @@ export const storage = [
       caughtBy: 'test/machine/kv-machine.test.ts'
     },
     {
+      name: 'history-of-an-interrupted-write-stays',
+      bug: 'History that was written ahead of its rows stays after a crash, so watches get its changes twice',
+      find: 'last > compacted && last <= revision',
+      replace: 'last > compacted',
+      caughtBy: 'test/machine/write-overlay.test.ts'
+    },
+    {
       name: 'applied-index-runs-ahead',
       bug: 'The state machine reports rows as durable before they are on disk',
       find: 'get durableIndex (): number { return this.#writes.durable }',

@@ -137,7 +137,7 @@ export class SimNode {
       turns: new TurnShare(clock, 5),
       readTurns: new TurnShare(clock, 1),
       policyTurns: new Spacing(clock, 250),
-      kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096 } : {}),
+      kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } : {}),
       openings: new TaskLimit(2),
       inquiries: new TaskLimit(2),
       memberChecks: new Rounds(clock, 9 * 60 * 60_000),

@@ -1,0 +1,71 @@
+import { free } from '../free.js'
+import type { EncodedFrame } from './frame-builder.js'
+import type { Frame } from './history.js'
+import type { KvMeta } from './kv-rows.js'
+import type { KvTables } from './kv-tables.js'
+import type { Overlay } from './overlay.js'
+import type { Clock } from '../async/clock.js'
+import type { OrderedStore, StoreOp } from '../storage/index.js'
+
+/** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
+const LARGE_WRITE_OPS = 512
+const LARGE_WRITE_BYTES = 1024 * 1024
+
+export interface OverlayWrite {
+  readonly store: OrderedStore
+  readonly tables: KvTables
+  readonly clock: Pick<Clock, 'setImmediate'>
+  readonly changes: Overlay
+  /** The state after these changes. */
+  readonly meta: Omit<KvMeta, 'generation'>
+  /** Stored frames of history that are compacted in that state. */
+  readonly compactedFrames: readonly Frame[]
+  /** Bytes of history that are written ahead in a batch of their own. */
+  readonly historyBatchBytes: number
+}
+
+/**
+ * Writes pending changes to the store. Cells, the applied index and the deletion of compacted history are one batch, so that a restart
+ * finds all of them or none.
+ *
+ * A long history is written ahead, in small batches. glibc keeps the memory of LevelDB's largest batches for each thread that has written
+ * one. After a crash in between, the store has frames beyond its revision, and the next start deletes them.
+ *
+ * Every batch is synced. Otherwise a power cut could undo it and keep a later one, whose applied index would then cover changes that are
+ * lost (see LevelOrderedStore).
+ */
+export async function writeOverlay (write: OverlayWrite): Promise<void> {
+  const { store, tables, clock, changes, meta, compactedFrames, historyBatchBytes } = write
+  const frames = changes.history.frames(meta.compacted + 1)
+  for (let left = changes.history.encodedBytes; left > historyBatchBytes;) {
+    const { ops, bytes } = takeFrames(tables, frames, historyBatchBytes)
+    if (ops.length === 0) break
+    await store.batch(ops, { sync: true })
+    left -= bytes
+  }
+  const ops = lastBatch(write, frames)
+  const isLarge = changes.size + compactedFrames.length > LARGE_WRITE_OPS || changes.bytes > LARGE_WRITE_BYTES
+  if (!isLarge || tables.isEncrypted) return await store.batch([...ops], { sync: true })
+  await store.largeBatch(ops, { sync: true, pause: async () => { await new Promise<void>(resolve => { clock.setImmediate(resolve) }) } })
+}
+
+/** Returns the operations that write the next frames, until these have `minBytes`. */
+function takeFrames (tables: KvTables, frames: Iterator<EncodedFrame>, minBytes: number): { ops: StoreOp[], bytes: number } {
+  const ops: StoreOp[] = []
+  let bytes = 0
+  while (bytes < minBytes) {
+    const { done, value: encoded } = frames.next()
+    if (done === true) break
+    ops.push(tables.putFrame(encoded))
+    bytes += encoded.body.length
+    free(encoded.body)
+  }
+  return { ops, bytes }
+}
+
+function * lastBatch ({ tables, changes, meta, compactedFrames }: OverlayWrite, frames: Iterator<EncodedFrame>): Generator<StoreOp> {
+  for (const [, cell] of changes) yield tables.put(cell)
+  yield * takeFrames(tables, frames, Infinity).ops
+  for (const frame of compactedFrames) yield tables.deleteFrame(frame)
+  yield tables.putMeta(meta)
+}
