@@ -9,9 +9,14 @@ export interface Usage {
   readonly rss: number
   /** The same without the pages of files, which the system takes back when it needs memory. */
   readonly anonymous: number
+  /** The highest value of `anonymous` that was seen. */
+  readonly peak: number
 }
 
-interface Sample extends Omit<Usage, 'cpu'> { readonly at: number, readonly cpuSeconds: number }
+/** Pause between two looks at the memory, in ms. */
+const PEAK_MS = 100
+
+interface Sample extends Omit<Usage, 'cpu' | 'peak'> { readonly at: number, readonly cpuSeconds: number }
 
 let ticksPerSecond: number | undefined
 
@@ -32,16 +37,29 @@ async function sample (pid: number): Promise<Sample | undefined> {
   }
 }
 
-/** Starts a measurement of these processes. Call the returned function to end it and get the results. */
-export async function watchUsage (processes: ReadonlyArray<{ name: string, pid: number }>): Promise<() => Promise<Record<string, Usage>>> {
-  const before = await Promise.all(processes.map(async ({ pid }) => await sample(pid)))
+/**
+ * Starts a measurement of these processes. Call the returned function to end it and get the results. With `peaks`, it also looks at their
+ * memory in between.
+ */
+export async function watchUsage (
+  processes: ReadonlyArray<{ name: string, pid: number }>, { peaks: watchesPeaks = false } = {}
+): Promise<() => Promise<Record<string, Usage>>> {
+  const peaks = processes.map(() => 0)
+  const sampleAll = async (): Promise<Array<Sample | undefined>> => {
+    const samples = await Promise.all(processes.map(async ({ pid }) => await sample(pid)))
+    for (const [i, each] of samples.entries()) peaks[i] = Math.max(peaks[i], each?.anonymous ?? 0)
+    return samples
+  }
+  const before = await sampleAll()
+  const timer = watchesPeaks ? setInterval(() => { void sampleAll() }, PEAK_MS).unref() : undefined
   return async () => {
+    clearInterval(timer)
     const usage: Record<string, Usage> = {}
-    const after = await Promise.all(processes.map(async ({ pid }) => await sample(pid)))
+    const after = await sampleAll()
     for (const [i, { name }] of processes.entries()) {
       const [a, b] = [before[i], after[i]]
       if (a === undefined || b === undefined) continue
-      usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss, anonymous: b.anonymous }
+      usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss, anonymous: b.anonymous, peak: peaks[i] }
     }
     return usage
   }

@@ -13,20 +13,21 @@ export interface WriteCost {
   readonly errors: Record<string, number>
   /** CPU time of all processes together for each write, in µs. */
   readonly cpu: number
-  /** Resident memory of the largest node, with and without the pages of files, in bytes. */
+  /** Resident memory of the largest node at the end, in bytes. */
   readonly rss: number
-  readonly anonymous: number
+  /** The most memory that a node has had, without the pages of files. */
+  readonly peak: number
 }
 
 export const WRITE_CONCURRENCY = 64
 /** Number of keys between two reports of progress. */
 const FILL_STEP = 500_000
 
-export const COST_COLUMNS = ['writes/s', 'failed', 'p99 ms', 'CPU µs / write', 'largest node MB', 'without files']
+export const COST_COLUMNS = ['writes/s', 'failed', 'p99 ms', 'CPU µs / write', 'largest node MB', 'peak without files']
 
-export function costCells ({ perSecond, errors, p99, cpu, rss, anonymous }: WriteCost): string[] {
+export function costCells ({ perSecond, errors, p99, cpu, rss, peak }: WriteCost): string[] {
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0)
-  return [perSecond, failed, p99, cpu, rss / 1e6, anonymous / 1e6].map(figure)
+  return [perSecond, failed, p99, cpu, rss / 1e6, peak / 1e6].map(figure)
 }
 
 /** A raftmesh group, and a process that writes to it. */
@@ -52,12 +53,12 @@ export class WriteLoad implements AsyncDisposable {
 
   async measure (what: Pick<LoadOptions, 'keys' | 'valueBytes' | 'measureMs'>): Promise<WriteCost> {
     const nodes = this.system.processes()
-    const endUsage = await watchUsage([...nodes, this.#load])
+    const endUsage = await watchUsage([...nodes, this.#load], { peaks: true })
     const { perSecond, p99, errors } = await this.#load.call('measure', { operation: 'write', concurrency: WRITE_CONCURRENCY, warmupMs: 500, ...what })
     const usage = await endUsage()
     const cpu = Object.values(usage).reduce((sum, each) => sum + each.cpu, 0) / perSecond * 1e6
-    const largest = (kind: 'rss' | 'anonymous'): number => Math.max(...nodes.map(({ name }) => usage[name]?.[kind] ?? NaN))
-    return { perSecond, p99, errors, cpu, rss: largest('rss'), anonymous: largest('anonymous') }
+    const largest = (kind: 'rss' | 'peak'): number => Math.max(...nodes.map(({ name }) => usage[name]?.[kind] ?? NaN))
+    return { perSecond, p99, errors, cpu, rss: largest('rss'), peak: largest('peak') }
   }
 
   async [Symbol.asyncDispose] (): Promise<void> {

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest'
+import { programPath } from '../../examples/support/program.js'
+import { TIMEOUTS } from '../../bench/bench.js'
+import { RaftmeshSystem } from '../../bench/raftmesh-system.js'
+import { watchUsage } from '../../bench/usage.js'
+
+const LIMIT_MB = 250
+const SMALL = { keys: 10_000, valueBytes: 256, concurrency: 1_024 }
+const LOADS = [
+  { ...SMALL, operation: 'write' },
+  { ...SMALL, operation: 'read' },
+  { keys: 1_000, valueBytes: 65_536, concurrency: 64, operation: 'write' }
+] as const
+
+// The leader makes the load itself, which takes more memory than the load of a client. Pages of files are left out, because the system
+// takes them back when it needs memory.
+it.runIf(process.platform === 'linux').each(LOADS)(
+  `a node stays under ${LIMIT_MB} MB with $concurrency $operation calls of $valueBytes bytes at a time`, async load => {
+    await using system = await RaftmeshSystem.start(TIMEOUTS, { root: programPath('') })
+    await system.measureMember({ ...SMALL, operation: 'write', warmupMs: 0, measureMs: 5_000 })
+    const endUsage = await watchUsage(system.processes(), { peaks: true })
+    const { errors, operations } = await system.measureMember({ ...load, warmupMs: 0, measureMs: 40_000 })
+    const peaks = Object.values(await endUsage()).map(({ peak }) => Math.round(peak / 1e6))
+    console.warn(`${operations} calls; peaks of ${peaks.join(', ')} MB`)
+    expect(errors).toEqual({})
+    expect(peaks).toHaveLength(3)
+    expect(Math.max(...peaks)).toBeLessThan(LIMIT_MB)
+  })
