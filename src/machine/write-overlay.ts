@@ -1,4 +1,4 @@
-import { free } from '../free.js'
+import { free, freeHandedOver } from '../free.js'
 import type { EncodedFrame } from './frame-builder.js'
 import type { Frame } from './history.js'
 import type { KvMeta } from './kv-rows.js'
@@ -8,8 +8,9 @@ import type { Clock } from '../async/clock.js'
 import type { OrderedStore, StoreOp } from '../storage/index.js'
 
 /** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
-const LARGE_WRITE_OPS = 512
+const LARGE_WRITE_ROWS = 512
 const LARGE_WRITE_BYTES = 1024 * 1024
+const DELETIONS_PER_BATCH = 1_000
 
 export interface OverlayWrite {
   readonly store: OrderedStore
@@ -25,14 +26,14 @@ export interface OverlayWrite {
 }
 
 /**
- * Writes pending changes to the store. Cells, the applied index and the deletion of compacted history are one batch, so that a restart
- * finds all of them or none.
+ * Writes pending changes to the store, and deletes compacted history. The cells and the applied index are one batch, so that a restart
+ * finds both or neither.
  *
  * A long history is written ahead, in small batches. glibc keeps the memory of LevelDB's largest batches for each thread that has written
  * one. After a crash in between, the store has frames beyond its revision, and the next start deletes them.
  *
- * Every batch is synced. Otherwise a power cut could undo it and keep a later one, whose applied index would then cover changes that are
- * lost (see LevelOrderedStore).
+ * The changes are synced. Otherwise a power cut could undo a batch and keep a later one, whose applied index would then cover changes that
+ * are lost (see LevelOrderedStore).
  */
 export async function writeOverlay (write: OverlayWrite): Promise<void> {
   const { store, tables, clock, changes, meta, compactedFrames, historyBatchBytes } = write
@@ -41,12 +42,17 @@ export async function writeOverlay (write: OverlayWrite): Promise<void> {
     const { ops, bytes } = takeFrames(tables, frames, historyBatchBytes)
     if (ops.length === 0) break
     await store.batch(ops, { sync: true })
+    for (const op of ops) if (op.type === 'put') freeHandedOver(op.value)
     left -= bytes
   }
   const ops = lastBatch(write, frames)
-  const isLarge = changes.size + compactedFrames.length > LARGE_WRITE_OPS || changes.bytes > LARGE_WRITE_BYTES
-  if (!isLarge || tables.isEncrypted) return await store.batch([...ops], { sync: true })
-  await store.largeBatch(ops, { sync: true, pause: async () => { await new Promise<void>(resolve => { clock.setImmediate(resolve) }) } })
+  const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
+  const pause = async (): Promise<void> => { await new Promise<void>(resolve => { clock.setImmediate(resolve) }) }
+  await (isLarge && !tables.isEncrypted ? store.largeBatch(ops, { sync: true, pause }) : store.batch([...ops], { sync: true }))
+  // Only now, because a restart with the earlier state would miss these frames. If they return after a power cut, the start deletes them.
+  for (let at = 0; at < compactedFrames.length; at += DELETIONS_PER_BATCH) {
+    await store.batch(compactedFrames.slice(at, at + DELETIONS_PER_BATCH).map(frame => tables.deleteFrame(frame)), { sync: false })
+  }
 }
 
 /** Returns the operations that write the next frames, until these have `minBytes`. */
@@ -63,9 +69,8 @@ function takeFrames (tables: KvTables, frames: Iterator<EncodedFrame>, minBytes:
   return { ops, bytes }
 }
 
-function * lastBatch ({ tables, changes, meta, compactedFrames }: OverlayWrite, frames: Iterator<EncodedFrame>): Generator<StoreOp> {
+function * lastBatch ({ tables, changes, meta }: OverlayWrite, frames: Iterator<EncodedFrame>): Generator<StoreOp> {
   for (const [, cell] of changes) yield tables.put(cell)
   yield * takeFrames(tables, frames, Infinity).ops
-  for (const frame of compactedFrames) yield tables.deleteFrame(frame)
   yield tables.putMeta(meta)
 }

@@ -52,7 +52,8 @@ export interface GroupReport {
 }
 
 /**
- * Reads and checks everything that a node keeps on disk. The node must be stopped. Nothing is changed.
+ * Reads and checks everything that a node keeps on disk. The node must be stopped. Nothing is changed, except that leftovers of
+ * interrupted writes are deleted, as at a start.
  *
  * @throws StoreInUseError if the node is running; the other errors of `openNodeStore`
  */

@@ -54,6 +54,23 @@ it('after a crash between these batches, every change is in the history once', a
   }
 })
 
+it('very many compacted frames are deleted in several batches, and by the next start if a power cut undoes that', async () => {
+  const store = new MemoryOrderedStore({ record: true })
+  const machine = await open(store)
+  for (let index = 1; index <= 1_500; index++) {
+    await machine.apply([entry(index, kvPut('k', 'v'))])
+    await machine.flush()
+  }
+  await machine.apply([entry(1_501, { type: 'compact', revision: 1_500 })])
+  await machine.flush()
+  expect(store.history.slice(1_501).map(({ ops }) => ops.length)).toEqual([1_000, 500])
+  expect(await historyBytes(store)).toBe(0)
+  const crashed = store.crash()
+  expect(await historyBytes(crashed)).toBeGreaterThan(0)
+  await open(crashed)
+  expect(await historyBytes(crashed)).toBe(0)
+})
+
 it('compacted history leaves the store with the write of the compaction, or never gets there', async () => {
   const store = new MemoryOrderedStore({ record: true })
   const machine = await open(store)
