@@ -235,9 +235,8 @@ export const clients = [
     {
       name: 'bundle-sent-again',
       bug: 'A bundle of writes is sent again after its response was lost, so it is applied twice',
-      find: 'await this.init.send(name, encodeBundle(writes.map(({ command }) => command)), options)',
-      replace: 'await this.init.send(name, encodeBundle(writes.map(({ command }) => command)), options)' +
-        '.catch(() => this.init.send(name, encodeBundle(writes.map(({ command }) => command)), options))',
+      find: 'await this.init.send(name, bundle, options)',
+      replace: 'await this.init.send(name, bundle, options).catch(() => this.init.send(name, bundle, options))',
       caughtBy: 'nodes',
       seeds: 80
     }

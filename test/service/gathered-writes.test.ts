@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, NotAuthorizedError, TooLargeError, UnknownOutcomeError } from '../../src/errors.js'
+import { handOver } from '../../src/free.js'
 import { decodeBundle, encodeBundle, isBundle } from '../../src/machine/index.js'
 import { GatheredReads } from '../../src/service/kv/gathered-reads.js'
 import { GatheredWrites } from '../../src/service/kv/gathered-writes.js'
@@ -80,6 +81,17 @@ describe('the writes of a turn', () => {
     await clock.advance(0)
     await Promise.all(mixed)
     expect(sent).toEqual([['set', ['a', 'b']], ['set', ['c']], ['a write', ['d', 'e']], ['set', ['f']], ['txn', ['g']], ['txn', ['h']]])
+  })
+
+  it('are freed once they are in a bundle, if they were handed over', async () => {
+    const { clock, sent, writes } = setup(() => ({ index: 7, result: encodeBundle([bytes('1'), bytes('2')]) }))
+    const values = ['a', 'b'].map(letter => letter.repeat(20_000))
+    const commands = [handOver(bytes(values[0])), bytes(values[1])]
+    const done = Promise.all(commands.map(async command => await writes.propose('set', command)))
+    await clock.advance(0)
+    await done
+    expect(commands.map(({ length }) => length)).toEqual([0, 20_000])
+    expect(sent).toEqual([['set', values]])
   })
 
   it('have their own errors, and an unknown outcome if the results cannot be read', async () => {

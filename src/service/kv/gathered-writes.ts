@@ -1,5 +1,6 @@
 import { unshared } from '../../bytes.js'
 import { UnknownOutcomeError } from '../../errors.js'
+import { freeHandedOver } from '../../free.js'
 import { Gatherer } from '../../async/gatherer.js'
 import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
 import { unreadableResult } from '../protocol/kv-results.js'
@@ -28,7 +29,7 @@ const PLAIN: ProposeOptions = {}
 
 /**
  * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
- * Writes with different options do not share a bundle.
+ * Writes with different options do not share a bundle. A command that was handed over is freed as soon as it is copied into one.
  */
 export class GatheredWrites {
   readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>
@@ -60,7 +61,9 @@ export class GatheredWrites {
     const [{ what, command }] = writes
     if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
-    const { index, result, refused } = await this.init.send(name, encodeBundle(writes.map(({ command }) => command)), options)
+    const bundle = encodeBundle(writes.map(({ command }) => command))
+    for (const write of writes) freeHandedOver(write.command)
+    const { index, result, refused } = await this.init.send(name, bundle, options)
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
     return all

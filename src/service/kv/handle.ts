@@ -1,4 +1,5 @@
 import { UnavailableError } from '../../errors.js'
+import { handOver } from '../../free.js'
 import { checkNumber, checkOptions, checkSignal, toBytes } from '../../arguments.js'
 import {
   spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact,
@@ -113,7 +114,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** Not async, so that the command's objects are not kept while the write is under way (see decision 21). */
   #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    return command.type === 'txn' ? this.#setIf(key, command, options) : this.#write('set', encode(command), options)
+    return command.type === 'txn' ? this.#setIf(key, command, options) : this.#write('set', handOver(encode(command)), options)
   }
 
   async #setIf (key: Key, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
