@@ -18,6 +18,17 @@ const NAMESPACE = '/raft/transports'
 const VALUE_BYTES = [1, 1_100, 8_000, 8_200, 12_300, 65_400, 65_536, 300_000, 5, 1_000_000]
 const ROUNDS = 3
 
+/**
+ * Ignores an error that nobody listens for, as the standard class does. The class of `ws` throws it. libp2p stops listening when it aborts
+ * a dial, and the connection may still be refused after that.
+ */
+class StandardWebSocket extends WebSocket {
+  constructor (address: string) {
+    super(address)
+    this.on('error', () => {})
+  }
+}
+
 async function start (options: CreateNodeOptions): Promise<RaftNode> {
   const node = await createNode({ dataDir: await temporaryDirectory(), ...options })
   closeAfterTest(async () => { await node.stop() })
@@ -55,7 +66,7 @@ describe('replication of small and large values', () => {
 
   it('works over WebSockets', async () => {
     // The transport dials with the global class, which Node 20 does not have.
-    vi.stubGlobal('WebSocket', WebSocket)
+    vi.stubGlobal('WebSocket', StandardWebSocket)
     onTestFinished(() => { vi.unstubAllGlobals() })
     await expectReplication({ listen: ['/ip4/127.0.0.1/tcp/0/ws'], libp2p: { transports: [webSockets()] } })
   })
