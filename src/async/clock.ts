@@ -79,3 +79,8 @@ function runImmediates (): void {
     }
   }
 }
+
+/** Resolves in the next turn of the event loop. */
+export function nextTurn (clock: Pick<Clock, 'setImmediate'>): Promise<void> {
+  return new Promise(resolve => { clock.setImmediate(resolve) })
+}

@@ -1,3 +1,4 @@
+import { nextTurn } from './clock.js'
 import type { Clock } from './clock.js'
 
 /**
@@ -22,5 +23,5 @@ export class TurnShare {
   }
 
   /** Resolves in the next turn. */
-  async next (): Promise<void> { await new Promise<void>(resolve => { this.clock.setImmediate(resolve) }) }
+  async next (): Promise<void> { await nextTurn(this.clock) }
 }

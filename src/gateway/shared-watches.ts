@@ -1,3 +1,4 @@
+import { nextTurn } from '../async/clock.js'
 import { encodeEvent } from './event-stream.js'
 import type { ServerEvent } from './event-stream.js'
 import type { Clock } from '../async/clock.js'
@@ -173,7 +174,7 @@ class SharedWatch {
     const waiting = [...this.#waiting]
     for (let i = 0; i < waiting.length; i += AT_ONCE) {
       for (const wake of waiting.slice(i, i + AT_ONCE)) wake()
-      await new Promise<void>(resolve => { this.clock.setImmediate(resolve) })
+      await nextTurn(this.clock)
     }
   }
 }

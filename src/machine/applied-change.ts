@@ -12,7 +12,7 @@ export class PutCommand {
   constructor (readonly key: Uint8Array, readonly value: Uint8Array) {}
 }
 
-export class EntryContext implements CommandContext {
+export class AppliedContext implements CommandContext {
   constructor (readonly revision: number, readonly time: number) {}
 }
 

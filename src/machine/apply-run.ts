@@ -1,4 +1,5 @@
-import { EntryContext, KeyChange } from './applied-change.js'
+import { nextTurn } from '../async/clock.js'
+import { AppliedContext, KeyChange } from './applied-change.js'
 import { decodeBundle, encodeBundle, isBundle } from './bundle.js'
 import { CommandView, RangeNotLoaded } from './command-view.js'
 import { DirectView } from './direct-view.js'
@@ -104,7 +105,7 @@ export class ApplyRun implements MetadataState {
 
   async #runRest (wait: RangeRequest | typeof YIELD | undefined): Promise<Uint8Array[]> {
     while (wait !== undefined) {
-      if (wait === YIELD) await new Promise<void>(resolve => { this.#state.clock.setImmediate(resolve) })
+      if (wait === YIELD) await nextTurn(this.#state.clock)
       else this.#loaded.set(rangeName(wait), { cells: await this.#state.loadRange(wait), atLeast: wait.atLeast })
       this.#since = this.#state.clock.now()
       wait = this.#runUntilBlocked()
@@ -157,7 +158,7 @@ export class ApplyRun implements MetadataState {
       if (!(error instanceof KvCommandError)) throw error
       return encodeKvRefused(error.reason)
     }
-    const context = new EntryContext(this.#state.revision + 1, time)
+    const context = new AppliedContext(this.#state.revision + 1, time)
     return command.type === 'put' || command.type === 'delete'
       ? this.#runOnKey(command, context)
       : this.#runOnView(command, context)

@@ -61,11 +61,17 @@ export class History {
   /** Returns the frames that refer to entries of the log up to `index`, oldest first. */
   loggedUpTo (index: number): Frame[] { return this.#frames.filter(({ logged }) => logged !== undefined && logged.first <= index) }
 
-  /** Replaces a frame by some that have all values themselves. If it was deleted meanwhile, these are deleted next. */
+  /** Replaces a frame by some that have all values themselves. */
   replace (frame: Frame, complete: readonly Frame[]): void {
     const place = this.#frames.indexOf(frame)
-    const replaced = this.#frames.splice(Math.max(0, place), place === -1 ? 0 : 1, ...complete)
-    this.#bytes += bytesOf(complete) - bytesOf(replaced)
+    if (place === -1) {
+      // A write has deleted the frame meanwhile. Its replacements are compacted too, so the next write deletes them.
+      this.#frames.unshift(...complete)
+    } else {
+      this.#frames.splice(place, 1, ...complete)
+      this.#bytes -= frame.bytes
+    }
+    this.#bytes += bytesOf(complete)
   }
 
   /** Starts again with the frames that are in the store, and an empty window. `revision`: the last revision that they cover. */

@@ -405,9 +405,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async #loadHistory (revision: number, compacted: number): Promise<void> {
     const frames = await this.#tables.frameList()
     const isNeeded = ({ last }: Frame): boolean => last > compacted && last <= revision
-    const deletions = frames.filter(frame => !isNeeded(frame)).map(frame => this.#tables.deleteFrame(frame))
     // Synced, because the same changes are about to be written in other frames.
-    if (deletions.length > 0) await this.#store.batch(deletions, { sync: true })
+    await this.#tables.deleteFrames(frames.filter(frame => !isNeeded(frame)), { sync: true })
     this.#history.reset(frames.filter(isNeeded), revision, compacted)
   }
 

@@ -1,5 +1,5 @@
 import { allocateShared } from '../bytes.js'
-import { concat, plainVault, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
+import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
 import { changeSize, decodeChanges } from './kv-change.js'
 import { decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys, RECORD_TABLES } from './kv-rows.js'
 import { cellName, isDeleted, pendingCells } from './overlay.js'
@@ -94,7 +94,13 @@ export class KvTables {
     return this.#vault.put(at, handOver(encodeFrame(at, body)))
   }
 
-  deleteFrame (frame: Frame): StoreOp { return { type: 'del', key: this.#frameAt(frame) } }
+  /** Deletes frames from the store. It uses several batches if there are many frames, so it is not atomic. */
+  async deleteFrames (frames: readonly Frame[], options: { sync: boolean }): Promise<void> {
+    for (let from = 0; from < frames.length; from += KEYS_PER_BATCH) {
+      const part = frames.slice(from, from + KEYS_PER_BATCH)
+      await this.#store.batch(part.map(frame => ({ type: 'del', key: this.#frameAt(frame) })), options)
+    }
+  }
 
   /** Returns the start of the key of the frame that ends with `revision`. */
   #frameKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
@@ -143,7 +149,7 @@ export class KvTables {
     const stored = await this.#store.get(at)
     if (stored === undefined) return undefined
     const { ops, frames } = this.putChanges(await this.#readFrame(at, stored))
-    return { ops: [this.deleteFrame(frame), ...ops], frames }
+    return { ops: [{ type: 'del', key: at }, ...ops], frames }
   }
 
   /** Returns all frames, oldest first, without reading their changes. */

@@ -41,15 +41,14 @@ export class Overlay {
   readonly #rows = new Arena()
   /** The names of the cells in order. It exists only after a range was read. */
   #names: SortedNames | undefined
-  /** Size of the cells that are not packed. */
-  #cellBytes = 0
+  #unpackedBytes = 0
   /** Size of the history and of its log entries. */
   #changeBytes = 0
 
   get size (): number { return this.#cells.size }
-  get bytes (): number { return this.#cellBytes + this.#changeBytes + this.#rows.used }
+  get bytes (): number { return this.#unpackedBytes + this.#changeBytes + this.#rows.used }
   /** Size of the cells that are not packed. Most of these are rows with large values. */
-  get unpackedBytes (): number { return this.#cellBytes }
+  get unpackedBytes (): number { return this.#unpackedBytes }
 
   has (name: string): boolean { return this.#cells.has(name) }
 
@@ -93,21 +92,21 @@ export class Overlay {
   set (name: string, cell: Cell): void {
     const before = this.#cells.get(name)
     if (before === undefined) this.#names?.add(name)
-    if (typeof before === 'object') this.#cellBytes -= sizeOf(before)
+    if (typeof before === 'object') this.#unpackedBytes -= sizeOf(before)
     const { row } = cell
     if (row !== undefined && row.value.length <= MAX_PACKED_VALUE) {
       const at = packRow(this.#rows, row, row.value, typeof before === 'number' ? before : undefined)
       if (at !== before) this.#cells.set(name, at)
     } else {
       this.#cells.set(name, keptCell(cell))
-      this.#cellBytes += sizeOf(cell)
+      this.#unpackedBytes += sizeOf(cell)
     }
   }
 
   /** Removes a cell as if it had never been set. */
   forget (name: string): void {
     const before = this.#cells.get(name)
-    if (typeof before === 'object') this.#cellBytes -= sizeOf(before)
+    if (typeof before === 'object') this.#unpackedBytes -= sizeOf(before)
     if (this.#cells.delete(name)) this.#names?.delete(name)
   }
 
@@ -129,7 +128,7 @@ export class Overlay {
     this.#cells.clear()
     this.#names = undefined
     this.#rows.clear()
-    this.#cellBytes = this.#changeBytes = 0
+    this.#unpackedBytes = this.#changeBytes = 0
   }
 
   #unpack (at: number, key: Uint8Array): Cell { return { table: 'row', key, row: unpackRow(this.#rows, at, key) } }

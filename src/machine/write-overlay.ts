@@ -1,3 +1,4 @@
+import { nextTurn } from '../async/clock.js'
 import { free, freeHandedOver } from '../free.js'
 import type { EncodedFrame } from './frame-builder.js'
 import type { Frame } from './history.js'
@@ -10,7 +11,6 @@ import type { OrderedStore, StoreOp } from '../storage/index.js'
 /** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
 const LARGE_WRITE_ROWS = 512
 const LARGE_WRITE_BYTES = 1024 * 1024
-const DELETIONS_PER_BATCH = 1_000
 
 export interface OverlayWrite {
   readonly store: OrderedStore
@@ -47,12 +47,10 @@ export async function writeOverlay (write: OverlayWrite): Promise<void> {
   }
   const ops = lastBatch(write, frames)
   const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
-  const pause = async (): Promise<void> => { await new Promise<void>(resolve => { clock.setImmediate(resolve) }) }
+  const pause = (): Promise<void> => nextTurn(clock)
   await (isLarge && !tables.isEncrypted ? store.largeBatch(ops, { sync: true, pause }) : store.batch([...ops], { sync: true }))
   // Only now, because a restart with the earlier state would miss these frames. If they return after a power cut, the start deletes them.
-  for (let at = 0; at < compactedFrames.length; at += DELETIONS_PER_BATCH) {
-    await store.batch(compactedFrames.slice(at, at + DELETIONS_PER_BATCH).map(frame => tables.deleteFrame(frame)), { sync: false })
-  }
+  await tables.deleteFrames(compactedFrames, { sync: false })
 }
 
 /** Returns the operations that write the next frames, until these have `minBytes`. */

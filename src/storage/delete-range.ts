@@ -2,7 +2,8 @@ import { keyAfter } from '../bytes.js'
 import type { ByteRange } from '../bytes.js'
 import type { OrderedStore } from './types.js'
 
-const KEYS_PER_BATCH = 1000
+/** Maximum number of keys that one batch deletes. */
+export const KEYS_PER_BATCH = 1000
 
 /**
  * Deletes a range in batches of limited size, so that neither memory nor the wait of other writers grows with the range.

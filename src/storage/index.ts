@@ -1,7 +1,7 @@
 export { byteString, concat, copyOf, equalBytes, isWithin, prefixEnd, prefixRange, utf8Bytes } from '../bytes.js'
 export type { ByteRange } from '../bytes.js'
 export { CodecError, Reader, readU32, readU64, seal, u64, unseal, Writer, writeU32, writeU64 } from './codec.js'
-export { deleteRange, firstKey } from './delete-range.js'
+export { deleteRange, firstKey, KEYS_PER_BATCH } from './delete-range.js'
 export { GroupKeys, machinePrefix, nodeKey } from './keys.js'
 export { openGroupStorage, preloadGroup } from './group-storage.js'
 export type { GroupStorageOptions } from './group-storage.js'

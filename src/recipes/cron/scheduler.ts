@@ -4,6 +4,7 @@ import { JobStates } from './job-states.js'
 import { followRows } from './follow-rows.js'
 import { isIdle, plan } from './plan.js'
 import { encodeRecord, jobKey, progressKey, ROOT, runKey, workerKey } from './rows.js'
+import { nextTurn } from '../../async/clock.js'
 import { LinkedSignal, pause } from '../../async/signals.js'
 import type { JobState } from './job-states.js'
 import type { JobView, Plan } from './plan.js'
@@ -139,7 +140,7 @@ export class CronScheduler {
   /** Makes a step for each of the jobs. At the start, these are all jobs, so other work of the process gets its turn in between. */
   async #stepAll (entries: readonly JobState[], signal: AbortSignal): Promise<void> {
     for (const [i, state] of entries.entries()) {
-      if (i > 0 && i % JOBS_PER_TURN === 0) await new Promise<void>(resolve => { this.context.clock.setImmediate(resolve) })
+      if (i > 0 && i % JOBS_PER_TURN === 0) await nextTurn(this.context.clock)
       this.#step(state, signal)
     }
   }
