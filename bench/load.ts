@@ -29,7 +29,7 @@ export async function fill (driver: Driver, { from = 0, keys, valueBytes }: Fill
 
 export async function measureLoad (driver: Driver, { operation, keys, valueBytes, ...options }: LoadOptions): Promise<Measurement> {
   const value = valuesOf(valueBytes)
-  // Of millions of keys, each measurement uses other ones. Those of the last one would still be in the caches.
+  // Each measurement starts at a random key, because the keys of the previous measurement are still in the caches.
   const first = Math.floor(Math.random() * keys)
   // The step has no common factor with the number of keys, so all keys are used, but not in order.
   const key = (n: number): string => keyOf((first + n) * 7_919, keys)

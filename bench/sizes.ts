@@ -15,7 +15,7 @@ interface Case {
 export interface SizeResult extends Case, WriteCost { readonly members: number }
 
 const VALUE_BYTES = [16, 4_096, 65_536]
-/** Writes to all of the many keys need this many times the usual warm-up. */
+/** Length of the warm-up for writes that are spread over all keys, as a multiple of the usual warm-up. */
 const SPREAD_WARMUPS = 2
 
 export async function measureSizes (options: BenchOptions, say: (text: string) => void): Promise<SizeResult[]> {
@@ -38,7 +38,7 @@ async function measureWith (members: number, cases: readonly Case[], options: Be
   const results: SizeResult[] = []
   for (const { stored, keys, valueBytes } of cases) {
     if (stored > (results.at(-1)?.stored ?? 0)) await load.fill({ keys: stored, valueBytes }, say)
-    // After the fill, LevelDB has nothing to merge yet, and the system may have dropped the oldest rows from its cache.
+    // Spread writes need their own warm-up. Right after the fill, LevelDB has no files to merge, and many rows are not in the page cache.
     if (keys > options.keys) await load.measure({ keys, valueBytes, measureMs: SPREAD_WARMUPS * options.warmupSeconds * 1_000 })
     const cost = await load.measure({ keys, valueBytes, measureMs: options.seconds * 1_000 })
     say(`${members} members, ${figure(keys)} of ${figure(stored)} keys, ${figure(valueBytes)} B: ${figure(cost.perSecond)} writes/s`)

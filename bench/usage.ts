@@ -9,11 +9,11 @@ export interface Usage {
   readonly rss: number
   /** The same without the pages of files, which the system takes back when it needs memory. */
   readonly anonymous: number
-  /** The highest value of `anonymous` that was seen. */
+  /** Highest value of `anonymous` in all samples. */
   readonly peak: number
 }
 
-/** Pause between two looks at the memory, in ms. */
+/** Interval between two samples of the memory, in ms. */
 const PEAK_MS = 100
 
 interface Sample extends Omit<Usage, 'cpu' | 'peak'> { readonly at: number, readonly cpuSeconds: number }
@@ -38,8 +38,8 @@ async function sample (pid: number): Promise<Sample | undefined> {
 }
 
 /**
- * Starts a measurement of these processes. Call the returned function to end it and get the results. With `peaks`, it also looks at their
- * memory in between.
+ * Starts a measurement of these processes. Call the returned function to end it and get the results. With `peaks`, it samples their
+ * memory every 100 ms. Otherwise, it samples only at the start and the end.
  */
 export async function watchUsage (
   processes: ReadonlyArray<{ name: string, pid: number }>, { peaks: watchesPeaks = false } = {}

@@ -15,7 +15,7 @@ export interface WriteCost {
   readonly cpu: number
   /** Resident memory of the largest node at the end, in bytes. */
   readonly rss: number
-  /** The most memory that a node has had, without the pages of files. */
+  /** Peak memory of the largest node, without the pages of files, in bytes. */
   readonly peak: number
 }
 

@@ -19,8 +19,8 @@ const VALUE_BYTES = [1, 1_100, 8_000, 8_200, 12_300, 65_400, 65_536, 300_000, 5,
 const ROUNDS = 3
 
 /**
- * Ignores an error that nobody listens for, as the standard class does. The class of `ws` throws it. libp2p stops listening when it aborts
- * a dial, and the connection may still be refused after that.
+ * A WebSocket that ignores errors without a listener, as the standard one does. The WebSocket of `ws` throws them. libp2p removes its
+ * listeners when it aborts a dial, and the connection can still fail after that.
  */
 class StandardWebSocket extends WebSocket {
   constructor (address: string) {

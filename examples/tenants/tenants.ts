@@ -5,7 +5,7 @@ import type { Client, Cluster, RaftNode, Watch } from '../../src/index.js'
 /** Number of nodes that host each tenant. With three, one may fail. */
 const COPIES = 3
 const LIST = '/raft/tenants'
-/** How long a new group may take to form, in ms. On a busy machine, that is longer than a write waits. */
+/** How long a new group may take to form, in ms. On a busy machine, forming can take longer than the timeout of a write. */
 const FORMING_MS = 60_000
 
 /**
@@ -25,7 +25,7 @@ export class Tenants implements AsyncDisposable {
     const list = await node.join(LIST, { bootstrap: { mode: 'founders', founders: [...peers] } })
     await list.waitForLeader({ signal: AbortSignal.timeout(FORMING_MS) })
     const tenants = new Tenants(node, list, peers)
-    // The watch comes first, so that no tenant is created unseen between the two calls.
+    // Start the watch before reading the list. Otherwise, this node could miss a tenant that is created between the two calls.
     const changes = await list.watch({ signal: tenants.#stopping.signal })
     for (const tenant of await list.keys()) tenants.#hostOwn(tenant)
     void tenants.#follow(changes)

@@ -12,8 +12,8 @@ const LOADS = [
   { keys: 1_000, valueBytes: 65_536, concurrency: 64, limitMb: 275, operation: 'write' }
 ] as const
 
-// The leader makes the load itself, which takes more memory than the load of a client. Pages of files are left out, because the system
-// takes them back when it needs memory.
+// The leader sends the requests itself, because it then needs more memory than with a client. The test does not count pages of files,
+// because the system takes them back when it needs memory.
 it.runIf(process.platform === 'linux').each(LOADS)(
   'a node stays under $limitMb MB with $concurrency $operation calls of $valueBytes bytes at a time', async load => {
     await using system = await RaftmeshSystem.start(TIMEOUTS, { root: programPath('') })

@@ -22,8 +22,8 @@ const MAX_WAITS = 10
 const SMALL_BYTES = 16 * 1024
 
 /**
- * Returns the bytes that count against the limits. Large values count four times: in the entry, in the cell, and twice more, because
- * LevelDB copies them into its batch and its write buffer.
+ * Returns the size that is compared with the limits. Unpacked cells count two more times, because LevelDB copies their large values into
+ * its batch and into its write buffer.
  */
 const weightOf = ({ bytes, unpackedBytes }: Overlay): number => bytes + 2 * unpackedBytes
 

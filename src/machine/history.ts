@@ -112,7 +112,7 @@ export class History {
     this.#window = this.#window.slice(out)
   }
 
-  /** Adds frames that have reached the store. Those up to revision `compacted` were left out there. */
+  /** Adds the frames of a finished write. Skips frames that end at or before `compacted`, because the write did not store them. */
   landed (frames: readonly Frame[], compacted: number): void {
     for (const frame of frames) {
       this.#stored = frame.last

@@ -7,7 +7,7 @@ export interface KvBudgetLimits {
   readonly pendingBytes?: number
   /** Bytes of cached rows and cached history. Default 32 MiB. */
   readonly cachedBytes?: number
-  /** Bytes of history in one batch for the store. Default 1 MiB. */
+  /** Approximate size of the batches in which a long history is written, in bytes. Default 1 MiB. */
   readonly historyBatchBytes?: number
 }
 

@@ -401,11 +401,11 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     }
   }
 
-  /** Loads the list of frames, and deletes those that are compacted, or that an interrupted write has left beyond the revision. */
+  /** Loads the list of frames. Deletes compacted frames, and frames after `revision`, which an interrupted write has left behind. */
   async #loadHistory (revision: number, compacted: number): Promise<void> {
     const frames = await this.#tables.frameList()
     const isNeeded = ({ last }: Frame): boolean => last > compacted && last <= revision
-    // Synced, because the same changes are about to be written in other frames.
+    // The deletion is synced, because the replay writes these changes again. If an old frame returned, the history would have them twice.
     await this.#tables.deleteFrames(frames.filter(frame => !isNeeded(frame)), { sync: true })
     this.#history.reset(frames.filter(isNeeded), revision, compacted)
   }

@@ -8,7 +8,7 @@ import type { Overlay } from './overlay.js'
 import type { Clock } from '../async/clock.js'
 import type { OrderedStore, StoreOp } from '../storage/index.js'
 
-/** Size from which on a write to the store pauses, so that it does not delay heartbeats. */
+/** A write with more rows or bytes than this pauses now and then, so that it does not delay heartbeats. */
 const LARGE_WRITE_ROWS = 512
 const LARGE_WRITE_BYTES = 1024 * 1024
 
@@ -19,9 +19,9 @@ export interface OverlayWrite {
   readonly changes: Overlay
   /** The state after these changes. */
   readonly meta: Omit<KvMeta, 'generation'>
-  /** Stored frames of history that are compacted in that state. */
+  /** Stored frames that `meta.compacted` covers. The write deletes them. */
   readonly compactedFrames: readonly Frame[]
-  /** Bytes of history that are written ahead in a batch of their own. */
+  /** Approximate size of the batches in which a long history is written, in bytes. */
   readonly historyBatchBytes: number
 }
 
@@ -29,8 +29,8 @@ export interface OverlayWrite {
  * Writes pending changes to the store, and deletes compacted history. The cells and the applied index are one batch, so that a restart
  * finds both or neither.
  *
- * A long history is written ahead, in small batches. glibc keeps the memory of LevelDB's largest batches for each thread that has written
- * one. After a crash in between, the store has frames beyond its revision, and the next start deletes them.
+ * A long history is written before the cells, in small batches. Large batches waste memory, because glibc keeps it for each thread that
+ * has written one. A crash between the batches leaves frames that are newer than the stored revision. The next start deletes them.
  *
  * The changes are synced. Otherwise a power cut could undo a batch and keep a later one, whose applied index would then cover changes that
  * are lost (see LevelOrderedStore).
@@ -49,11 +49,11 @@ export async function writeOverlay (write: OverlayWrite): Promise<void> {
   const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
   const pause = (): Promise<void> => nextTurn(clock)
   await (isLarge && !tables.isEncrypted ? store.largeBatch(ops, { sync: true, pause }) : store.batch([...ops], { sync: true }))
-  // Only now, because a restart with the earlier state would miss these frames. If they return after a power cut, the start deletes them.
+  // The deletion comes last, because the previous state still needs these frames. It needs no sync, because the next start repeats it.
   await tables.deleteFrames(compactedFrames, { sync: false })
 }
 
-/** Returns the operations that write the next frames, until these have `minBytes`. */
+/** Takes frames until they add up to `minBytes` or none is left. Returns the operations that write them, and their size. */
 function takeFrames (tables: KvTables, frames: Iterator<EncodedFrame>, minBytes: number): { ops: StoreOp[], bytes: number } {
   const ops: StoreOp[] = []
   let bytes = 0

@@ -52,8 +52,8 @@ export interface GroupReport {
 }
 
 /**
- * Reads and checks everything that a node keeps on disk. The node must be stopped. Nothing is changed, except that leftovers of
- * interrupted writes are deleted, as at a start.
+ * Reads and checks everything that a node keeps on disk. The node must be stopped. Like a start, it deletes what an interrupted write
+ * has left behind. It changes nothing else.
  *
  * @throws StoreInUseError if the node is running; the other errors of `openNodeStore`
  */

@@ -19,7 +19,7 @@ import type { StoreOp } from './types.js'
  * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and is converted.
  */
 const FORMAT = 5
-/** Earlier formats that can be read as they are. Format 3 had no checkpoints, and format 4 had no history ahead of its rows. */
+/** Earlier formats that can be read as they are. Format 3 had no checkpoints. Format 4 wrote history and rows in one batch. */
 const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4']
 const FORMAT_KEY = nodeKey('format')
 const formatRecord = (format: number): StoreOp => ({ type: 'put', key: FORMAT_KEY, value: utf8Bytes(`raftmesh ${format}`) })
@@ -129,7 +129,7 @@ export class NodeStore implements AsyncDisposable {
     const bytes = await this.store.get(FORMAT_KEY)
     if (bytes !== undefined) {
       const text = new TextDecoder().decode(bytes)
-      // Formats that `raiseFormat` knows get here only with `keepFormat`.
+      // Without `keepFormat`, formats 2 to 4 have already been raised to the current one.
       if (text === `raftmesh ${FORMAT}` || READABLE_FORMATS.includes(text)) return
       if (text === 'raftmesh 2') {
         throw new StoreIdentityError(`The data directory ${this.dataDir} has format 2, of an older version of raftmesh: ` +

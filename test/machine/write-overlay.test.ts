@@ -36,7 +36,7 @@ it('a long history is written in several small batches, and a short one with its
   expect(store.history.every(({ sync }) => sync)).toBe(true)
 })
 
-it('after a crash between these batches, every change is in the history once', async () => {
+it('after a crash between the batches of a write, every change is in the history once', async () => {
   const whole = new MemoryOrderedStore({ record: true })
   const machine = await open(whole)
   await writeUpTo(machine, 10)
@@ -47,14 +47,14 @@ it('after a crash between these batches, every change is in the history once', a
     expect((await open(first)).appliedIndex).toBe(10)
     expect(first.unsynced).toBe(0)
     const again = await open(first)
-    // The new frames end at other revisions than the ones before the crash.
+    // These writes end their frames at different revisions than the interrupted write did.
     for (const index of [33, 333, 600]) await writeUpTo(again, index)
     expect(await stateOf(again) === state).toBe(true)
     expect(await historyBytes(first)).toBeLessThan(bytes + 1_000)
   }
 })
 
-it('very many compacted frames are deleted in several batches, and by the next start if a power cut undoes that', async () => {
+it('many compacted frames are deleted in several batches, and the next start repeats a deletion that a power cut has undone', async () => {
   const store = new MemoryOrderedStore({ record: true })
   const machine = await open(store)
   for (let index = 1; index <= 1_500; index++) {
@@ -71,7 +71,7 @@ it('very many compacted frames are deleted in several batches, and by the next s
   expect(await historyBytes(crashed)).toBe(0)
 })
 
-it('compacted history leaves the store with the write of the compaction, or never gets there', async () => {
+it('a write deletes stored history that is compacted, and skips pending history that is compacted', async () => {
   const store = new MemoryOrderedStore({ record: true })
   const machine = await open(store)
   await writeUpTo(machine, 200)

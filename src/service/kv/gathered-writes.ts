@@ -29,7 +29,7 @@ const PLAIN: ProposeOptions = {}
 
 /**
  * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
- * Writes with different options do not share a bundle. A command that was handed over is freed as soon as it is copied into one.
+ * Writes with different options do not share a bundle. Commands marked with `handOver` are freed once a bundle has copied them.
  */
 export class GatheredWrites {
   readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>

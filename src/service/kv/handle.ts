@@ -70,7 +70,7 @@ export interface AskOptions extends AbortOptions {
 /** Maximum bytes of changes in one response. */
 const WATCH_BYTES = 1 << 20
 
-/** A class, because V8 may decide to allocate the objects of a literal in its old generation (see decision 21). */
+/** The query for one row. It is a class, because V8 may allocate object literals in its old generation (see decision 21). */
 class RowQuery implements Query<'row'> {
   readonly type = 'row'
   readonly consistency: RequiredFreshness['consistency']

@@ -60,7 +60,7 @@ export async function retry<T> (failed: unknown, attempt: Attempt<T>, startedAt:
 function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions, 'what' | 'write' | 'signal'>): RaftMeshError {
   if (!(error instanceof RaftMeshError)) throw error
   if (error instanceof RequestLostError && error.sent && write) {
-    // The message has the reason, because the cause is not sent to a client whose write a member has forwarded.
+    // The message includes the reason, because `cause` is lost when a member sends this error to a client.
     throw new UnknownOutcomeError(`The response to ${what} was lost (${error.message}): it may have happened or may still happen. ` +
       'Read the data to find out, or repeat it if that does no harm', { cause: error })
   }

@@ -196,8 +196,8 @@ export class Nemesis {
 
   /**
    * Destroys a disk. The node then returns as a new member, so this is a removal and an addition at the same time. The group survives as
-   * long as the other members are a majority, so there must not be a second loss at the same time. A removal that is
-   * not in the log yet would be one.
+   * long as the other members are a majority, so there must not be a second loss at the same time. A pending removal counts as a loss,
+   * even before it is in the log.
    */
   private lose (node: SimNode, how: () => void): void {
     if (this.losses > 0 || this.isRemoving || this.members.length < 3 || !this.allSettled()) return
