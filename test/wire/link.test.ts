@@ -1,6 +1,6 @@
 import { streamPair } from '@libp2p/utils'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { GroupKeys } from '../../src/wire/link/group-keys.js'
 import { Link } from '../../src/wire/link/link.js'
 import { linkCounters } from '../../src/wire/link/link-stats.js'
@@ -55,5 +55,23 @@ it('a link gives a peer the full time to respond after its first lane is open', 
   await clock.advance(timings.abandonMs + 1)
   link.tick(0)
   expect(aborted.map(err => err.message)).toEqual(['the peer is silent'])
+  await link.close(AbortSignal.timeout(1_000))
+})
+
+it('a link notices a silent peer in the usual time right after this process was stopped', async () => {
+  const clock = new ManualClock()
+  const connection = { newStream: async () => (await streamPair())[0] } as unknown as Connection
+  const { link } = held(clock, connection)
+  await vi.waitFor(() => { expect([link.control.attached, link.log.attached]).toEqual([true, true]) })
+  const stoppedMs = 100 * timings.deadMs
+  await clock.advance(stoppedMs)
+  // The process reads its sockets before its overdue timer fires.
+  link.heard()
+  link.tick(stoppedMs)
+  expect(link.up).toBe(true)
+
+  await clock.advance(timings.deadMs + 1)
+  link.tick(0)
+  expect(link.up).toBe(false)
   await link.close(AbortSignal.timeout(1_000))
 })

@@ -173,12 +173,13 @@ export class Link {
    */
   tick (lateMs: number): void {
     const { clock, timings, counters } = this.host
+    const now = clock.now()
     if (lateMs > 0) {
-      if (this.#heardAt !== undefined) this.#heardAt += lateMs
-      this.#attachedAt += lateMs
+      // The peer may have been heard after the stop, but before this tick. A time in the future would hide its next silence.
+      if (this.#heardAt !== undefined) this.#heardAt = Math.min(this.#heardAt + lateMs, now)
+      this.#attachedAt = Math.min(this.#attachedAt + lateMs, now)
     }
     this.control.pingIfIdle(timings.livenessMs, this.#held)
-    const now = clock.now()
     if (this.#isUp && now - (this.#heardAt ?? 0) > timings.deadMs) {
       counters.silences++
       const heard = this.#heardAt
