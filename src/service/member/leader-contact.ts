@@ -9,6 +9,7 @@ import type { MemberState } from './member-state.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { Timer } from '../../async/clock.js'
+import type { Deadline } from '../../async/deadlines.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** Members that one search sends a request to. */
@@ -42,6 +43,9 @@ export class LeaderContact {
   #timer: Timer | undefined
   #searching = false
   #searchAgainAt = -Infinity
+  /** Number of requests that the leader should answer soon. */
+  #unanswered = 0
+  #overdue: Deadline | undefined
 
   constructor (private readonly init: LeaderContactInit) {}
 
@@ -83,7 +87,21 @@ export class LeaderContact {
       if (!isAway && !(error instanceof NotLeaderError)) return
       this.init.log('%p does not serve this member any more: %s', peer, (error as Error).message)
       this.#relay = undefined
-    } else if (isAway) this.#failed()
+      return
+    }
+    if (isAway) this.#failed()
+    if (isAway || error instanceof NotLeaderError) this.#wakeQuietGroup()
+  }
+
+  /** Watches a request to the leader that is no long poll. While its response is overdue, the group does not stay quiet. */
+  expect (response: Promise<unknown>): void {
+    if (this.#unanswered++ === 0) this.#checkLater()
+    const settled = (): void => { if (--this.#unanswered === 0) this.#overdue?.cancel() }
+    response.then(settled, (error: unknown) => {
+      settled()
+      // Callers may give up every request before it is overdue.
+      if (error instanceof RequestLostError) this.#wakeQuietGroup()
+    })
   }
 
   stop (): void {
@@ -128,6 +146,25 @@ export class LeaderContact {
       this.#lost = true
       this.init.onLost()
     })
+  }
+
+  #checkLater (): void {
+    this.#overdue = this.init.node.deadlines.add(this.#graceMs / 2, () => {
+      if (this.init.member.isStopping) return
+      this.#wakeQuietGroup()
+      this.#checkLater()
+    })
+  }
+
+  /**
+   * Makes a quiet group check its leader. A quiet follower has no election timer, and forwarded requests do not pass through Raft. So it
+   * would follow a leader that serves nobody for as long as the link to that node is up. A read starts the timer. A leader that works
+   * confirms the read, and the group becomes quiet again.
+   */
+  #wakeQuietGroup (): void {
+    const { member: { group }, log } = this.init
+    if (group?.status().quiesced !== true) return
+    group.readIndex().catch((error: Error) => { log('no leader has confirmed that it leads: %s', error.message) })
   }
 
   #search (): void {
