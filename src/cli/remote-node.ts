@@ -1,7 +1,11 @@
-import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
+import { raceSignal } from 'race-signal'
+import { systemClock } from '../async/clock.js'
+import { LinkedSignal } from '../async/signals.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../service/node/create-node.js'
+import { namedPeer, peerOfAddress } from '../service/peers/addresses.js'
+import { nameResolver } from '../service/peers/dns-names.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
 import { notHosted } from './local-node.js'
 import { requestConnection } from '../service/client/request-connection.js'
@@ -17,6 +21,8 @@ type ClientInit = Parameters<ReachedNode['client']>[1]
 
 /** Longest wait for the connection to a node, in ms, and for its first response. */
 const CONNECT_MS = 10_000
+/** Longest wait for the other addresses of a name after the first one has responded, in ms. */
+const OTHER_ADDRESSES_MS = 500
 
 /** Nodes that --peer names. The first one gets the requests that are for a single node. */
 export class RemoteNode implements ReachedNode {
@@ -25,7 +31,7 @@ export class RemoteNode implements ReachedNode {
   private constructor (
     private readonly node: RaftNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined
   ) {
-    this.peerId = peerOf(peers[0] as Multiaddr) as PeerId
+    this.peerId = peerOfAddress(peers[0] as Multiaddr)
   }
 
   static async connect (parsed: Parsed, { signal }: { signal: AbortSignal }): Promise<RemoteNode> {
@@ -83,7 +89,7 @@ export class RemoteNode implements ReachedNode {
 
   async #hosts (address: Multiaddr, namespace: string, { encryptionKey, timeoutMs, signal }: ClientInit): Promise<boolean> {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.min(timeoutMs, CONNECT_MS))])
-    const peer = peerOf(address) as PeerId
+    const peer = peerOfAddress(address)
     const stream = await this.node.libp2p.dialProtocol(address, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, peer.toString(), this.node.peerId.toString())
     const request = { namespace, forwarded: false, timeoutMs, exchangePeers: { peers: [], serving: false } }
@@ -96,22 +102,27 @@ export class RemoteNode implements ReachedNode {
   }
 }
 
-function peerOf (address: Multiaddr): PeerId | undefined {
-  const id = address.getComponents().findLast(part => part.name === 'p2p')?.value
-  return id === undefined ? undefined : peerIdFromString(id)
-}
-
-/** Adds the peer id to each address that has none, by connecting to it. */
+/** Adds the peer id to each address that has none, by connecting to it. A name stands for all nodes that respond at its addresses. */
 async function withPeerIds (node: RaftNode, addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Multiaddr[]> {
-  return await Promise.all(addresses.map(async address => {
-    if (peerOf(address) !== undefined) return address
+  const found = await Promise.all(addresses.map(async address => {
+    if (namedPeer(address) !== undefined) return [address]
     try {
-      const { remotePeer } = await node.libp2p.dial(address, { signal })
-      return address.encapsulate(`/p2p/${remotePeer.toString()}`)
+      return (await peersAt(node, address, signal)).map(peer => address.encapsulate(`/p2p/${peer}`))
     } catch (cause) {
       throw new UnavailableError(`No node responds at ${address.toString()}: check the address, and that the node runs`, { cause })
     }
   }))
+  return found.flat()
+}
+
+/** Returns the peer ids of the nodes that respond at an address, in the order of the resolver. Rejects if none does. */
+async function peersAt (node: RaftNode, address: Multiaddr, signal: AbortSignal): Promise<string[]> {
+  const addresses = await raceSignal(nameResolver()(address), signal)
+  using ending = new LinkedSignal([signal])
+  const dials = addresses.map(async each => (await node.libp2p.dial(each, { signal: ending.signal })).remotePeer.toString())
+  await Promise.any(dials)
+  ending.limit(systemClock, OTHER_ADDRESSES_MS, () => new UnavailableError('another address of the name has responded'))
+  return [...new Set((await Promise.allSettled(dials)).flatMap(dial => dial.status === 'fulfilled' ? [dial.value] : []))]
 }
 
 function parseAddress (address: string): Multiaddr {

@@ -1,39 +1,20 @@
 import { multiaddr } from '@multiformats/multiaddr'
-import { peerIdFromString } from '@libp2p/peer-id'
-import { backoffMs } from '../../async/backoff.js'
 import { BootstrapError } from '../../errors.js'
+import { namedPeer } from '../peers/addresses.js'
+import { nameResolver } from '../peers/dns-names.js'
+import { BootstrapAddress } from './bootstrap-address.js'
+import type { AddressInit } from './bootstrap-address.js'
 import type { BootstrapStatus } from '../api/api.js'
-import type { Clock, Timer } from '../../async/clock.js'
+import type { ResolveName } from '../peers/dns-names.js'
 import type { EntryPoint } from '../../formation/index.js'
-import type { Libp2pEvents, Logger, PeerId } from '@libp2p/interface'
-import type { ConnectionManager } from '@libp2p/interface-internal'
+import type { Libp2pEvents, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { TypedEventTarget } from 'main-event'
 
-/** Short, because a bootstrap node that returns must learn of this node before another node founds a second group. */
-const RETRY = { minMs: 250, maxMs: 5_000 }
-
-export interface BootstrapDialerInit {
-  readonly connectionManager: Pick<ConnectionManager, 'openConnection' | 'getConnections'>
+export interface BootstrapDialerInit extends Omit<AddressInit, 'resolve'> {
   readonly events: TypedEventTarget<Libp2pEvents>
-  readonly self: PeerId
-  readonly clock: Clock
-  readonly random: () => number
-  readonly log: Logger
-  readonly onChange: (status: BootstrapStatus) => void
-}
-
-interface Target {
-  readonly address: Multiaddr
-  /** The peer that the address names, if it names one. */
-  readonly peer: PeerId | undefined
-  /** Peer id of the connected node. Undefined without a connection. */
-  connectedTo?: string
-  /** Peer id of the node that was reached last. */
-  lastPeer?: string
-  failures: number
-  error?: Error
-  timer?: Timer
+  /** Default: the resolver of the system. */
+  readonly resolve?: ResolveName
 }
 
 /**
@@ -41,101 +22,39 @@ interface Target {
  * gives up after half a minute. A node whose only known peer restarts slowly would then stay alone for ever.
  */
 export class BootstrapDialer {
-  #targets: Target[]
-  readonly #abort = new AbortController()
-  readonly #onDisconnect = (event: CustomEvent<PeerId>): void => {
-    for (const target of this.#targets) {
-      if (target.connectedTo === event.detail.toString()) this.#lost(target)
-    }
+  readonly #addresses: readonly BootstrapAddress[]
+  readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
+    for (const address of this.#addresses) address.onDisconnect(peer)
   }
 
   constructor (addresses: readonly Multiaddr[], private readonly init: BootstrapDialerInit) {
-    this.#targets = addresses
-      .map((address): Target => ({ address, peer: peerOfAddress(address), failures: 0 }))
+    const { resolve = nameResolver() } = init
+    this.#addresses = addresses
       // All nodes may have the same list, so this node's own address may be in it.
-      .filter(target => target.peer === undefined || !target.peer.equals(init.self))
+      .filter(address => namedPeer(address)?.equals(init.self) !== true)
+      .map(address => new BootstrapAddress(address, { ...init, resolve }))
   }
 
   start (): void {
     this.init.events.addEventListener('peer:disconnect', this.#onDisconnect)
-    for (const target of this.#targets) this.#dial(target)
+    for (const address of this.#addresses) address.start()
   }
 
   stop (): void {
     this.init.events.removeEventListener('peer:disconnect', this.#onDisconnect)
-    this.#abort.abort()
-    for (const target of this.#targets) target.timer?.cancel()
+    for (const address of this.#addresses) address.stop()
   }
 
-  status (): BootstrapStatus[] {
-    return this.#targets.map(statusOf)
-  }
+  status (): BootstrapStatus[] { return this.#addresses.flatMap(address => address.status() ?? []) }
 
-  /** Returns the bootstrap addresses without this node's own. Formation founds no group before it has reached enough of them. */
+  /**
+   * Returns the bootstrap addresses without this node's own. Formation founds no group before it has reached enough of them. It calls this
+   * at each of its steps, so names are resolved more often while a group forms.
+   */
   entryPoints (): EntryPoint[] {
-    return this.#targets.map(({ address, peer, lastPeer, failures }) => {
-      const known = lastPeer ?? peer?.toString()
-      return { address: address.toString(), ...(known === undefined ? {} : { peer: known }), tried: lastPeer !== undefined || failures > 0 }
-    })
+    for (const address of this.#addresses) address.refresh()
+    return this.#addresses.flatMap(address => address.entryPoints())
   }
-
-  #dial (target: Target): void {
-    target.timer = undefined
-    const { connectionManager, onChange } = this.init
-    connectionManager.openConnection(target.address, { signal: this.#abort.signal }).then(connection => {
-      if (this.#abort.signal.aborted) return
-      target.connectedTo = target.lastPeer = connection.remotePeer.toString()
-      target.failures = 0
-      target.error = undefined
-      onChange(statusOf(target))
-      // If the connection has closed already, no event will report it.
-      if (connectionManager.getConnections(connection.remotePeer).length === 0) this.#lost(target)
-    }, (cause: Error) => {
-      if (this.#abort.signal.aborted) return
-      if (isOwnAddress(cause)) {
-        this.#targets = this.#targets.filter(other => other !== target)
-        return
-      }
-      target.failures++
-      target.error = new BootstrapError(`Cannot dial bootstrap address ${target.address.toString()} (${cause.message}): ` +
-        'will try again, check that a node listens there', { cause })
-      // Logs the failures 1, 2, 4, 8 and so on, so that a dead address does not fill the log.
-      if (Number.isInteger(Math.log2(target.failures))) this.init.log.error('%s', target.error.message)
-      onChange(statusOf(target))
-      this.#retry(target)
-    })
-  }
-
-  #lost (target: Target): void {
-    target.connectedTo = undefined
-    this.init.onChange(statusOf(target))
-    this.#retry(target)
-  }
-
-  #retry (target: Target): void {
-    if (this.#abort.signal.aborted || target.timer !== undefined) return
-    target.timer = this.init.clock.setTimer(backoffMs(target.failures, RETRY, this.init.random), () => { this.#dial(target) })
-  }
-}
-
-function statusOf (target: Target): BootstrapStatus {
-  return {
-    address: target.address.toString(),
-    connected: target.connectedTo !== undefined,
-    failures: target.failures,
-    ...(target.error === undefined ? {} : { error: target.error })
-  }
-}
-
-/** Whether the address is this node's own. An address without a peer id shows this only when it is dialled. */
-function isOwnAddress (error: Error): boolean {
-  if (error.message.includes('dial self')) return true
-  return error instanceof AggregateError && error.errors.some(each => each instanceof Error && isOwnAddress(each))
-}
-
-function peerOfAddress (address: Multiaddr): PeerId | undefined {
-  const id = address.getComponents().findLast(part => part.name === 'p2p')?.value
-  return id === undefined ? undefined : peerIdFromString(id)
 }
 
 /**
@@ -148,7 +67,7 @@ export function parseBootstrap (addresses: ReadonlyArray<string | Multiaddr>, re
   for (const address of addresses) {
     try {
       const parsed = multiaddr(address)
-      peerOfAddress(parsed)
+      namedPeer(parsed)
       valid.push(parsed)
     } catch (cause) {
       const message = `Bootstrap address "${String(address)}" is not a multiaddr such as /ip4/192.0.2.1/tcp/4001/p2p/<peer id>`

@@ -12,6 +12,11 @@ export function peerIdOrNone (name: string): PeerId | undefined {
   }
 }
 
+/** Returns the peer id at the end of an address, or undefined if there is none. Throws if it is not valid. */
+export function namedPeer (address: Multiaddr): PeerId | undefined {
+  return address.getComponents().some(part => part.name === 'p2p') ? peerOfAddress(address) : undefined
+}
+
 /** Returns the peer id at the end of an address. Throws if there is none. */
 export function peerOfAddress (address: PeerId | Multiaddr): PeerId {
   return isMultiaddr(address) ? peerIdFromString(address.getComponents().findLast(part => part.name === 'p2p')?.value ?? '') : address
