@@ -1,3 +1,4 @@
+import { copyOf } from '../bytes.js'
 import { startReading } from './start-reading.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
@@ -10,6 +11,8 @@ const EMPTY = new Uint8Array(0)
  * A machine without durable state is restored from the newest local snapshot at every start. A machine with durable state reports how far
  * it reaches (`appliedIndex`). It is restored only if it is behind the snapshot, because its disk was lost, or because of a crash between
  * the installation of a snapshot and its restore.
+ *
+ * The machine shares no bytes with the log or with callers: commands, results and the pieces of its snapshots are copied here.
  */
 export class MachineAdapter implements HostedMachine {
   readonly #machine: StateMachine
@@ -39,7 +42,7 @@ export class MachineAdapter implements HostedMachine {
     if (first !== undefined && first !== this.#applied + 1) throw new Error(`Cannot apply entry ${first} after entry ${this.#applied}`)
     const commands = entries
       .filter(({ kind }) => kind === 'command')
-      .map(({ index, term, time, data }): Command => ({ index, term, time, data }))
+      .map(({ index, term, time, data }): Command => ({ index, term, time, data: copyOf(data) }))
     const results = commands.length > 0 ? this.#machine.apply(commands) : []
     if (!(results instanceof Promise)) return this.#finish(entries, commands, results)
     const done = results.then(answers => this.#finish(entries, commands, answers))
@@ -99,7 +102,7 @@ export class MachineAdapter implements HostedMachine {
       throw new Error(`The state machine returned ${answers.length} results for ${commands.length} commands: return one for each, in order`)
     }
     let next = 0
-    const results = entries.map(({ kind }) => kind === 'command' ? answers[next++] : EMPTY)
+    const results = entries.map(({ kind }) => kind === 'command' ? copyOf(answers[next++]) : EMPTY)
     this.#applied = entries.at(-1)?.index ?? this.#applied
     return results
   }

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { MachineAdapter } from '../../src/machine/machine-adapter.js'
 import { bytes, collect, stream } from '../storage/support.js'
@@ -99,6 +100,35 @@ describe('MachineAdapter', () => {
     expect([index, await read(source)]).toEqual([1, 'a,'])
     await closed
     expect(slow.closed).toBe(1)
+  })
+
+  it.each(['at once', 'later'])('shares no bytes with a machine that answers %s', async when => {
+    let kept!: Uint8Array
+    const echo = (commands: readonly Command[]): Uint8Array[] => commands.map(({ data }) => { kept = data.reverse(); return kept })
+    const apply = when === 'later' ? async (commands: readonly Command[]) => echo(commands) : echo
+    const machine = new MachineAdapter(Object.assign(new Names(), { apply }))
+    await machine.open()
+    const logged = entry(1, Uint8Array.of(1, 2))
+    const [result] = await machine.apply([logged])
+    expect(result).toEqual(Uint8Array.of(2, 1))
+    result.fill(0)
+    expect([logged.data, kept]).toEqual([Uint8Array.of(1, 2), Uint8Array.of(2, 1)])
+  })
+
+  it('copies the pieces of a snapshot, so that the machine may yield its state or reuse a buffer', async () => {
+    const buffer = Uint8Array.of(1)
+    const snapshot = async function * (): AsyncGenerator<Uint8Array> {
+      yield buffer
+      yield buffer.fill(2)
+      yield buffer.fill(3)
+    }
+    const machine = new MachineAdapter(Object.assign(new Names(), { snapshot }))
+    await machine.open()
+    const { source } = await machine.snapshot()
+    // The engine applies the next command in a later turn.
+    await setImmediate()
+    buffer[0] = 9
+    expect(await collect(source)).toEqual([1, 2, 3].map(n => Uint8Array.of(n)))
   })
 
   it('refuses too few results', async () => {
