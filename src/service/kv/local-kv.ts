@@ -1,6 +1,7 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { CronOnDemand } from './cron-on-demand.js'
 import { KvServices } from './kv-services.js'
+import { isMember } from '../protocol/group-view.js'
 import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
 import type { ChangeFeed } from './change-feed.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
@@ -48,7 +49,17 @@ export interface ReadableKv {
   readonly age: () => number
 }
 
-interface OpenKv { readonly state: KvState, readonly services: KvServices, readonly cron: CronOnDemand }
+interface OpenKv {
+  readonly state: KvState
+  readonly services: KvServices
+  readonly cron: CronOnDemand
+  /**
+   * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
+   * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
+   * earlier barrier. 0 for a node that was a member when the group opened. Infinity until that configuration arrives.
+   */
+  readableFrom: number
+}
 
 /** The built-in KV on this member, with everything that serves it while a group is open. */
 export class LocalKv {
@@ -85,7 +96,16 @@ export class LocalKv {
     const { member: { namespace }, clock, options, log, makeScheduler } = this.init
     const services = new KvServices({ namespace, group, state, clock, options, log })
     const cron = new CronOnDemand({ state, feed: services.feed, makeScheduler, prefix: CRON_ROWS, log })
-    this.#open = { state, services, cron }
+    const open = this.#open = { state, services, cron, readableFrom: 0 }
+    if (isMember(group.status().configuration, group.self)) return
+    open.readableFrom = Infinity
+    const onConfiguration = (): void => {
+      const { configuration, configurationIndex } = group.status()
+      if (!isMember(configuration, group.self)) return
+      open.readableFrom = configurationIndex
+      group.removeEventListener('configuration', onConfiguration)
+    }
+    group.addEventListener('configuration', onConfiguration)
   }
 
   /** Starts or stops what only a leader does: leases, topics, history and cron. `term`: the term in which this member leads, if it does. */
@@ -104,14 +124,18 @@ export class LocalKv {
     this.#open = undefined
   }
 
-  /** Resolves with the KV once this member has applied everything that the consistency asks for. */
+  /**
+   * Resolves with the KV once this member has applied everything that the consistency asks for. Until a new member has caught up, all its
+   * reads are linearizable.
+   */
   async readable ({ consistency, maxAge }: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
     const { clock, member, readIndex } = this.init
     const endsAt = clock.now() + options.timeoutMs
     for (;;) {
       const timeoutMs = Math.max(0, endsAt - clock.now())
-      const isHere = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)
-      const group = isHere ? await member.whenGroup(timeoutMs, options.signal) : member.group
+      const mayBeOld = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)
+      const isHere = mayBeOld && !this.#isCatchingUp
+      const { group } = member
       const index = isHere ? 0 : await readIndex(consistency === 'lease', { ...options, timeoutMs })
       member.checkOpen()
       // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
@@ -123,6 +147,8 @@ export class LocalKv {
       await member.whenGroup(endsAt - clock.now(), options.signal)
     }
   }
+
+  get #isCatchingUp (): boolean { return this.#open !== undefined && this.#open.state.appliedIndex < this.#open.readableFrom }
 
   #loading (): UnavailableError {
     return new UnavailableError(`${this.init.member.namespace} is being loaded on this node: try again`)

@@ -6,7 +6,7 @@ import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkMessage } from '../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/worker-sight.js'
 import { mayRelay } from '../protocol/leader-call.js'
-import { queryNames } from '../protocol/queries.js'
+import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
 import type { LocalKv, ReadingMember } from './local-kv.js'
@@ -76,11 +76,9 @@ export class MemberQueries {
       if (sender === undefined) early.begin(this.init.node.clock)
       const { kv, index, age } = await readable.finally(() => { early.end() })
       sender?.check()
-      const { member } = this.init
-      const { group } = member
+      const { group } = this.init.member
       const { rows, revision } = await early.result(kv, index)
-      // Without its group, the state may be on its way to the archive, and keys would seem to be missing.
-      if (member.group !== group) throw new UnavailableError(`${member.namespace} was closed on this node during a read: try again`)
+      this.#checkStillOpen(group)
       return { rows, refused: [], revision, age: age() }
     },
     rows: async (query, options, sender) => {
@@ -156,7 +154,7 @@ export class MemberQueries {
     } catch (error) {
       if (!(error instanceof CutOffError) || !mayRelay(options)) throw error
       const timeoutMs = startedAt + options.timeoutMs - clock.now()
-      return await this.#elsewhere(query, { ...options, timeoutMs, signal: options.signal ?? sender?.signal }, sender)
+      return await this.#elsewhere(withoutStaleness(query), { ...options, timeoutMs, signal: options.signal ?? sender?.signal }, sender)
     }
   }
 
@@ -192,8 +190,11 @@ export class MemberQueries {
     }, options)
   }
 
-  /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
-  /** `copies`: for this node's own program, which may write into the rows. They are made here, while the index is being confirmed. */
+  /**
+   * Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk.
+   *
+   * `copies`: for this node's own program, which may write into the rows. They are made here, while the index is being confirmed.
+   */
   async #rowsOf (keys: readonly Uint8Array[], kv: KvState, copies: boolean): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { readTurns: turns } = this.init.node
     // Read before the rows: they then include everything up to this revision.
@@ -244,8 +245,9 @@ export class MemberQueries {
     for (let position = query.position; ;) {
       checkContact()
       const { kv, feed } = await this.init.kv.readable(STALE, options)
+      const { group } = member
       // The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there.
-      if (member.group?.closed === true) {
+      if (group?.closed === true) {
         throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
       }
       const left = endsAt - clock.now()
@@ -253,6 +255,7 @@ export class MemberQueries {
       const wait = feed.wait(span)
       try {
         const page = await feed.page(span, position, maxBytes)
+        this.#checkStillOpen(group)
         sender?.check()
         if (page.compacted !== undefined || page.changes.length > 0) return page
         if (left <= 0) return this.#waited(page, query)
@@ -267,6 +270,13 @@ export class MemberQueries {
         wait.end()
       }
     }
+  }
+
+  /** Refuses the result of a read during which the group was closed. Its data is being set aside, so rows may have been missing. */
+  #checkStillOpen (group: ReadingMember['group']): void {
+    const { member } = this.init
+    if (group !== undefined && member.group === group) return
+    throw new UnavailableError(`${member.namespace} was closed on this node during a read: try again`)
   }
 
   /** Refuses an empty page on a member without a leader: it may never see a change, while other members do. */

@@ -1,5 +1,6 @@
 import { TypedEventEmitter } from 'main-event'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { copyOf } from '../../bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { checkLeave, checkReady, memberChanges } from './member-changes.js'
 import { whenReady } from './when-ready.js'
@@ -11,10 +12,10 @@ import { checkExpectedIndex } from '../api/validate.js'
 import { GatheredReads } from '../kv/gathered-reads.js'
 import { GatheredWrites } from '../kv/gathered-writes.js'
 import { KvHandle } from '../kv/handle.js'
-import { copyOfRow } from '../kv/kv-operations.js'
+import { ownAnswer } from '../kv/own-answer.js'
 import { openSession } from '../kv/session.js'
 import { connectionsTo, emptyStats, toleranceOf, viewMembers, viewStats } from '../protocol/group-view.js'
-import { queryNames } from '../protocol/queries.js'
+import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { NotMemberError } from '../protocol/retry.js'
 import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './leaving.js'
@@ -31,7 +32,6 @@ import type { SessionInit } from '../kv/session.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { NodePresence } from '../../recipes/cron/scheduler.js'
-import type { KvEvent } from '../../machine/kv-types.js'
 import type { SnapshotReader } from '../../backup/backup.js'
 import type { AtRest, SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../async/signals.js'
@@ -96,9 +96,10 @@ export class Cluster extends KvHandle implements ClusterApi {
       throw new InvalidArgumentError(`${this.namespace} has the built-in KV: use set, delete or batch; ` +
         'apply is for a namespace that was joined with a machine of your own')
     }
+    // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
+    const own = copyOf(command)
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
-    // Copied, because the log keeps the command and the caller may reuse its buffer.
-    return await this.host.operations.propose(new Uint8Array(command), false, this.#requestOptions(options))
+    return await this.host.operations.propose(own, false, this.#requestOptions(options))
   }
 
   async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
@@ -117,16 +118,15 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    // A removed node's data is out of date, so it must not answer even stale reads.
-    const isStale = 'consistency' in query && query.consistency === 'stale' && this.#member.state !== 'removed'
-    if (!isStale && this.#member.isGuest) return await this.host.guest.ask(query, options)
+    // A node outside the group has no state, or one that gets no more changes. It does not answer even stale reads.
+    if (this.#member.isGuest) return await this.host.guest.ask(withoutStaleness(query), options)
     const limits = this.#requestOptions(options)
     const timeoutMs = limits.timeoutMs + ('waitMs' in query ? query.waitMs : 0)
     try {
-      return ownAnswer(query.type, await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: !isStale }))
+      return ownAnswer(query.type, await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: true }))
     } catch (error) {
       // This node was removed while the query waited.
-      if (error instanceof NotMemberError) return await this.host.guest.ask(query, options)
+      if (error instanceof NotMemberError) return await this.host.guest.ask(withoutStaleness(query), options)
       throw error
     }
   }
@@ -142,7 +142,12 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async barrier (options?: AbortOptions): Promise<number> {
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
-    return await this.host.operations.barrier(this.#requestOptions(options))
+    const index = await this.host.operations.barrier(this.#requestOptions(options))
+    // The program reads its own state machine next, and that is about to be closed and reset.
+    if (this.#member.group === undefined) {
+      throw new UnavailableError(`The membership of this node in ${this.namespace} ended during a barrier: try again`)
+    }
+    return index
   }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
@@ -296,25 +301,4 @@ export class Cluster extends KvHandle implements ClusterApi {
     this.#member.checkOpen()
     return { timeoutMs: options?.timeoutMs ?? this.host.options.requestMs, signal: options?.signal, forward: options?.forward }
   }
-}
-
-/** Copies what the state machine holds, because the caller may write into its answer. The rows of `rowsOf` are copies already. */
-function ownAnswer<K extends QueryType> (type: K, answer: Answer<K>): Answer<K>
-function ownAnswer (type: QueryType, answer: unknown): unknown {
-  if (type === 'row') {
-    const found = answer as Answer<'row'>
-    return found.row === undefined ? found : { ...found, row: copyOfRow(found.row) }
-  }
-  if (type === 'rows') {
-    const found = answer as Answer<'rows'>
-    return { ...found, rows: found.rows.map(copyOfRow) }
-  }
-  if (type !== 'changes') return answer
-  const found = answer as Answer<'changes'>
-  if (found.compacted !== undefined) return found
-  return { ...found, changes: found.changes.map(({ revision, events }) => ({ revision, events: events.map(copyOfEvent) })) }
-}
-
-function copyOfEvent (event: KvEvent): KvEvent {
-  return event.type === 'put' ? { type: 'put', row: copyOfRow(event.row) } : { type: 'delete', key: new Uint8Array(event.key) }
 }
