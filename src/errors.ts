@@ -96,7 +96,7 @@ export class FormationError extends RaftMeshError { static override readonly nam
 /** A bootstrap address could not be dialled. */
 export class BootstrapError extends RaftMeshError { static override readonly name: string = 'BootstrapError' }
 
-/** Another process is using the data directory. */
+/** Another node or command is using the data directory, in this process or in another one. */
 export class StoreInUseError extends RaftMeshError { static override readonly name: string = 'StoreInUseError' }
 /** The data directory belongs to another peer id, or is not a raftmesh database. */
 export class StoreIdentityError extends RaftMeshError { static override readonly name: string = 'StoreIdentityError' }
@@ -105,6 +105,14 @@ export class StoreIdentityError extends RaftMeshError { static override readonly
  * had acknowledged.
  */
 export class StoreCorruptError extends RaftMeshError { static override readonly name: string = 'StoreCorruptError' }
+/** The disk of the data directory, or this user's quota on it, is full. The data is not damaged. */
+export class DiskFullError extends RaftMeshError { static override readonly name: string = 'DiskFullError' }
+/** The process or the system may not open another file. The data is not damaged. */
+export class TooManyOpenFilesError extends RaftMeshError { static override readonly name: string = 'TooManyOpenFilesError' }
+/** This user may not read or write the data directory, or its file system is read-only. The data is not damaged. */
+export class StorePermissionError extends InvalidArgumentError { static override readonly name: string = 'StorePermissionError' }
+/** The operating system could not read or write a file of the data directory for another reason. No damage was found. */
+export class StoreIOError extends RaftMeshError { static override readonly name: string = 'StoreIOError' }
 /** A write or sync failed. The store is never used again. Restart the process when the cause is fixed. */
 export class StorePoisonedError extends RaftMeshError {
   static override readonly name: string = 'StorePoisonedError'

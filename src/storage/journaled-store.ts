@@ -1,10 +1,10 @@
 import { Arena } from '../arena.js'
-import { ClosedError, StoreCorruptError } from '../errors.js'
+import { ClosedError } from '../errors.js'
 import { concat, copyOf, isBefore, keyAfter } from '../bytes.js'
 import { checkOps } from './check-ops.js'
+import { damagedDirectory, poisonedError } from './disk-errors.js'
 import { encodeOps, NO_CHANGE, readRecord, RECORD_HEADER, writeRecordHeader } from './journal/record.js'
 import { isLogOnly, isOfLog, mayHaveLog, nodeKey } from './keys.js'
-import { poisonedError } from './level-store.js'
 import type { ByteRange } from '../bytes.js'
 import type { Journal } from './journal/journal.js'
 import type { LevelOrderedStore } from './level-store.js'
@@ -68,8 +68,8 @@ export class JournaledStore implements OrderedStore {
     const record = split === undefined ? undefined : readRecord(split, 0, 0)
     if (split !== undefined && record !== undefined && record.number > journal.lastRecord) {
       if (record.number > journal.lastRecord + 1) {
-        throw new StoreCorruptError(`The journal in ${path} ends at record ${journal.lastRecord}, but had ${record.number - 1}: ` +
-          'its newest file is missing or damaged. Restore the directory from a backup, or empty it and join again as a new member')
+        throw damagedDirectory(path,
+          `its journal ends at record ${journal.lastRecord}, but had ${record.number - 1}, so its newest file is missing or damaged`)
       }
       await journal.write([split.subarray(RECORD_HEADER, record.end)])
     }

@@ -1,11 +1,13 @@
-import { ClosedError, StoreCorruptError, StorePoisonedError } from '../errors.js'
+import { ClosedError } from '../errors.js'
 import { checkOps } from './check-ops.js'
+import { diskError, levelCode, poisonedError } from './disk-errors.js'
 import { erase } from './erase.js'
 import { LevelBatchPool } from './level-batch.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
 import { freeHandedOver } from '../free.js'
 import type { ByteRange } from '../bytes.js'
+import type { StorePoisonedError } from '../errors.js'
 import type { LevelBatch } from './level-batch.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from './types.js'
 import type { Level } from 'level'
@@ -155,7 +157,7 @@ export class LevelOrderedStore implements OrderedStore {
         : this.#level.getSync(key)
       return value === undefined ? undefined : asUint8Array(value)
     } catch (error) {
-      throw readError(error)
+      throw readError(this.#level.location, error)
     }
   }
 
@@ -165,7 +167,7 @@ export class LevelOrderedStore implements OrderedStore {
       const value = this.#level.getSync(key)
       return value === undefined ? undefined : asUint8Array(value)
     } catch (error) {
-      throw readError(error)
+      throw readError(this.#level.location, error)
     }
   }
 
@@ -193,7 +195,7 @@ export class LevelOrderedStore implements OrderedStore {
     const ended = this.#reads.begin()
     try {
       while (true) {
-        const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw readError(error) })
+        const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw readError(this.#level.location, error) })
         if (page.length === 0) return
         yield page.map(([key, value]) => [asUint8Array(key), keysOnly === true ? EMPTY : asUint8Array(value)])
         signal?.throwIfAborted()
@@ -299,7 +301,7 @@ export class LevelOrderedStore implements OrderedStore {
     this.#writing = true
     while (this.#queue.length > 0) {
       const gathered = this.#queue[0]
-      if (!isFilled(gathered)) {
+      if (!isFilled(this.#level.location, gathered)) {
         await gathered.chain.release()
         this.#queue.shift()
         continue
@@ -336,23 +338,15 @@ export class LevelOrderedStore implements OrderedStore {
   }
 }
 
-/** Returns the error for a data directory after a failed write. */
-export function poisonedError (path: string, cause: Error): StorePoisonedError {
-  return new StorePoisonedError(
-    `Writing to the data directory ${path} failed (${describe(cause)}), and this process writes nothing more to it: ` +
-    'free space on the disk or repair it, then restart the process',
-    { cause })
-}
-
 /** Fills the chain of a write, if it has a `fill`. Returns false if there is nothing to write. The caller's promise is settled by then. */
-function isFilled ({ fill, chain, resolve, reject }: Gathered): boolean {
+function isFilled (path: string, { fill, chain, resolve, reject }: Gathered): boolean {
   if (fill === undefined) return true
   try {
     fill()
     if (chain.bytes > 0) return true
     resolve()
   } catch (error) {
-    reject(readError(error) as Error)
+    reject(readError(path, error) as Error)
   }
   return false
 }
@@ -369,27 +363,7 @@ const levelSnapshotOf = (snapshot: StoreSnapshot): LevelSnapshot => {
 /** Converts a Buffer from LevelDB without copying. A Buffer's `slice` returns a view, where a Uint8Array's returns a copy. */
 const asUint8Array = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** Returns the message of an error and of its cause. */
-export const describe = (error: unknown): string => {
-  if (!(error instanceof Error)) return String(error)
-  const cause = error.cause instanceof Error ? `: ${error.cause.message}` : ''
-  return error.message + cause
-}
-
-/** Returns the LEVEL_… code of an error. If the database is not open, returns the code of the cause. */
-export const levelCode = (error: unknown): string | undefined => {
-  const { code, cause } = error as { code?: unknown, cause?: unknown }
-  if (code === 'LEVEL_DATABASE_NOT_OPEN' && cause !== undefined) return levelCode(cause)
-  return typeof code === 'string' ? code : undefined
-}
-
-function readError (error: unknown): unknown {
-  const code = levelCode(error)
-  if (code === 'LEVEL_CORRUPTION' || code === 'LEVEL_IO_ERROR') {
-    return new StoreCorruptError(
-      `Cannot read the database (${describe(error)}): check the disk, then restore the data directory, or join again with an empty one`,
-      { cause: error })
-  }
-  if (code === 'LEVEL_DATABASE_NOT_OPEN') return new ClosedError('The store is closed: open the node again', { cause: error })
-  return error
+function readError (path: string, error: unknown): unknown {
+  if (levelCode(error) === 'LEVEL_DATABASE_NOT_OPEN') return new ClosedError('The store is closed: open the node again', { cause: error })
+  return diskError(path, error)
 }

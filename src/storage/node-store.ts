@@ -1,16 +1,20 @@
 import { chmod, mkdir, readdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { Level } from 'level'
-import { InvalidArgumentError, StoreCorruptError, StoreIdentityError, StoreInUseError } from '../errors.js'
+import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '../errors.js'
 import { utf8Bytes } from '../bytes.js'
 import { openToOthers } from '../owner-only.js'
 import { adoptLogs } from './adopt-logs.js'
+import { firstKey } from './delete-range.js'
+import { inUseError, lockDirectory } from './directory-lock.js'
+import { damagedDirectory, describe, diskError, levelCode } from './disk-errors.js'
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
 import { nodeKey } from './keys.js'
-import { describe, levelCode, LevelOrderedStore } from './level-store.js'
+import { LevelOrderedStore } from './level-store.js'
 import { syncDirectory } from './sync-directory.js'
 import { OrderedDatastore } from './ordered-datastore.js'
+import type { DirectoryLock } from './directory-lock.js'
 import type { RootLevel } from './level-store.js'
 import type { StoreOp } from './types.js'
 
@@ -18,9 +22,12 @@ import type { StoreOp } from './types.js'
  * Version of everything in the database. Increase it when an older version of raftmesh would misread new data, or this one old data. Format
  * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and is converted.
  */
-const FORMAT = 5
-/** Earlier formats that can be read as they are. Format 3 had no checkpoints. Format 4 wrote history and rows in one batch. */
-const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4']
+const FORMAT = 6
+/**
+ * Earlier formats that can be read as they are. Format 3 had no checkpoints. Format 4 wrote history and rows in one batch. Format 5 had no
+ * digest of the rows.
+ */
+const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4', 'raftmesh 5']
 const FORMAT_KEY = nodeKey('format')
 const formatRecord = (format: number): StoreOp => ({ type: 'put', key: FORMAT_KEY, value: utf8Bytes(`raftmesh ${format}`) })
 /** Exists while a database of format 2 is being converted. */
@@ -42,8 +49,13 @@ const OPEN_TABLES = 4_096
 /** Mode of the data directory: only its owner may enter it. */
 const PRIVATE_MODE = 0o700
 
-const LEVELDB_DATA = /^\d+\.(log|ldb|sst)$/
-const LEVELDB_FILE = /^(CURRENT|LOCK|LOG|LOG\.old|journal-\d+|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/
+/** Codes of `mkdir` for a path that cannot be a directory. */
+const BAD_PATH = ['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG', 'ELOOP', 'EINVAL', 'ERR_INVALID_ARG_VALUE']
+
+const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+)$/
+/** Files that LevelDB leaves if it is interrupted while it creates a database. */
+const LEVELDB_FILE = /^(LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.dbtmp)$/
+const ALL_KEYS = { gte: Uint8Array.of(0), lt: new Uint8Array(64).fill(0xff) }
 
 /** Options of {@link openNodeStore}. */
 export interface NodeStoreOptions {
@@ -61,37 +73,43 @@ export class NodeStore implements AsyncDisposable {
   readonly datastore: OrderedDatastore
   /** Store for raftmesh's own data. */
   readonly store: JournaledStore
+  readonly #lock: DirectoryLock
 
-  private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore) {
+  private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock) {
     this.store = store
     this.datastore = new OrderedDatastore(level, this.store)
+    this.#lock = lock
   }
 
   /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
   static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
     const path = resolve(dataDir)
-    await prepareDirectory(path)
-    const level: RootLevel = new Level<Uint8Array, Uint8Array>(path,
-      { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_TABLES })
-    await level.open().catch((error: unknown) => { throw openError(path, error) })
+    await createDirectory(path)
+    const lock = await lockDirectory(path)
+    let level: RootLevel | undefined
     let journal: Journal | undefined
     try {
-      journal = await Journal.open(path)
+      await checkContents(path)
+      level = await openLevel(path)
       const inLevel = new LevelOrderedStore(level)
+      // Before the journal is opened, because a directory that is refused must stay as its own version left it.
+      await checkFormat(inLevel, path, keepFormat)
+      journal = await Journal.open(path)
       if (!keepFormat) await raiseFormat(inLevel)
       await finishConversion(inLevel, journal)
-      const node = new NodeStore(path, level, await JournaledStore.open(inLevel, journal, path))
+      const node = new NodeStore(path, level, await JournaledStore.open(inLevel, journal, path), lock)
       await node.datastore.open()
-      await node.#checkFormat()
       await node.#checkPrivate()
       if (options.peerId !== undefined) await node.bindPeerId(options.peerId)
       options.signal?.throwIfAborted()
       return node
     } catch (error) {
       await journal?.close()
-      await level.close()
-      throw error
+      await level?.close()
+      await lock.release()
+      // The store is closed, so the reason of a failed write is all that matters.
+      throw diskError(path, error instanceof StorePoisonedError ? error.cause : error)
     }
   }
 
@@ -121,34 +139,10 @@ export class NodeStore implements AsyncDisposable {
   /** Waits for running writes, then releases the directory. Further calls do nothing. */
   async close (): Promise<void> {
     await this.store.close()
+    await this.#lock.release()
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
-
-  async #checkFormat (): Promise<void> {
-    const bytes = await this.store.get(FORMAT_KEY)
-    if (bytes !== undefined) {
-      const text = new TextDecoder().decode(bytes)
-      // Without `keepFormat`, formats 2 to 4 have already been raised to the current one.
-      if (text === `raftmesh ${FORMAT}` || READABLE_FORMATS.includes(text)) return
-      if (text === 'raftmesh 2') {
-        throw new StoreIdentityError(`The data directory ${this.dataDir} has format 2, of an older version of raftmesh: ` +
-          'use that version, or start the node once with this one, which converts the directory')
-      }
-      const version = /^raftmesh (\d+)$/.exec(text)?.[1]
-      if (version === undefined) throw this.#foreign()
-      const [writer, advice] = Number(version) > FORMAT
-        ? ['a newer', 'run that version again']
-        : ['an older', 'run that version again, or start with an empty directory. Then the node gets everything from the other members']
-      throw new StoreIdentityError(
-        `The data directory ${this.dataDir} has format ${version}, of ${writer} version of raftmesh. ` +
-        `This version uses format ${FORMAT}, and has changed nothing: ${advice}`)
-    }
-    for await (const page of this.store.range({ gte: Uint8Array.of(0), lt: new Uint8Array(64).fill(0xff), limit: 1, keysOnly: true })) {
-      if (page.length > 0) throw this.#foreign()
-    }
-    await this.store.batch([formatRecord(FORMAT)], { sync: true })
-  }
 
   /**
    * Throws if other users may read the directory. It has the node's private key, so a copy of it is enough to connect, vote and write as
@@ -160,10 +154,6 @@ export class NodeStore implements AsyncDisposable {
     throw new InvalidArgumentError(
       `The data directory ${problem}. If somebody else may have read it, start with a new directory, because it has the node's private key`)
   }
-
-  #foreign (): StoreIdentityError {
-    return new StoreIdentityError(`The data directory ${this.dataDir} has a LevelDB database of another program: choose another directory`)
-  }
 }
 
 /**
@@ -172,13 +162,35 @@ export class NodeStore implements AsyncDisposable {
  * @throws StoreInUseError if another node is using the directory
  * @throws StoreIdentityError if the directory belongs to another peer, or to another program
  * @throws StoreCorruptError if the database is damaged
- * @throws InvalidArgumentError if the directory can't be created or read, or other users may read it
+ * @throws DiskFullError, TooManyOpenFilesError, StorePermissionError or StoreIOError if the operating system refuses to read or write
+ * @throws InvalidArgumentError if the path is not a directory, or other users may read it
  */
 export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
   return await NodeStore.open(dataDir, options)
 }
 
-/** Gives a database of format 2, 3 or 4 the current format. Older versions refuse it from then on. */
+/** Throws unless this version can use the database. An empty one gets the current format. */
+async function checkFormat (level: LevelOrderedStore, path: string, keepFormat: boolean): Promise<void> {
+  const bytes = await level.get(FORMAT_KEY)
+  if (bytes === undefined && await firstKey(level, ALL_KEYS) === undefined) return await level.batch([formatRecord(FORMAT)], { sync: true })
+  const text = new TextDecoder().decode(bytes)
+  if (text === `raftmesh ${FORMAT}` || READABLE_FORMATS.includes(text) || (text === 'raftmesh 2' && !keepFormat)) return
+  const version = /^raftmesh (\d+)$/.exec(text)?.[1]
+  if (version !== undefined) throw otherFormat(path, Number(version))
+  if ((await readdir(path)).some(name => name.startsWith('journal-'))) throw damagedDirectory(path, 'the record of its format is lost')
+  throw new StoreIdentityError(`The data directory ${path} has a LevelDB database of another program: choose another directory`)
+}
+
+function otherFormat (path: string, version: number): StoreIdentityError {
+  const advice = version === 1
+    ? `stop all nodes of the group, and run "raftmesh migrate --data ${path}", which shows the next steps`
+    : version === 2 ? 'use that version, or start the node once with this one, which converts the directory' : 'run that version again'
+  return new StoreIdentityError(
+    `The data directory ${path} has format ${version}, of ${version > FORMAT ? 'a newer' : 'an older'} version of raftmesh. ` +
+    `This version uses format ${FORMAT}, and has changed nothing: ${advice}`)
+}
+
+/** Gives a database of format 2 to 5 the current format. Older versions refuse it from then on. */
 async function raiseFormat (level: LevelOrderedStore): Promise<void> {
   const format = await level.get(FORMAT_KEY)
   if (format === undefined) return
@@ -197,27 +209,27 @@ async function finishConversion (level: LevelOrderedStore, journal: Journal): Pr
   await level.batch([{ type: 'del', key: CONVERTING_KEY }], { sync: true })
 }
 
-async function prepareDirectory (path: string): Promise<void> {
-  let names: string[]
+async function createDirectory (path: string): Promise<void> {
   try {
     const created = await mkdir(path, { recursive: true, mode: PRIVATE_MODE })
     if (created !== undefined) await syncDirectory(dirname(created))
-    names = await readdir(path)
-    // An empty directory had nothing that others could have read, so its mode can be changed without asking.
-    if (names.length === 0) await chmod(path, PRIVATE_MODE)
   } catch (error) {
+    if (!BAD_PATH.includes((error as NodeJS.ErrnoException).code ?? '')) throw diskError(path, error)
     throw new InvalidArgumentError(
       `Cannot create or read the data directory ${path} (${describe(error)}): choose a directory that this user may write to`,
       { cause: error })
   }
+}
+
+/** Throws unless the directory has a database, or LevelDB may create one in it. */
+async function checkContents (path: string): Promise<void> {
+  const names = await readdir(path)
+  // An empty directory had nothing that others could have read, so its mode can be changed without asking.
+  if (names.length === 0) await chmod(path, PRIVATE_MODE)
   if (names.includes('CURRENT')) return
-  // Without CURRENT, LevelDB silently starts an empty database and deletes the old one's files, and with them the vote and the log.
-  const lost = names.find(name => LEVELDB_DATA.test(name))
-  if (lost !== undefined) {
-    throw new StoreCorruptError(
-      `The database in ${path} has lost its CURRENT file, but not its data (${lost}): ` +
-      'restore the directory from a backup, or empty it and join again as a new member')
-  }
+  // Without CURRENT, LevelDB silently starts an empty database and deletes the old one's files.
+  const lost = names.find(name => DATA_FILE.test(name))
+  if (lost !== undefined) throw damagedDirectory(path, `it has lost the file CURRENT, but not its data (${lost})`)
   const foreign = names.find(name => !LEVELDB_FILE.test(name) && !name.startsWith('.') && name !== 'lost+found')
   if (foreign !== undefined) {
     throw new StoreIdentityError(
@@ -226,22 +238,17 @@ async function prepareDirectory (path: string): Promise<void> {
   }
 }
 
-function openError (path: string, error: unknown): Error {
-  const code = levelCode(error)
-  const cause = { cause: error }
-  if (code === 'LEVEL_LOCKED') {
-    return new StoreInUseError(
-      `Another node is using the data directory ${path}, in this process or another one: stop that node, or choose another directory`,
-      cause)
+async function openLevel (path: string): Promise<RootLevel> {
+  const level: RootLevel = new Level<Uint8Array, Uint8Array>(path,
+    { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_TABLES })
+  try {
+    await level.open()
+    return level
+  } catch (error) {
+    const code = levelCode(error)
+    if (code === 'LEVEL_LOCKED') throw inUseError(path, error)
+    if (code !== undefined) throw error
+    throw new StoreIdentityError(
+      `Cannot open ${path} as a raftmesh database (${describe(error)}): choose another directory`, { cause: error })
   }
-  if (code === 'LEVEL_CORRUPTION') {
-    return new StoreCorruptError(
-      `The database in ${path} is damaged (${describe(error)}): restore the directory from a backup, ` +
-      'or empty it and join again as a new member', cause)
-  }
-  if (code === 'LEVEL_IO_ERROR') {
-    return new StoreCorruptError(
-      `Cannot read the database in ${path} (${describe(error)}). Nothing was changed: check the disk and the permissions`, cause)
-  }
-  return new StoreIdentityError(`Cannot open ${path} as a raftmesh database (${describe(error)}): choose another directory`, cause)
 }

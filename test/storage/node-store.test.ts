@@ -101,7 +101,7 @@ describe('openNodeStore', () => {
 
   it('refuses an older, newer or invalid format, and says what to do', async () => {
     for (const [mark, words] of [
-      ['raftmesh 1', /format 1, of an older version .*or start with an empty directory/], ['raftmesh 99', /format 99, of a newer version .*run that version again$/],
+      ['raftmesh 1', /format 1, of an older version .*raftmesh migrate --data \//], ['raftmesh 99', /format 99, of a newer version .*run that version again$/],
       ['something', /of another program/]
     ] as const) {
       const path = await temporaryDirectory()
@@ -114,12 +114,24 @@ describe('openNodeStore', () => {
     }
   })
 
-  it.each([3, 4])('takes over format %i, so that the old version refuses it from then on', async format => {
+  it('creates no journal in a directory of format 1, and changes none of its rows', async () => {
+    const path = await temporaryDirectory()
+    const rows = [['g/raft/a\0log/1', 'frame'], ['n/format', 'raftmesh 1']]
+    const old = new LevelOrderedStore(await openLevel(path))
+    await old.batch(rows.map(([key, value]) => put(key, value)), { sync: true })
+    await old.close()
+    using opening = vi.spyOn(Journal, 'open')
+    await expect(openNodeStore(path)).rejects.toThrow(`raftmesh migrate --data ${path}`)
+    expect(opening).not.toHaveBeenCalled()
+    expect(await dump(new LevelOrderedStore(await openLevel(path)))).toEqual(rows)
+  })
+
+  it.each([3, 4, 5])('takes over format %i, so that the old version refuses it from then on', async format => {
     const path = await temporaryDirectory()
     const node = await open(path)
     await node.store.batch([put('n/format', `raftmesh ${format}`)], { sync: true })
     await node.close()
-    expect(await dump((await open(path)).store)).toEqual([['n/format', 'raftmesh 5']])
+    expect(await dump((await open(path)).store)).toEqual([['n/format', 'raftmesh 6']])
   })
 
   it('moves the logs of format 2 from LevelDB into the journal, also after a crash', async () => {
@@ -138,11 +150,11 @@ describe('openNodeStore', () => {
     write.mockRejectedValueOnce(new Error('the disk is full'))
     await expect(open(path)).rejects.toThrow('the disk is full')
     // The old version must refuse the directory from the first change on.
-    await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 5']) })
+    await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 6']) })
     for (const crashed of [true, false]) {
       const converted = await open(path)
       expect(await dump(converted.store)).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame'],
-        ['g/raft/a\0stable/raft/hard-state', 'vote'], ['n/format', 'raftmesh 5']])
+        ['g/raft/a\0stable/raft/hard-state', 'vote'], ['n/format', 'raftmesh 6']])
       await converted.close()
       await level(async store => {
         expect(await store.get(frame.key)).toBeUndefined()

@@ -1,12 +1,13 @@
 import { readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Arena } from '../../arena.js'
-import { StoreCorruptError } from '../../errors.js'
+import { damagedDirectory, diskError } from '../disk-errors.js'
 import { FILE_HEADER, JournalFile } from './journal-file.js'
 import { KeyIndex, ReplayedKeys } from './key-index.js'
 import { pack, unpack } from './place.js'
 import { hasLaterRecord, NO_CHANGE, operationsSize, readOp, readOps, readRecord, RECORD_HEADER, writeRecordHeader } from './record.js'
 import { syncDirectory } from '../sync-directory.js'
+import type { StoreCorruptError } from '../../errors.js'
 import type { StoredOp } from './record.js'
 
 export interface JournalOptions {
@@ -74,7 +75,7 @@ export class Journal {
     const place = this.#index.get(key)
     if (place === undefined) return undefined
     const { file, offset, size } = unpack(place)
-    const found = readOp(this.#files[file].readPart(offset, size), 0)
+    const found = readOp(this.#readPart(file, offset, size), 0)
     if (Buffer.compare(found.key, key) !== 0 || found.value === undefined) {
       throw this.#damaged(`journal-${file} has changed at offset ${offset}`)
     }
@@ -124,6 +125,14 @@ export class Journal {
 
   async #openFile (number: number): Promise<void> {
     this.#files[number] = await JournalFile.open(this.#pathOf(number), number, this.#buffers)
+  }
+
+  #readPart (file: number, offset: number, size: number): Uint8Array {
+    try {
+      return this.#files[file].readPart(offset, size)
+    } catch (error) {
+      throw diskError(this.directory, error)
+    }
   }
 
   #pathOf (number: number): string { return join(this.directory, `journal-${number}`) }
@@ -281,8 +290,5 @@ export class Journal {
 
   #unreadable (): StoreCorruptError { return this.#damaged(`record ${this.#lastRecord + 1} cannot be read`) }
 
-  #damaged (what: string): StoreCorruptError {
-    return new StoreCorruptError(`The journal in ${this.directory} is damaged: ${what}. Restore the directory from a backup, ` +
-      'or empty it and join again as a new member')
-  }
+  #damaged (what: string): StoreCorruptError { return damagedDirectory(this.directory, `in its journal, ${what}`) }
 }
