@@ -28,6 +28,8 @@ export interface GroupStorageOptions {
   /** Turns encryption at rest on. New records are sealed with the ring's current key. */
   readonly keys?: KeyRing
   readonly log?: VaultLog
+  /** Opens slot 0 of a namespace that is not migrated yet. Only for the migration, which fills it. */
+  readonly migrating?: boolean
 }
 
 /**
@@ -78,7 +80,7 @@ class LevelGroupStorage implements GroupStorage {
 
   static async open (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<LevelGroupStorage> {
     const slots = new Slots(store, namespace)
-    const { slot, rejoin } = await slots.current()
+    const { slot, rejoin } = options.migrating === true ? { slot: 0, rejoin: undefined } : await slots.current()
     const storage = new LevelGroupStorage(store, namespace, slot, options)
     await storage.#finishDestroy()
     await storage.#openVault(options)

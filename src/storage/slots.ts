@@ -1,4 +1,5 @@
 import { concat, prefixRange } from '../bytes.js'
+import { StoreIdentityError } from '../errors.js'
 import { CodecError, Reader, readU32, seal, u32, unseal, Writer } from './codec.js'
 import { decodeStored } from './damage.js'
 import { nodeKey } from './keys.js'
@@ -7,6 +8,8 @@ import type { OrderedStore, SetAside, StoreOp } from './types.js'
 /** Continues the numbers of records.ts and epochs.ts. */
 const CURRENT = 11
 const SET_ASIDE = 12
+/** In the place of the record of the current slot. So versions that know no migration refuse the namespace, too. */
+const UNMIGRATED = 20
 
 /** Number of memberships whose data a namespace keeps after they have ended. Older ones are deleted. */
 const KEPT = 2
@@ -28,10 +31,24 @@ export class Slots {
   async current (): Promise<CurrentSlot> {
     // Earlier versions wrote only the cluster id, and deleted the data in place.
     const [stored, rejoin] = await Promise.all([this.store.get(this.#current), this.store.get(this.#rejoin)])
+    if (stored?.[0] === UNMIGRATED) {
+      throw new StoreIdentityError(`The data of ${this.namespace} on this node has format 1, and is not migrated yet: stop the node, and ` +
+        'run "raftmesh migrate" with its data directory, which shows the next steps')
+    }
     if (stored !== undefined) {
       return decodeStored(this.namespace, 'the record of its current slot', () => decodeCurrent(this.#current, stored))
     }
     return { slot: 0, rejoin }
+  }
+
+  /** Returns the operations after which `current` refuses the namespace, until those of `endMigration` are written. */
+  beginMigration (): StoreOp[] {
+    return [{ type: 'put', key: this.#current, value: seal(UNMIGRATED, this.#current, u32(1)) }, { type: 'del', key: this.#rejoin }]
+  }
+
+  /** Returns the operations that put slot 0 into use. `rejoin`: the group to join, if the slot is empty. */
+  endMigration (rejoin?: Uint8Array): StoreOp[] {
+    return [{ type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot: 0, rejoin }) }]
   }
 
   /** Newest first. */
