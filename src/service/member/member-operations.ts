@@ -334,6 +334,8 @@ export class MemberOperations {
       ...(origin === undefined ? {} : { origin }),
       ...action
     }, { timeoutMs, signal, connectMs: timings.electionMs })
+    // A wait for live messages is a long poll, so its response is never overdue.
+    if (!relayed && action.listen === undefined) contact.expect(sent)
     try {
       // A write must not be sent twice, so it waits for its response to the end.
       const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
