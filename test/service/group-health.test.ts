@@ -50,6 +50,17 @@ describe('the number of voters that may fail', () => {
     expect([sent, clock.pending]).toEqual([['b 0'], 0])
   })
 
+  it('is forgotten by a leader that steps down, and sent again when it is elected again', async () => {
+    for (let term = 1; term <= 2; term++) {
+      health.follow(undefined, true)
+      health.measured(1, ['b'])
+      await settle()
+      health.follow(undefined, false)
+      expect(health.faultTolerance).toBeUndefined()
+    }
+    expect(sent).toEqual(['b 1', 'b 1'])
+  })
+
   it('is requested until the leader knows it', async () => {
     failures = 1
     answer = undefined

@@ -23,6 +23,7 @@ const RETRY = { minMs: 3_000, maxMs: 10 * 60_000 }
 export class GroupHealth {
   #faultTolerance: number | undefined
   #leader: string | undefined
+  #isLeading = false
   /** The number that each member got last. */
   readonly #sent = new RareMap<string, number>()
   /** The next request of this member: of the leader to the others, or of another member to the leader. */
@@ -36,9 +37,10 @@ export class GroupHealth {
   get faultTolerance (): number | undefined { return this.#faultTolerance }
 
   /** `leader`: peer id of the leader that this member follows; undefined if there is none, or if it leads itself. */
-  follow (leader: string | undefined): void {
-    if (leader === this.#leader) return
+  follow (leader: string | undefined, isLeading = false): void {
+    if (leader === this.#leader && isLeading === this.#isLeading) return
     this.#leader = leader
+    this.#isLeading = isLeading
     this.#sent.clear()
     this.#faultTolerance = undefined
     this.#timer?.cancel()

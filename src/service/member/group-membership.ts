@@ -107,7 +107,7 @@ export class GroupMembership implements Visited {
     const { group, health, peers, onStranded } = this.init
     const { configuration, leader } = group.status()
     // Before the steward starts, because it measures the number at once.
-    health.follow(leading || leader === undefined ? undefined : peerPart(leader))
+    health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (leading) void this.#enforceAllowList()
     this.#probation.lead(group, leading)
     if (leading) this.#steward.setLeading(true)

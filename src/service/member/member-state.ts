@@ -123,7 +123,7 @@ export class MemberState {
   /** Refuses all further calls with this error. */
   setFailure (error: Error): void {
     this.#failure = error
-    this.leading = false
+    this.follow(undefined, false)
   }
 
   /** Refuses new calls, and ends the waits under way. */
