@@ -18,6 +18,13 @@ groups:
           summary: No more voter of {{ $labels.namespace }} may fail
           description: Start the missing nodes again, or add new ones. Do not stop any other node before that.
 
+      - alert: RaftGroupFailed
+        expr: raft_failed == 1
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.namespace }} has failed on {{ $labels.instance }}'
+          description: The log of the node has the cause. Remove the cause, and restart the node.
+
       - alert: RaftTwoGroups
         expr: max by (namespace) (raft_other_groups) > 0
         for: 1m

@@ -21,10 +21,21 @@ export interface HttpService {
 /** How long running requests get to finish when the server stops, in ms. Streams are cut off after that. */
 const GRACE_MS = 1_000
 
-/** Serves HTTP requests until Ctrl-C or SIGTERM, or until the program that started this one is gone. */
+/**
+ * Serves HTTP requests until Ctrl-C or SIGTERM, or until the program that started this one is gone. If the cluster fails, for example on a
+ * full disk, the process ends with exit code 1, so that a supervisor restarts it.
+ */
 export async function serveUntilStopped ({ app, addresses, cluster, webSockets, background }: HttpService): Promise<void> {
   const stopped = new Promise<void>(resolve => {
     for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, () => { resolve() })
+    const fail = (error: Error): void => {
+      console.error(`This node has failed: ${error.message}`)
+      process.exitCode = 1
+      resolve()
+    }
+    cluster.addEventListener('failed', ({ detail }) => { fail(detail) })
+    // Every call on a cluster that has failed already rejects with the reason.
+    if (cluster.state() === 'failed') cluster.waitForLeader().catch(fail)
   })
   const websocket = webSockets === undefined ? undefined : { server: webSockets }
   const servers = await Promise.all(addresses.map(async address => {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '../service/node/create-node.js'
 import { serveHttp } from '../gateway/index.js'
+import { onClusterFailure } from './failure.js'
 import { errorText } from './output.js'
 import type { HttpServer } from '../gateway/index.js'
 import type { Cluster, RaftNode } from '../service/api/api.js'
@@ -15,8 +16,10 @@ const DEFAULT_PORT = 8080
 
 interface Context { readonly signal: AbortSignal, readonly output: Output }
 
-/** Runs three nodes with sample data and the dashboard until `signal` aborts, and then deletes their data. */
-export async function runDev (parsed: Parsed, { signal, output }: Context): Promise<number> {
+/** Runs three nodes with sample data and the dashboard until `signal` aborts or a node fails, and then deletes their data. */
+export async function runDev (parsed: Parsed, { signal: stop, output }: Context): Promise<number> {
+  const failing = new AbortController()
+  const signal = AbortSignal.any([stop, failing.signal])
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-dev-'))
   const nodes: RaftNode[] = []
   try {
@@ -32,6 +35,7 @@ export async function runDev (parsed: Parsed, { signal, output }: Context): Prom
         preset: 'local', timeouts: { election: 1_000 }, bootstrap: { mode: 'expect', expect: nodes.length }, signal
       })
     }))
+    for (const cluster of clusters) onClusterFailure(cluster, error => { failing.abort(error) })
     const [first] = clusters as [Cluster]
     await first.waitForLeader({ signal })
     await using web = await serve(nodes[0] as RaftNode, parsed.number('port'))
@@ -48,6 +52,7 @@ export async function runDev (parsed: Parsed, { signal, output }: Context): Prom
     await Promise.allSettled(nodes.map(async node => { await node.stop() }))
     await rm(directory, { recursive: true, force: true })
   }
+  failing.signal.throwIfAborted()
   return 0
 }
 

@@ -3,6 +3,7 @@ import { isLoopback, parseAddresses } from '../service/peers/addresses.js'
 import { splitWarning } from '../service/member/split-warning.js'
 import { checkNamespace } from '../service/api/validate.js'
 import { UsageError } from './args.js'
+import { onClusterFailure, whenNodeFails } from './failure.js'
 import { httpServerOptions } from './http.js'
 import { keyRing } from './keys.js'
 import { defaultDataDir } from './data-dir.js'
@@ -12,7 +13,7 @@ import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../service/
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
 
-/** Runs a node until `signal` aborts, then shuts down cleanly; returns the exit code. */
+/** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
 export async function runStart (parsed: Parsed, { signal, output }: { signal: AbortSignal, output: Output }): Promise<number> {
   const namespaces = [...new Set(parsed.list('namespace'))]
   if (namespaces.length > 1 && parsed.text('cluster') !== undefined) {
@@ -62,9 +63,17 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   await Promise.all(namespaces.map(async namespace => {
     const cluster = await node.join(namespace, options)
     report(cluster, tell)
-    cluster.addEventListener('failed', () => { failed = true })
+    onClusterFailure(cluster, error => {
+      failed = true
+      tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
+    })
   }))
-  await stopped
+  const failure = await Promise.race([whenNodeFails(node.raft), stopped])
+  if (failure !== undefined) {
+    // Also with --leave, the node stays a member: it continues with its data after a restart.
+    tell('stopping', { leave: false, error: failure }, () => [`stopping: ${failure}`])
+    return 1
+  }
   const leave = parsed.flag('leave')
   tell('stopping', { leave }, () => [leave ? 'stopping: leaving the groups for good' : 'stopping: handing leadership over'])
   await node.stop({ leave })
@@ -120,7 +129,7 @@ function teller (output: Output, json: boolean): Tell {
 
 /** Returns how serious an event is, so that log collectors can filter by it. */
 function levelOf (event: string, { error, otherGroups }: Record<string, unknown>): 'info' | 'warn' | 'error' {
-  if (event === 'failed') return 'error'
+  if (event === 'failed' || (event === 'stopping' && error !== undefined)) return 'error'
   return error !== undefined || (Array.isArray(otherGroups) && otherGroups.length > 0) ? 'warn' : 'info'
 }
 
@@ -145,8 +154,5 @@ function report (cluster: Cluster, tell: Tell): void {
     tell('split', { namespace, clusterId, otherGroups }, () => [otherGroups.length > 0
       ? splitWarning(namespace, clusterId, otherGroups)
       : `${namespace}: no other group of this name is in sight any more`])
-  })
-  cluster.addEventListener('failed', ({ detail }) => {
-    tell('failed', { namespace, error: detail.message }, () => [`${namespace}: failed: ${errorText(detail)}`])
   })
 }

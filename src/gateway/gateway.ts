@@ -8,7 +8,7 @@ import { dashboardFiles } from './dashboard-files.js'
 import { endpoints } from './endpoints/index.js'
 import { toChangeEvent } from './endpoints/watch.js'
 import { EventStreams } from './event-stream.js'
-import { checkReady, checkSafeToStop } from './health.js'
+import { checkAlive, checkReady, checkSafeToStop } from './health.js'
 import { errorResponse, HttpError } from './http-errors.js'
 import { MeshView } from './mesh-view.js'
 import { prometheusMetrics } from './metrics.js'
@@ -108,8 +108,8 @@ function addHealthChecks (app: Hono<Env>, context: GatewayContext): void {
       return Response.json({ ok, ...(isKnown ? { reasons } : {}) }, { status: ok ? 200 : 503, headers: { 'Cache-Control': 'no-store' } })
     })
   }
-  add('/health', () => ({ ok: true, reasons: {} }))
-  add('/ready', () => checkReady(context.served))
+  add('/health', () => checkAlive(context.node.raft))
+  add('/ready', () => checkReady(context.node.raft, context.served))
   add('/safe-to-stop', () => checkSafeToStop(context.served))
 }
 

@@ -1,14 +1,16 @@
+import { nodeFailure } from '../service/node/node-failure.js'
 import type { ServedNamespaces } from './served-namespaces.js'
-import type { Cluster, ClusterStats } from '../service/api/api.js'
+import type { Cluster, ClusterStats, Raft } from '../service/api/api.js'
 
-/** The result of a health check: 200 or 503, with a reason for each namespace that fails it. */
+/** The result of a health check: 200 or 503, with a reason for each namespace that fails it, or for the whole `node`. */
 export interface Health { readonly ok: boolean, readonly reasons: Readonly<Record<string, string>> }
 
 type Check = (cluster: Cluster) => string | undefined
 
-/** Checks whether this node serves its namespaces: it is a member of each, and has a leader. */
-const isServing: Check = cluster => {
+/** Checks whether this node serves a namespace: it is a member, and has a leader. */
+export const whyNotServing: Check = cluster => {
   const state = cluster.state()
+  if (state === 'failed') return 'it has failed on this node: see the log for the cause'
   if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
   return cluster.leader() === undefined ? 'there is no leader' : undefined
 }
@@ -16,10 +18,12 @@ const isServing: Check = cluster => {
 /** Checks whether the group keeps its majority if this node stops now. */
 const canSpareThisNode: Check = cluster => {
   const stats = cluster.stats()
-  if (!isVoter(stats, cluster)) return undefined
+  // The group has lost a failed member already, and a restart may bring it back.
+  if (stats.state === 'failed' || !isVoter(stats, cluster)) return undefined
   if (stats.faultTolerance === undefined) {
     return `${stats.leader === undefined ? 'there is no leader' : 'the leader is new'}, so it is not known how many voters may fail`
   }
+  if (stats.faultTolerance < 0) return 'the majority of the voters is lost'
   return stats.faultTolerance < 1 ? 'no voter may fail now' : undefined
 }
 
@@ -28,7 +32,17 @@ const isVoter = ({ configuration: { voters, outgoing } }: ClusterStats, cluster:
   return self !== undefined && [...voters, ...outgoing].some(voter => voter.startsWith(`${self.peer.toString()}.`))
 }
 
-export const checkReady = (served: ServedNamespaces): Health => check(served, isServing, 'this node has not joined it yet')
+export function checkAlive (raft: Raft): Health {
+  const reason = nodeFailure(raft)
+  return reason === undefined ? { ok: true, reasons: {} } : { ok: false, reasons: { node: reason } }
+}
+
+export function checkReady (raft: Raft, served: ServedNamespaces): Health {
+  const { ok, reasons } = check(served, whyNotServing, 'this node has not joined it yet')
+  const alive = checkAlive(raft)
+  return { ok: ok && alive.ok, reasons: { ...alive.reasons, ...reasons } }
+}
+
 export const checkSafeToStop = (served: ServedNamespaces): Health => check(served, canSpareThisNode)
 
 /** In place of the names that HTTP clients may not know. */

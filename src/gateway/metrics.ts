@@ -1,14 +1,15 @@
 import { Counter, Gauge, Registry } from 'prom-client'
 import { LATENCY_BOUNDS } from '../engine/apply-latency.js'
-import { registerMetrics } from '../service/node/metrics.js'
+import { raftMetrics } from '../service/node/metrics.js'
+import { whyNotServing } from './health.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { ClusterStats, Raft } from '../service/api/api.js'
-import type { MetricGroups } from '../service/node/metrics.js'
 import type { Metric } from 'prom-client'
 
-interface GroupOptions { label?: string, help?: string, calculate?: () => Record<string, number> | Promise<Record<string, number>> }
-
-/** Maximum number of namespaces with metrics of their own. Each is a time series, and a node can have thousands of namespaces. */
+/**
+ * Number of namespaces that always have metrics of their own. Each is a time series, and a node can have thousands of namespaces. As many
+ * again have them while they do not serve, so that the alerts see them.
+ */
 const MOST = 100
 
 /**
@@ -22,11 +23,16 @@ export function prometheusMetrics (
     // A registry for each request: its readers may see different namespaces, and it keeps no time series of namespaces that are gone.
     const registry = new Registry()
     const open = served.all().filter(({ namespace }) => isOpen(namespace))
-    const stats = open.slice(0, MOST).map(cluster => cluster.stats())
-    registerMetrics(adapter(registry), { node: () => raft.stats(), namespaces: () => stats })
+    const ill = open.slice(MOST).filter(cluster => whyNotServing(cluster) !== undefined)
+    const stats = [...open.slice(0, MOST), ...ill.slice(0, MOST)].map(cluster => cluster.stats())
+    for (const { name, label, help, isCounter, read } of raftMetrics({ node: () => raft.stats(), namespaces: () => stats })) {
+      const options = { name, help, labelNames: [label], registers: [registry] }
+      const metric = isCounter ? new Counter(options) : new Gauge(options)
+      for (const [key, value] of Object.entries(read())) metric.inc({ [label]: key }, value)
+    }
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency_seconds', 1_000))
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency', 1))
-    const help = `Number of namespaces on this node. The first ${MOST} have metrics of their own`
+    const help = `Number of namespaces on this node. The first ${MOST} have metrics of their own, and up to ${MOST} that do not serve`
     new Gauge({ name: 'raft_namespaces', help, registers: [registry] }).set(open.length)
     return await registry.metrics()
   }
@@ -51,17 +57,4 @@ function applyLatency (namespaces: readonly ClusterStats[], name: string, unit: 
   })
   const help = `How long writes took until they were applied, in ${unit === 1 ? 'ms' : 'seconds'}, counted by the leader`
   return { name, get: async () => ({ name, help, type: 'histogram', values, aggregator: 'sum' }) } as unknown as Metric
-}
-
-/** Offers a registry of prom-client as a metrics component of libp2p. */
-function adapter (registry: Registry): MetricGroups {
-  const register = (isCounter: boolean) => (name: string, { label = name, help = name, calculate }: GroupOptions): void => {
-    const options = { name, help, labelNames: [label], registers: [registry] }
-    const metric = isCounter ? new Counter(options) : new Gauge(options)
-    const collect = async (): Promise<void> => {
-      for (const [key, value] of Object.entries(await calculate?.() ?? {})) metric.inc({ [label]: key }, value)
-    }
-    Object.assign(metric, { collect })
-  }
-  return { registerMetricGroup: register(false), registerCounterGroup: register(true) } as MetricGroups
 }

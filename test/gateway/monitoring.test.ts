@@ -9,8 +9,11 @@ import type { Cluster, ClusterStats, NodeStats } from '../../src/index.js'
 const folder = `${root}examples/monitoring/`
 const node = { commands: { streams: 0, inflight: 2 }, links: { queuedBytes: 3 }, used: { watches: 4 } } as unknown as NodeStats
 
-async function metrics (namespaces: readonly string[], isOpen: (namespace: string) => boolean = () => true): Promise<string> {
-  const all = namespaces.map(namespace => ({ namespace, stats: (): ClusterStats => ({ ...emptyStats(namespace, 'leader'), leader: 'a', faultTolerance: 1 }) }) as Cluster)
+async function metrics (namespaces: readonly string[], isOpen: (namespace: string) => boolean = () => true, failed?: string): Promise<string> {
+  const all = namespaces.map(namespace => {
+    const stats: ClusterStats = { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1 }
+    return { namespace, stats: () => stats, state: () => stats.state, leader: () => stats.leader } as unknown as Cluster
+  })
   return await prometheusMetrics({ stats: () => node }, { all: () => all } as unknown as ServedNamespaces)(isOpen)
 }
 
@@ -36,7 +39,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([6, 13])
+    expect([alerts.length, panels.length]).toEqual([7, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -60,5 +63,10 @@ describe('the metrics', () => {
     const text = await metrics(Array.from({ length: 1_000 }, (_, i) => `/raft/${i}`))
     expect(text).toContain('raft_namespaces 1000\n')
     expect(text.match(/^raft_term\{/mg)).toHaveLength(100)
+  })
+
+  it('show a failed namespace beyond that number', async () => {
+    const text = await metrics(Array.from({ length: 1_000 }, (_, i) => `/raft/${i}`), () => true, '/raft/700')
+    expect(text.match(/^raft_failed.* 1$/mg)).toEqual(['raft_failed{namespace="/raft/700"} 1'])
   })
 })

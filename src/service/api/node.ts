@@ -141,8 +141,17 @@ export interface BootstrapStatus {
   readonly error?: Error | undefined
 }
 
+/** Events of the {@link Raft} service, by name. The data is in `event.detail`. */
+export interface RaftEvents {
+  /**
+   * A write to the data directory has failed, with a StorePoisonedError. All namespaces of the node have stopped, and it can join no other.
+   * Stop the node and end the process, so that a supervisor restarts it.
+   */
+  'failed': CustomEvent<Error>
+}
+
 /** Events of a {@link RaftNode}, by name. The data is in `event.detail`. */
-export interface RaftNodeEvents {
+export interface RaftNodeEvents extends RaftEvents {
   /** The node reached a bootstrap address, lost the connection to it, or could not dial it. */
   'bootstrap': CustomEvent<BootstrapStatus>
 }
@@ -205,7 +214,9 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
 }
 
 /** The raft service of a libp2p node: `node.services.raft`. */
-export interface Raft {
+export interface Raft extends TypedEventTarget<RaftEvents> {
+  /** The error of the event `failed`. Undefined while the data directory works. */
+  readonly failure: Error | undefined
   /**
    * Makes this node a member of a namespace such as `/raft/orders`, and returns the handle: see {@link RaftNode.join}.
    *

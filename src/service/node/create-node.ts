@@ -170,6 +170,7 @@ class RaftNode extends TypedEventEmitter<RaftNodeEvents> implements RaftNodeApi 
       log,
       onChange: status => { this.safeDispatchEvent('bootstrap', { detail: status }) }
     })
+    this.raft.addEventListener('failed', ({ detail }) => { this.safeDispatchEvent('failed', { detail }) })
     if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.#onDiscovery)
     this.#dialer.start()
   }

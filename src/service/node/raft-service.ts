@@ -1,5 +1,6 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
+import { TypedEventEmitter } from 'main-event'
 import { systemClock } from '../../async/clock.js'
 import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
@@ -35,7 +36,9 @@ import { PollLimit, SCANS } from '../peers/poll-limit.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { isTokenName } from '../access/policy.js'
-import type { Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftInit } from '../api/api.js'
+import type {
+  Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
+} from '../api/api.js'
 import type { NodeContext, RaftComponents } from '../peers/node-context.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
@@ -74,7 +77,7 @@ interface Running {
 }
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
-class RaftService implements Raft, Startable {
+class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startable {
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
@@ -85,11 +88,14 @@ class RaftService implements Raft, Startable {
   #control: ControlSocket | undefined
   readonly #openWarning = new OpenWarning()
   #started = false
+  /** Metrics stay registered while the node is stopped. */
+  #hasMetrics = false
   readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
     for (const host of this.#hosts.values()) host.workers.disconnected(peer.toString())
   }
 
   constructor (private readonly components: RaftComponents, init: RaftInit) {
+    super()
     this.#init = resolveInit(init)
     this.#log = components.logger.forComponent('raft')
     // Before there are any connections, because the guard changes only new muxers.
@@ -100,6 +106,8 @@ class RaftService implements Raft, Startable {
   readonly [serviceCapabilities]: string[] = ['@raftmesh/raft']
   /** Without identify, peers do not learn which nodes run raftmesh, and the DHT gets no routing table. */
   readonly [serviceDependencies]: string[] = ['@libp2p/identify']
+
+  get failure (): Error | undefined { return this.running?.node.engine?.failure }
 
   async start (): Promise<void> {
     if (this.running !== undefined) return
@@ -144,9 +152,10 @@ class RaftService implements Raft, Startable {
         ? undefined
         : new Engine({
           store: store.store, network: links, clock, random, logger: components.logger.forComponent('raft:engine'),
-          // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
-          onFailure: () => {
+          onFailure: failure => {
+            // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
             links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
+            this.safeDispatchEvent('failed', { detail: failure })
           }
         })
       const openings = new TaskLimit(OPENINGS)
@@ -206,9 +215,10 @@ class RaftService implements Raft, Startable {
       throw error
     }
     components.events.addEventListener('peer:disconnect', this.#onDisconnect)
-    if (components.metrics === undefined) return
+    if (components.metrics === undefined || this.#hasMetrics) return
+    this.#hasMetrics = true
     registerMetrics(components.metrics, {
-      node: () => this.stats(),
+      node: () => this.running === undefined ? undefined : this.stats(),
       namespaces: () => [...this.#hosts.values()].map(host => host.cluster.stats())
     })
   }
