@@ -140,6 +140,24 @@ export const reads = [
       caughtBy: 'test/raft/rest.test.ts'
     }
   ]),
+  ...inFile('src/service/member/leader-contact.ts', [
+    {
+      name: 'quiet-behind-silent-leader',
+      bug: 'A quiet follower forwards requests to a leader that does not answer, and never starts an election',
+      find: 'if (group?.status().quiesced !== true) return',
+      replace: 'if (group?.status().quiesced !== false) return',
+      caughtBy: 'test/simulation/nodes/paused-leader.test.ts'
+    }
+  ]),
+  ...inFile('src/wire/link/link.ts', [
+    {
+      name: 'heard-in-the-future',
+      bug: 'After a stop of its own process, a node overlooks the silence of a peer for as long as the stop lasted',
+      find: 'Math.min(this.#heardAt + lateMs, now)',
+      replace: 'this.#heardAt + lateMs',
+      caughtBy: 'test/wire/link.test.ts'
+    }
+  ]),
   ...inFile('src/service/kv/early-read.ts', [
     {
       name: 'early-read-too-old',
