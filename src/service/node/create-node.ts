@@ -2,7 +2,6 @@ import { loadOrCreateSelfKey } from '@libp2p/config'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { TypedEventEmitter } from 'main-event'
@@ -16,7 +15,9 @@ import { endAddressTimer } from './address-timer.js'
 import { BootstrapDialer, parseBootstrap } from './bootstrap-dialer.js'
 import { delayedIdentifyPush } from './delayed-identify-push.js'
 import { isLoopback } from '../peers/addresses.js'
+import { nameResolver } from '../peers/dns-names.js'
 import { DhtRecords } from './dht-records.js'
+import { tcpByName } from './tcp-by-name.js'
 import { raft } from './raft-service.js'
 import { repeatedIdentify } from './repeated-identify.js'
 import type {
@@ -72,7 +73,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadOrCreateSelfKey(store.datastore))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
     libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints }))
-    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns)
+    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options.libp2p)
     return node
   } catch (error) {
     await libp2p?.stop()
@@ -100,7 +101,8 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
     ping: ping({ maxOutboundStreams: 8 }),
     dht: components => {
       // The DHT gets a datastore of its own, see DhtRecords.
-      const own = Object.create(components as object, { datastore: { value: new DhtRecords() } }) as KadDHTComponents
+      const records = new DhtRecords(components as KadDHTComponents)
+      const own = Object.create(components as object, { datastore: { value: records } }) as KadDHTComponents
       return kadDHT({ protocol: DHT_PROTOCOL, clientMode: listen.length === 0, peerInfoMapper: passthroughMapper })(own)
     },
     ...own.services,
@@ -117,7 +119,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
     nodeInfo: { name: 'raftmesh' },
     ...(privateKey === undefined ? {} : { privateKey }),
     ...(store === undefined ? {} : { datastore: store.datastore }),
-    transports: [tcp()],
+    transports: [tcpByName()],
     connectionEncrypters: [tunedNoise()],
     // The window is the only backpressure for reads. If it grew beyond the 4 MiB that a paused stream buffers, the stream would be reset.
     streamMuxers: [tunedYamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
@@ -153,7 +155,7 @@ class RaftNode extends TypedEventEmitter<RaftNodeEvents> implements RaftNodeApi 
 
   constructor (
     readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, bootstrap: Multiaddr[], invalid: readonly Error[],
-    dialDiscovered: boolean
+    dialDiscovered: boolean, own: Libp2pOptions | undefined
   ) {
     super()
     const log = libp2p.logger.forComponent('raft:node')
@@ -163,6 +165,7 @@ class RaftNode extends TypedEventEmitter<RaftNodeEvents> implements RaftNodeApi 
         openConnection: async (target, options) => await libp2p.dial(target as Multiaddr, options),
         getConnections: peer => libp2p.getConnections(peer)
       },
+      resolve: nameResolver({ ...own, log }),
       events: libp2p,
       self: libp2p.peerId,
       clock: systemClock,
