@@ -70,10 +70,16 @@ export interface ClusterStats {
    */
   readonly pendingMerges?: readonly string[] | undefined
   /**
-   * Number of voters that may fail now without stopping all writes. If negative, that many voters are missing for a majority. Absent while
-   * it is unknown, because there is no leader.
+   * Number of voters that may fail now without stopping all writes. If negative, at least that many voters are missing for a majority.
+   * The leader measures it. Without a leader, this member counts the voters that it reaches. Absent while it is unknown: during an
+   * election, and on a node that is no member or has failed.
    */
   readonly faultTolerance?: number | undefined
+  /**
+   * Peer ids of the members that this one cannot reach. The leader lists those that do not respond, and the others those whose node they
+   * have no link to. Absent on a node that is no member or has failed.
+   */
+  readonly unreachable?: readonly string[] | undefined
   /** A decision that a person must make before this node can continue, and how to make it. Absent if there is none. */
   readonly needsDecision?: string | undefined
   /** Whether the group is idle. Its members then send no heartbeats until there is something to do. */

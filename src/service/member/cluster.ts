@@ -2,6 +2,7 @@ import { TypedEventEmitter } from 'main-event'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../bytes.js'
 import { backupStream } from '../../backup/backup.js'
+import { availabilityOf } from './availability.js'
 import { checkLeave, checkReady, memberChanges } from './member-changes.js'
 import { whenReady } from './when-ready.js'
 import { emptyPolicy } from '../access/policy.js'
@@ -14,7 +15,7 @@ import { GatheredWrites } from '../kv/gathered-writes.js'
 import { KvHandle } from '../kv/handle.js'
 import { ownAnswer } from '../kv/own-answer.js'
 import { openSession } from '../kv/session.js'
-import { connectionsTo, emptyStats, toleranceOf, viewMembers, viewStats } from '../protocol/group-view.js'
+import { connectionsTo, emptyStats, viewMembers, viewStats } from '../protocol/group-view.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { NotMemberError } from '../protocol/retry.js'
 import { CronScheduler } from '../../recipes/cron/scheduler.js'
@@ -225,15 +226,15 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   stats (): ClusterStats {
-    const { member: { group, leading, state }, membership, contact, node, atRest, setAside } = this.host
-    const { access, health, peers, provisional, stranded } = membership
+    const { member: { group, state }, membership, contact, node, atRest, setAside } = this.host
+    const { access, peers, provisional, stranded } = membership
     const stats = group === undefined
       ? emptyStats(this.namespace, state)
       : viewStats(group, {
         state, provisional,
         otherGroups: peers.otherGroups.list,
         refused: access.refused,
-        faultTolerance: leading ? toleranceOf(group) : health.faultTolerance,
+        ...availabilityOf(this.host),
         needsDecision: stranded,
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })

@@ -1,10 +1,9 @@
 import { hex } from '../../bytes.js'
 import { LATENCY_BOUNDS } from '../../engine/apply-latency.js'
-import { faultTolerance } from '../../formation/index.js'
 import { incarnationOf, peerIdOf, peerOf } from '../../wire/index.js'
 import type { ClusterState, ClusterStats, Member } from '../api/api.js'
 import type { GroupHandle } from '../../engine/types.js'
-import type { Configuration, MemberId, ProgressView } from '../../raft/types.js'
+import type { Configuration, MemberId } from '../../raft/types.js'
 import type { MemberList } from '../../wire/index.js'
 import type { ConnectionManager } from '@libp2p/interface-internal'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -65,11 +64,11 @@ export function memberList (host: MemberSource, group: GroupHandle): MemberList 
 }
 
 type MemberFacts = Pick<ClusterStats,
-  'state' | 'provisional' | 'otherGroups' | 'refused' | 'faultTolerance' | 'needsDecision' | 'connections'>
+  'state' | 'provisional' | 'otherGroups' | 'refused' | 'faultTolerance' | 'unreachable' | 'needsDecision' | 'connections'>
 
 /** Returns the statistics of a member. `facts`: those that the group itself does not know. */
 export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats {
-  const { state, provisional, otherGroups, refused, faultTolerance, needsDecision, connections } = facts
+  const { state, provisional, otherGroups, refused, faultTolerance, unreachable, needsDecision, connections } = facts
   const status = group.status()
   const stats = group.stats()
   // Without the policy, because clients that may read keys need not know who else may.
@@ -79,7 +78,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     clusterId: hex(group.clusterId),
     state,
     term: status.term,
-    ...(status.leader === undefined ? {} : { leader: peerOf(status.leader) }),
+    ...(status.leader === undefined || state === 'failed' ? {} : { leader: peerOf(status.leader) }),
     commitIndex: status.commit,
     appliedIndex: status.applied,
     lastIndex: status.lastIndex,
@@ -90,6 +89,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     provisional,
     otherGroups,
     ...(faultTolerance === undefined ? {} : { faultTolerance }),
+    ...(unreachable === undefined ? {} : { unreachable }),
     ...(needsDecision === undefined ? {} : { needsDecision }),
     quiesced: status.quiesced,
     logBytes: stats.logBytes,
@@ -119,14 +119,6 @@ export function connectionsTo (
     const open = connections.getConnections(peerIdOf(peer))
     return open.length === 0 ? [] : [[peer, open.find(({ rtt }) => rtt !== undefined)?.rtt ?? null]]
   }))
-}
-
-/** Returns the number of voters that may fail now, as the leader sees it. */
-export function toleranceOf (group: GroupHandle): number {
-  const { configuration, progress, id } = group.status()
-  const isActive = ({ member, recentlyActive }: ProgressView): boolean => recentlyActive || member === id
-  const active = new Set(progress.filter(isActive).map(({ member }) => member))
-  return faultTolerance(configuration.voters, voter => active.has(voter))
 }
 
 /** Returns the statistics of a member whose group has not formed yet. */
