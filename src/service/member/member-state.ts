@@ -144,7 +144,8 @@ export class MemberState {
     const own = this.groupId
     if (own === undefined) throw new NoLeaderError(`${this.namespace} has not formed yet on this node: ask a member`)
     if (Buffer.compare(own, clusterId) === 0) return
-    if (this.isGuest) throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
+    // A node that joins follows a leader before it has the configuration, which says whether this group has replaced the caller's.
+    if (this.isGuest || this.#state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
     throw new ForeignClusterError(`This node is in cluster ${hex(own)} of ${this.namespace}, ` +
       `and the request is for cluster ${hex(clusterId.subarray(0, own.byteLength))}: ` +
       'two groups have this name. To use this group, make a new client; to make one group of the two, see docs/guide/two-groups.md')
