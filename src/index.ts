@@ -59,4 +59,5 @@ export {
 } from './errors.js'
 export { generateEncryptionKey, KeyRing } from './keys/index.js'
 export type { EncryptionKey, KeyRingInit, Secret } from './keys/index.js'
+export { DiskFullError, StoreIOError, StorePermissionError, TooManyOpenFilesError } from './errors.js'
 export type { Outcome } from './errors.js'
