@@ -1,5 +1,6 @@
 import { builtinModules } from 'node:module'
 import { describe, expect, it } from 'vitest'
+import * as deprecated from '../../src/deprecated.js'
 import * as errors from '../../src/errors.js'
 import * as raftmesh from '../../src/index.js'
 
@@ -14,7 +15,8 @@ describe('the names that the package exports', () => {
       for (const exported of Object.keys(await import(specifier) as object)) taken.set(exported, specifier)
     }
     expect(taken.get('once')).toBe('node:events')
-    expect(Object.keys(raftmesh).filter(name => taken.has(name) || name in globalThis)).toEqual([])
+    const recommended = Object.keys(raftmesh).filter(name => !(name in deprecated))
+    expect(recommended.filter(name => taken.has(name) || name in globalThis)).toEqual([])
   })
 
   it('include all errors that it throws', () => {

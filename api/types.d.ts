@@ -1,0 +1,1308 @@
+declare module 'raftmesh' {
+  import type { AddressManager } from '@libp2p/interface-internal';
+  import type { ComponentLogger } from '@libp2p/interface';
+  import type { ConnectionManager } from '@libp2p/interface-internal';
+  import type { ContentRouting } from '@libp2p/interface';
+  import type { Libp2p } from '@libp2p/interface';
+  import type { Libp2pEvents } from '@libp2p/interface';
+  import type { Libp2pOptions } from 'libp2p';
+  import type { Metrics } from '@libp2p/interface';
+  import type { Multiaddr } from '@multiformats/multiaddr';
+  import type { PeerId } from '@libp2p/interface';
+  import type { PeerRouting } from '@libp2p/interface';
+  import type { PeerStore } from '@libp2p/interface';
+  import type { PrivateKey } from '@libp2p/interface';
+  import type { Registrar } from '@libp2p/interface-internal';
+  import type { ServiceMap } from '@libp2p/interface';
+  import type { TypedEventTarget } from '@libp2p/interface';
+  import type { Upgrader } from '@libp2p/interface';
+  type JournaledStore = any;
+  type OrderedDatastore = any;
+  type RootLevel = any;
+  export {};
+  export interface AbortOptions {
+    signal?: AbortSignal | undefined;
+  }
+  export type AdmissionFunction = (claim: {
+    readonly peer: string;
+    readonly voter: boolean;
+    readonly addresses: readonly string[];
+  }, options: {
+    signal: AbortSignal;
+  }) => boolean | Promise<boolean>;
+  export interface AtRest {
+    readonly key?: string | undefined;
+    readonly needs: readonly string[];
+    readonly plain: boolean;
+    readonly rewritten: number;
+  }
+  export class BackupError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface BackupHeader {
+    readonly raftmesh: 'backup';
+    readonly version: number;
+    readonly namespace: string;
+    readonly clusterId: string;
+    readonly revision?: number | undefined;
+    readonly createdAt: string;
+    readonly key?: {
+      readonly id: string;
+      readonly salt: string;
+    } | undefined;
+  }
+  export interface BackupOperations {
+    backup: (options?: AbortOptions) => AsyncIterable<Uint8Array>;
+  }
+  export type BatchOperation = {
+    type: 'set';
+    key: Key;
+    value: Value;
+    lease?: number | undefined;
+  } | {
+    type: 'delete';
+    key: Key;
+  };
+  export class BootstrapError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface BootstrapOptions {
+    timeout?: number | undefined;
+    threshold?: number | undefined;
+    mode?: 'auto' | 'expect' | 'join' | 'force' | 'founders' | undefined;
+    expect?: number | undefined;
+    founders?: Array<PeerId | string> | undefined;
+  }
+  export interface BootstrapStatus {
+    readonly address: string;
+    readonly connected: boolean;
+    readonly failures: number;
+    readonly error?: Error | undefined;
+  }
+  export class BusyError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface ChangeOptions extends AbortOptions {
+    expectedIndex?: number | undefined;
+  }
+  export type Changes<T> = {
+    [K in keyof T]?: T[K] | undefined;
+  };
+  export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, AsyncDisposable {
+    readonly namespace: string;
+    readonly clusterId: string | undefined;
+    apply: (command: Uint8Array, options?: AbortOptions) => Promise<{
+      index: number;
+      result: Uint8Array;
+    }>;
+    session: (options?: SessionOptions) => Promise<Session>;
+    barrier: (options?: AbortOptions) => Promise<number>;
+    members: (options?: AbortOptions) => Promise<RemoteMembers>;
+    stats: (options?: AbortOptions & {
+      member?: PeerId | string | undefined;
+    }) => Promise<ClusterStats>;
+    policy: (options?: AbortOptions) => Promise<GroupPolicy>;
+    leave: (member: PeerId | string, options?: LeaveOptions) => Promise<void>;
+    ready: (options?: ReadyOptions & {
+      member?: PeerId | string | undefined;
+    }) => Promise<void>;
+    joinVoter: (options?: AbortOptions & {
+      incarnation?: string | undefined;
+    }) => Promise<void>;
+    exchangePeers: (options?: AbortOptions) => Promise<Array<{
+      peer: PeerId;
+      addresses: Multiaddr[];
+    }>>;
+    peers: () => PeerId[];
+    close: () => Promise<void>;
+  }
+  export interface ClientOptions {
+    encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
+    peers?: Array<PeerId | Multiaddr> | undefined;
+    trust?: 'named' | 'any' | undefined;
+    timeouts?: {
+      request?: number | undefined;
+      attempt?: number | undefined;
+    } | undefined;
+    operatorToken?: string | undefined;
+  }
+  export interface Clock {
+    now: () => number;
+    wall: () => number;
+    setTimer: (ms: number, fire: () => void) => Timer;
+    setImmediate: (fire: () => void) => Timer;
+  }
+  export class ClosedError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface Cluster extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, AsyncDisposable, TypedEventTarget<ClusterEvents> {
+    readonly namespace: string;
+    readonly clusterId: string | undefined;
+    readonly isEncrypted: boolean;
+    apply: (command: Uint8Array, options?: WriteOptions) => Promise<{
+      index: number;
+      result: Uint8Array;
+    }>;
+    session: (options?: SessionOptions) => Promise<Session>;
+    barrier: (options?: AbortOptions) => Promise<number>;
+    isLeader: () => boolean;
+    leader: () => PeerId | undefined;
+    state: () => ClusterState;
+    waitForLeader: (options?: AbortOptions) => Promise<PeerId>;
+    members: () => Member[];
+    joinVoter: (options?: AbortOptions) => Promise<void>;
+    leave: (options?: LeaveOptions) => Promise<void>;
+    ready: (options?: ReadyOptions) => Promise<void>;
+    policy: () => GroupPolicy;
+    stats: () => ClusterStats;
+    dropSetAside: (incarnation?: string) => Promise<void>;
+    close: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface ClusterEvents {
+    'leader': CustomEvent<{
+      leader?: PeerId | undefined;
+      term: number;
+    }>;
+    'members': CustomEvent<{
+      members: Member[];
+      index: number;
+    }>;
+    'state': CustomEvent<{
+      state: ClusterState;
+      previous: ClusterState;
+    }>;
+    'formation': CustomEvent<{
+      phase: string;
+      detail: string;
+      elapsedMs: number;
+    }>;
+    'split': CustomEvent<{
+      clusterId: string;
+      otherGroups: readonly OtherGroup[];
+    }>;
+    'failed': CustomEvent<Error>;
+  }
+  export type ClusterState = 'forming' | 'joining' | 'follower' | 'candidate' | 'leader' | 'removed' | 'failed' | 'closed';
+  export interface ClusterStats {
+    readonly namespace: string;
+    readonly clusterId: string;
+    readonly state: ClusterState;
+    readonly term: number;
+    readonly leader?: string | undefined;
+    readonly servedThrough?: string | undefined;
+    readonly commitIndex: number;
+    readonly appliedIndex: number;
+    readonly lastIndex: number;
+    readonly firstIndex: number;
+    readonly storedIndex: number;
+    readonly configuration: Configuration;
+    readonly configurationIndex: number;
+    readonly provisional: boolean;
+    readonly otherGroups: readonly OtherGroup[];
+    readonly pendingMerges?: readonly string[] | undefined;
+    readonly faultTolerance?: number | undefined;
+    readonly needsDecision?: string | undefined;
+    readonly quiesced: boolean;
+    readonly logBytes: number;
+    readonly proposals: number;
+    readonly applyLatency: LatencyStats;
+    readonly reads: number;
+    readonly elections: number;
+    readonly leaderChanges: number;
+    readonly snapshotsTaken: number;
+    readonly snapshotsInstalled: number;
+    readonly refused: number;
+    readonly strangers: number;
+    readonly atRest?: AtRest | undefined;
+    readonly setAside?: readonly SetAside[] | undefined;
+    readonly progress: ReadonlyArray<{
+      peer: string;
+      match: number;
+      state: string;
+      active: boolean;
+    }>;
+    readonly connections: Readonly<Record<string, number | null>>;
+  }
+  export interface Command {
+    readonly index: number;
+    readonly term: number;
+    readonly time: number;
+    readonly data: Uint8Array;
+  }
+  export interface CommandServerStats {
+    readonly streams: number;
+    readonly inflight: number;
+    readonly requests: number;
+    readonly busy: number;
+    readonly malformed: number;
+    readonly refused: number;
+    readonly sealRefused: number;
+    readonly sealBroken: number;
+  }
+  class CommandSession {
+    readonly id: number;
+    apply(command: Uint8Array, options?: SessionCommandOptions): Promise<Uint8Array>;
+  }
+  export type { CommandSession };
+  export interface CommandTarget {
+    apply: (command: Uint8Array, options?: AbortOptions) => Promise<{
+      index: number;
+      result: Uint8Array;
+    }>;
+  }
+  export class CompactedError extends RaftMeshError {
+    readonly compacted?: number | undefined;
+    static readonly name: string;
+    constructor(message: string, compacted?: number | undefined, options?: ErrorOptions);
+  }
+  export interface Comparison {
+    key: Key;
+    exists?: boolean | undefined;
+    version?: Condition | undefined;
+    createRevision?: Condition | undefined;
+    modRevision?: Condition | undefined;
+    lease?: Condition | undefined;
+    value?: Value | undefined;
+  }
+  export type Complete<T> = {
+    [K in keyof T]-?: Exclude<T[K], undefined>;
+  };
+  export type Condition = number | {
+    is?: number;
+    not?: number;
+    above?: number;
+    below?: number;
+  };
+  class Config {
+    readonly project: string;
+    create(key: string, value: Value, options?: ConfigWriteOptions): Promise<ConfigWritten>;
+    update(key: string, value: Value, changing: ConfigUpdateOptions): Promise<ConfigWritten>;
+    delete(key: string, deleting?: ConfigDeleteOptions): Promise<ConfigWritten>;
+    batch(changes: readonly ConfigChange[], options?: WriteOptions): Promise<ConfigWritten[]>;
+    get(key: string, options?: ReadOptions): Promise<ConfigEntry | undefined>;
+    list({ prefix, ...options }?: {
+      prefix?: string | undefined;
+    } & ReadOptions): Promise<ConfigList>;
+    history(key: string, { limit, ...options }?: {
+      limit?: number | undefined;
+    } & ReadOptions): Promise<ConfigVersion[]>;
+    getVersion(key: string, version: number, options?: ReadOptions): Promise<ConfigVersion>;
+    watch(options?: ConfigWatchOptions): Promise<AsyncIterableIterator<ConfigEvent>>;
+  }
+  export type { Config };
+  export type ConfigChange = {
+    key: string;
+    metadata?: ConfigMetadata | undefined;
+  } & ({
+    type: 'create';
+    value: Value;
+  } | {
+    type: 'update';
+    value: Value;
+    expectedVersion: number;
+  } | {
+    type: 'delete';
+    expectedVersion?: number | undefined;
+  });
+  export interface ConfigDeleteOptions extends ConfigWriteOptions {
+    expectedVersion?: number | undefined;
+  }
+  export interface ConfigEntry {
+    readonly key: string;
+    readonly value: Uint8Array;
+    readonly version: number;
+    readonly revision: number;
+    readonly metadata: ConfigMetadata;
+  }
+  export type ConfigEvent = ({
+    readonly type: 'set';
+  } & ConfigEntry) | ({
+    readonly type: 'delete';
+  } & Omit<ConfigEntry, 'value'>);
+  export interface ConfigList {
+    readonly entries: readonly ConfigEntry[];
+    readonly revision: number;
+  }
+  export type ConfigMetadata = Readonly<Record<string, string>>;
+  export interface ConfigOptions {
+    history?: number | undefined;
+  }
+  export interface ConfigUpdateOptions extends ConfigWriteOptions {
+    expectedVersion: number;
+  }
+  export interface ConfigVersion {
+    readonly version: number;
+    readonly revision: number;
+    readonly value: Uint8Array | undefined;
+    readonly metadata: ConfigMetadata;
+  }
+  export interface ConfigWatchOptions extends AbortOptions {
+    prefix?: string | undefined;
+    revision?: number | undefined;
+  }
+  export interface ConfigWriteOptions extends WriteOptions {
+    metadata?: ConfigMetadata | undefined;
+  }
+  export interface ConfigWritten {
+    readonly version: number;
+    readonly revision: number;
+  }
+  export interface Configuration {
+    readonly voters: readonly MemberId[];
+    readonly outgoing: readonly MemberId[];
+    readonly learners: readonly MemberId[];
+    readonly learnersNext: readonly MemberId[];
+    readonly policy?: string | undefined;
+  }
+  export class ConflictError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export type Consistency = 'linearizable' | 'lease' | 'bounded' | 'stale';
+  export interface ConsumeOptions extends AbortOptions {
+    concurrency?: number | undefined;
+    visibility?: number | undefined;
+    backoff?: number | undefined;
+  }
+  export interface CreateNodeOptions extends AbortOptions {
+    dataDir?: string | undefined;
+    listen?: Array<string | Multiaddr> | undefined;
+    announce?: Array<string | Multiaddr> | undefined;
+    bootstrap?: Array<string | Multiaddr> | undefined;
+    privateKey?: PrivateKey | undefined;
+    mdns?: boolean | undefined;
+    advertise?: number | undefined;
+    balanceLeaders?: boolean | undefined;
+    operatorToken?: string | undefined;
+    limits?: NodeLimitOptions | undefined;
+    libp2p?: Libp2pOptions | undefined;
+  }
+  export interface CronAddOptions extends AbortOptions {
+    readonly ifExists?: 'update' | 'keep' | undefined;
+  }
+  export interface CronApi {
+    add: (job: NewJob, options?: CronAddOptions) => Promise<Job>;
+    update: (name: string, changes: Changes<JobOptions>, options?: CronUpdateOptions) => Promise<Job>;
+    remove: (name: string, options?: CronUpdateOptions) => Promise<void>;
+    get: (name: string, options?: AbortOptions) => Promise<Job | undefined>;
+    list: (options?: AbortOptions) => Promise<Job[]>;
+    history: (name: string, options?: CronHistoryOptions) => Promise<Run[]>;
+    pause: (name: string, options?: CronUpdateOptions) => Promise<Job>;
+    resume: (name: string, options?: CronUpdateOptions) => Promise<Job>;
+    run: (name: string, handler: RunHandler, options?: RunOptions) => Promise<Subscription>;
+  }
+  export interface CronHistoryOptions extends AbortOptions {
+    readonly limit?: number | undefined;
+  }
+  export interface CronUpdateOptions extends AbortOptions {
+    readonly version?: number | undefined;
+  }
+  export interface DeadLetters {
+    list: (options?: PeekOptions) => Promise<QueueEntry[]>;
+    redrive: (options?: {
+      limit?: number | undefined;
+    } & WriteOptions) => Promise<number>;
+    remove: (sequences: readonly number[], options?: WriteOptions) => Promise<number>;
+  }
+  export interface DeleteOptions extends WriteOptions {
+    version?: number | undefined;
+  }
+  export interface DeleteRangeOptions extends WriteOptions, KeyRange {
+    limit?: number | undefined;
+  }
+  export interface Deleted extends Written {
+    readonly deleted: number;
+  }
+  export type Delivery = 'at-most-once' | 'at-least-once';
+  export interface DoubleBarrier {
+    readonly name: string;
+    readonly count: number;
+    enter: (options?: LeaseOptions) => Promise<AbortSignal>;
+    leave: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface Election {
+    readonly name: string;
+    campaign: (value: Value, options?: TurnOptions) => Promise<Leadership>;
+    leader: (options?: AbortOptions) => Promise<Leader | undefined>;
+    observe: (options?: AbortOptions) => AsyncIterableIterator<Leader | undefined>;
+  }
+  class EncryptionKey {
+    readonly id: string;
+    readonly idBytes: Uint8Array;
+    derive(use: string, salt: Uint8Array, context?: ReadonlyArray<string | Uint8Array>): Uint8Array;
+  }
+  export type { EncryptionKey };
+  export class EncryptionKeyError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface EntryPoint {
+    readonly address: string;
+    readonly peer?: string | undefined;
+    readonly tried: boolean;
+  }
+  class EventLog {
+    readonly name: string;
+    append(event: Value, options?: WriteOptions): Promise<{
+      index: number;
+    }>;
+    read(options?: EventReadOptions): Promise<LogEvent[]>;
+    lastIndex(options?: AbortOptions): Promise<number>;
+    count(options?: ReadOptions): Promise<number>;
+    follow(options?: FollowOptions): AsyncIterableIterator<LogEvent>;
+    trim(before: number, options?: AbortOptions): Promise<void>;
+    emit(event: Value, options?: AbortOptions): Promise<number>;
+    listen(options?: FollowOptions): Promise<Listening>;
+  }
+  export type { EventLog };
+  export interface EventLogOptions {
+    retain?: number | undefined;
+  }
+  export interface EventReadOptions extends AbortOptions {
+    after?: number | undefined;
+    limit?: number | undefined;
+  }
+  export class ExactlyOnce implements StateMachine {
+    readonly reset?: (() => Promise<void>) | undefined;
+    constructor(machine: StateMachine, { sessions, answers }?: ExactlyOnceOptions);
+    apply(commands: readonly Command[]): Promise<Uint8Array[]>;
+    snapshot(): AsyncIterable<Uint8Array>;
+    restore(source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void>;
+    close(): Promise<void>;
+  }
+  export interface ExactlyOnceOptions {
+    sessions?: number | undefined;
+    answers?: number | undefined;
+  }
+  export interface FollowOptions extends AbortOptions {
+    after?: number | undefined;
+  }
+  export class ForeignClusterError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class FormationError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class GroupFailedError extends RaftMeshError {
+    static readonly name: string;
+    readonly outcome: 'unknown';
+  }
+  export interface GroupPolicy {
+    readonly admission?: 'allow-list' | undefined;
+    readonly authorized: readonly string[];
+    readonly roles: ReadonlyArray<{
+      readonly peer: string;
+      readonly prefix: Uint8Array;
+      readonly role: Role;
+    }>;
+    readonly removed?: readonly string[] | undefined;
+  }
+  export interface Held extends AsyncDisposable {
+    readonly name: string;
+    readonly key: Uint8Array;
+    readonly token: number;
+    readonly signal: AbortSignal;
+    fence: () => Comparison;
+  }
+  export interface HistoryOptions {
+    revisions?: number | undefined;
+    age?: number | undefined;
+    bytes?: number | undefined;
+  }
+  export interface ImportOptions extends AbortOptions {
+    readonly onProgress?: ((written: number) => void) | undefined;
+  }
+  export interface ImportedEntry {
+    readonly key: string | Uint8Array;
+    readonly value: Value;
+  }
+  export class InvalidArgumentError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class InvalidNamespaceError extends InvalidArgumentError {
+    static readonly name: string;
+  }
+  export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'retries' | 'data' | 'timeout'>> {
+    readonly name: string;
+    readonly schedule: string | {
+      readonly every: number;
+    } | {
+      readonly at: Date;
+    };
+    readonly retries: Complete<Retries>;
+    readonly data: Uint8Array;
+    readonly timeout?: number | undefined;
+    readonly version: number;
+    readonly decidedUpTo: Date;
+    readonly next: Date | undefined;
+    readonly skipped: number;
+    readonly skips: readonly Skip[];
+  }
+  export interface JobOptions {
+    readonly schedule: Schedule;
+    readonly timeZone?: string | undefined;
+    readonly delivery: Delivery;
+    readonly missed?: Missed | undefined;
+    readonly grace?: number | undefined;
+    readonly overlap?: Overlap | undefined;
+    readonly retries?: Retries | undefined;
+    readonly data?: Value | undefined;
+    readonly history?: number | undefined;
+    readonly paused?: boolean | undefined;
+    readonly timeout?: number | undefined;
+  }
+  export interface JoinOptions extends AbortOptions {
+    bootstrap?: BootstrapOptions | undefined;
+    preset?: Preset | undefined;
+    timeouts?: TimeoutOptions | undefined;
+    snapshots?: SnapshotOptions | undefined;
+    limits?: LimitOptions | undefined;
+    history?: HistoryOptions | undefined;
+    machine?: StateMachine | undefined;
+    role?: 'voter' | 'learner' | undefined;
+    maxVoters?: number | undefined;
+    replaceAfter?: number | undefined;
+    removeAfter?: number | undefined;
+    leaseReads?: boolean | undefined;
+    encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
+    admission?: 'open' | 'key' | 'allow-list' | AdmissionFunction | undefined;
+    encryptAtRest?: boolean | undefined;
+    clusterId?: string | undefined;
+    onSplit?: OnSplit | undefined;
+  }
+  export type Key = string | Uint8Array;
+  export interface KeyRange {
+    key?: Key | undefined;
+    prefix?: Key | undefined;
+    from?: Key | undefined;
+    to?: Key | undefined;
+  }
+  export class KeyRing {
+    constructor(init: Secret | KeyRingInit);
+    get current(): EncryptionKey;
+    get keys(): EncryptionKey[];
+    get ids(): string;
+    get(id: string): EncryptionKey | undefined;
+    add(secret: Secret): string;
+    use(id: string): void;
+    drop(id: string): void;
+    onChange(listener: () => void): () => void;
+  }
+  export interface KeyRingInit {
+    readonly keys: readonly Secret[];
+    readonly current?: string | undefined;
+  }
+  export interface KeyValue {
+    readonly namespace: string;
+    set: (key: Key, value: Value, options?: SetOptions) => Promise<Written>;
+    setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>;
+    get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>;
+    getText: (key: Key, options?: ReadOptions) => Promise<string | undefined>;
+    getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>;
+    read: (key: Key, options?: ReadOptions) => Promise<ReadResult>;
+    delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>;
+    deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>;
+    keys: (options?: KeysOptions) => Promise<string[]>;
+    scan: (options?: ScanOptions) => Promise<Page>;
+    rows: (options?: ScanOptions) => AsyncIterableIterator<Row>;
+    batch: (operations: readonly BatchOperation[], options?: WriteOptions) => Promise<Written>;
+    txn: (txn: Txn, options?: WriteOptions) => Promise<TxnResult>;
+    watch: (options?: WatchOptions) => Promise<Watch>;
+    compact: (revision: number, options?: WriteOptions) => Promise<Written>;
+    lease: (options?: LeaseOptions) => Promise<Lease>;
+    readonly leases: LeaseOperations;
+    publish: (topic: string, data: Value, options?: AbortOptions) => Promise<number>;
+    subscribe: (topic: string, options?: AbortOptions) => Promise<LiveSubscription>;
+  }
+  export interface KeysOptions extends ReadOptions {
+    prefix?: Key | undefined;
+    after?: Key | undefined;
+    limit?: number | undefined;
+  }
+  export interface LatencyStats {
+    readonly counts: readonly number[];
+    readonly sum: number;
+  }
+  export interface Leader {
+    readonly value: Uint8Array;
+    readonly token: number;
+  }
+  export interface Leadership extends Held {
+    proclaim: (value: Value, options?: AbortOptions) => Promise<void>;
+    resign: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface Lease extends AsyncDisposable {
+    readonly id: number;
+    readonly ttl: number;
+    readonly signal: AbortSignal;
+    remaining: () => number;
+    revoke: (options?: AbortOptions) => Promise<void>;
+  }
+  export class LeaseLostError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class LeaseNotFoundError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface LeaseOperations {
+    grant: (options?: LeaseOptions) => Promise<{
+      id: number;
+      ttl: number;
+    }>;
+    keepAlive: (id: number, options?: AbortOptions) => Promise<{
+      ttl: number;
+    }>;
+    revoke: (id: number, options?: AbortOptions) => Promise<void>;
+    timeToLive: (id: number, options?: AbortOptions) => Promise<LeaseStatus>;
+    list: (options?: AbortOptions) => Promise<Array<{
+      id: number;
+      ttl: number;
+    }>>;
+  }
+  export interface LeaseOptions extends AbortOptions {
+    ttl?: number | undefined;
+  }
+  export interface LeaseStatus {
+    readonly id: number;
+    readonly ttl: number;
+    readonly remaining: number;
+    readonly keys: readonly Uint8Array[];
+  }
+  export interface LeaveOptions extends AbortOptions {
+    timeout?: number | undefined;
+    force?: boolean | undefined;
+  }
+  export interface LimitOptions {
+    key?: number | undefined;
+    value?: number | undefined;
+    command?: number | undefined;
+    batch?: number | undefined;
+    uncommitted?: number | undefined;
+    append?: number | undefined;
+  }
+  export interface LinkCounters {
+    sends: number;
+    framesOut: number;
+    bytesOut: number;
+    framesIn: number;
+    bytesIn: number;
+    messagesIn: number;
+    messagesOut: number;
+    droppedNoLink: number;
+    droppedFull: number;
+    unencodable: number;
+    unknownKinds: number;
+    malformed: number;
+    sealedOut: number;
+    sealedIn: number;
+    sealRefused: number;
+    sealBroken: number;
+    droppedUnsealed: number;
+    refusalsOut: number;
+    refusalsIn: number;
+    lanesOpened: number;
+    lanesLost: number;
+    dials: number;
+    dialFailures: number;
+    silences: number;
+    abandoned: number;
+    snapshotsOut: number;
+    snapshotsIn: number;
+  }
+  export interface LinkStats extends LinkCounters {
+    readonly links: number;
+    readonly up: number;
+    readonly queuedBytes: number;
+  }
+  class Listening implements AsyncIterableIterator<LogMessage> {
+    get missed(): number;
+    next(): Promise<IteratorResult<LogMessage, void>>;
+    return(): Promise<IteratorResult<LogMessage, void>>;
+    [Symbol.asyncIterator](): this;
+  }
+  export type { Listening };
+  export interface LiveEvent {
+    readonly topic: string;
+    readonly data: Uint8Array;
+    readonly publisher: string;
+  }
+  export interface LiveSubscription extends AsyncIterableIterator<LiveEvent>, AsyncDisposable {
+    readonly missed: number;
+  }
+  export interface Lock extends Held {
+    release: (options?: AbortOptions) => Promise<void>;
+  }
+  export class LockLostError extends LeaseLostError {
+    static readonly name: string;
+  }
+  export type LockOptions = TurnOptions;
+  export interface LogEvent {
+    readonly index: number;
+    readonly value: Uint8Array;
+  }
+  export type LogMessage = ({
+    readonly kind: 'appended';
+  } & LogEvent) | {
+    readonly kind: 'emitted';
+    readonly value: Uint8Array;
+    readonly publisher: string;
+  };
+  export class MalformedFrameError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface Member {
+    readonly peer: PeerId;
+    readonly incarnation: string;
+    readonly voter: boolean;
+    readonly leader: boolean;
+    readonly self: boolean;
+    readonly addresses: Multiaddr[];
+  }
+  export interface MemberChangeOptions extends ChangeOptions {
+    force?: boolean | undefined;
+  }
+  export type MemberId = string;
+  export interface MemberOperations {
+    addVoter: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<void>;
+    addLearner: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<void>;
+    promote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
+    demote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
+    replace: (old: PeerId | string, successor: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
+    removeServer: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
+    transferLeadership: (to?: PeerId | string, options?: AbortOptions) => Promise<void>;
+  }
+  export class MembershipError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export type Missed = 'skip' | 'once' | 'all';
+  export interface NamedBarrier {
+    readonly name: string;
+    hold: (options?: AbortOptions) => Promise<void>;
+    release: (options?: AbortOptions) => Promise<void>;
+    wait: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface NewJob extends JobOptions {
+    readonly name: string;
+  }
+  export class NoLeaderError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface NodeLimitOptions {
+    frameBytes?: number | undefined;
+    partialBytes?: number | undefined;
+    streams?: number | undefined;
+    requests?: number | undefined;
+    requestBytes?: number | undefined;
+    controlQueueBytes?: number | undefined;
+    logQueueBytes?: number | undefined;
+    snapshots?: number | undefined;
+    joins?: number | undefined;
+    watches?: number | undefined;
+    scans?: number | undefined;
+  }
+  export interface NodeStats {
+    readonly commands: CommandServerStats;
+    readonly links: LinkStats;
+    readonly used: {
+      readonly partialBytes: number;
+      readonly partialEvicted: number;
+      readonly streams: number;
+      readonly requests: number;
+      readonly queuedBytes: number;
+      readonly joinsRefused: number;
+      readonly watches: number;
+      readonly watchesRefused: number;
+      readonly scans: number;
+      readonly scansRefused: number;
+    };
+  }
+  class NodeStore implements AsyncDisposable {
+    readonly dataDir: string;
+    readonly level: RootLevel;
+    readonly datastore: OrderedDatastore;
+    readonly store: JournaledStore;
+    static open(dataDir: string, options?: NodeStoreOptions, { keepFormat }?: {
+      keepFormat?: boolean | undefined;
+    }): Promise<NodeStore>;
+    peerId(): Promise<string | undefined>;
+    bindPeerId(peerId: string): Promise<void>;
+    close(): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+  }
+  export type { NodeStore };
+  export interface NodeStoreOptions {
+    readonly peerId?: string | undefined;
+    readonly signal?: AbortSignal | undefined;
+  }
+  export class NotAuthorizedError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class NotFoundError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class NotLeaderError extends RaftMeshError {
+    readonly leader?: string | undefined;
+    static readonly name: string;
+    constructor(message: string, leader?: string | undefined, options?: ErrorOptions);
+  }
+  export type OnSplit = 'keep-both' | 'winner' | 'last-writer' | SplitFunction;
+  export interface OtherGroup {
+    readonly clusterId: string;
+    readonly peers: readonly string[];
+  }
+  export type Outcome = 'refused' | 'unknown';
+  export type Overlap = 'skip' | 'queue' | 'allow';
+  export interface Page {
+    readonly rows: readonly Row[];
+    readonly revision: number;
+    readonly age: number;
+    readonly next: Uint8Array | undefined;
+  }
+  export interface PeekOptions extends AbortOptions {
+    limit?: number | undefined;
+    after?: number | undefined;
+  }
+  export interface Permit extends Held {
+    release: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface PolicyOperations {
+    authorize: (peer: PeerId | string, options?: ChangeOptions) => Promise<void>;
+    deauthorize: (peer: PeerId | string, options?: ChangeOptions) => Promise<void>;
+    setRole: (peer: PeerId | string, role: Role | 'default', options?: RoleOptions) => Promise<void>;
+    cancelMerge: (clusterId: string, options?: ChangeOptions) => Promise<void>;
+  }
+  export interface PopOptions extends AbortOptions {
+    visibility?: number | undefined;
+    wait?: number | undefined;
+    limit?: number | undefined;
+  }
+  export type Preset = 'local' | 'regional' | 'global';
+  export class ProtocolVersionError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface PushOptions extends WriteOptions {
+    id?: string | undefined;
+  }
+  export interface Pushed {
+    readonly sequence: number;
+    readonly fresh: boolean;
+  }
+  class Queue {
+    readonly name: string;
+    readonly deadLetters: DeadLetters;
+    readonly taken: TakenItems;
+    push(value: Value, { id, ...options }?: PushOptions): Promise<Pushed>;
+    pop(options?: PopOptions): Promise<QueueItem[]>;
+    consume(handler: (item: QueueItem) => unknown, options?: ConsumeOptions): Promise<void>;
+    peek(options?: PeekOptions): Promise<QueueEntry[]>;
+    length(options?: AbortOptions): Promise<QueueLength>;
+    settings(options?: AbortOptions): Promise<QueueSettings>;
+    configure(settings: Changes<QueueSettings>, options?: WriteOptions): Promise<void>;
+  }
+  export type { Queue };
+  export interface QueueEntry {
+    readonly sequence: number;
+    readonly id: string | undefined;
+    readonly value: Uint8Array;
+    readonly attempts: number;
+  }
+  export interface QueueItem extends QueueEntry {
+    readonly token: number;
+    readonly signal: AbortSignal;
+    ack: (options?: AbortOptions) => Promise<void>;
+    extend: (options?: AbortOptions) => Promise<void>;
+    release: (options?: ReleaseOptions) => Promise<void>;
+  }
+  export interface QueueLength {
+    readonly ready: number;
+    readonly taken: number;
+    readonly dead: number;
+  }
+  export interface QueueSettings {
+    readonly maxAttempts: number;
+    readonly maxLength: number;
+    readonly dedupe: number;
+  }
+  export interface Raft {
+    join: (namespace: string, options?: JoinOptions) => Promise<Cluster>;
+    client: (namespace: string, options?: ClientOptions) => Client;
+    leaveAll: (options?: LeaveOptions) => Promise<void>;
+    namespaces: () => string[];
+    joined: (namespace: string) => Cluster | undefined;
+    clientFor: (principal: PeerId | string, namespace: string) => Client;
+    stats: () => NodeStats;
+  }
+  export interface RaftComponents {
+    readonly peerId: PeerId;
+    readonly privateKey: PrivateKey;
+    readonly registrar: Registrar;
+    readonly connectionManager: ConnectionManager;
+    readonly upgrader: Pick<Upgrader, 'getStreamMuxers'>;
+    readonly addressManager: AddressManager;
+    readonly peerStore: PeerStore;
+    readonly contentRouting: ContentRouting;
+    readonly peerRouting: PeerRouting;
+    readonly events: TypedEventTarget<Libp2pEvents>;
+    readonly logger: ComponentLogger;
+    readonly metrics?: Metrics | undefined;
+  }
+  export interface RaftInit {
+    limits?: NodeLimitOptions | undefined;
+    dataDir?: string | undefined;
+    store?: NodeStore | undefined;
+    advertise?: number | undefined;
+    balanceLeaders?: boolean | undefined;
+    entryPoints?: (() => readonly EntryPoint[]) | undefined;
+    operatorToken?: string | undefined;
+  }
+  export class RaftMeshError extends Error {
+    static readonly name: string;
+    readonly outcome: Outcome;
+    constructor(message: string, options?: ErrorOptions);
+  }
+  export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
+    readonly libp2p: Libp2p<ServiceMap & {
+      raft: Raft;
+    }>;
+    readonly raft: Raft;
+    readonly peerId: PeerId;
+    addresses: () => Multiaddr[];
+    bootstrap: () => BootstrapStatus[];
+    join: Raft['join'];
+    client: Raft['client'];
+    stop: (options?: {
+      leave?: boolean | undefined;
+    }) => Promise<void>;
+  }
+  export interface RaftNodeEvents {
+    'bootstrap': CustomEvent<BootstrapStatus>;
+  }
+  export interface ReadOptions extends AbortOptions {
+    consistency?: Consistency | undefined;
+    maxAge?: number | undefined;
+  }
+  export interface ReadResult {
+    readonly row: Row | undefined;
+    readonly revision: number;
+    readonly age: number;
+  }
+  export interface ReadyOptions extends AbortOptions {
+    timeout?: number | undefined;
+  }
+  export interface Recipes {
+    lock: (name: string, options?: LockOptions) => Promise<Lock>;
+    tryLock: (name: string, options?: LeaseOptions) => Promise<Lock | undefined>;
+    semaphore: (name: string, permits: number) => Semaphore;
+    election: (name: string) => Election;
+    namedBarrier: (name: string) => NamedBarrier;
+    doubleBarrier: (name: string, count: number) => DoubleBarrier;
+    queue: (name: string) => Queue;
+    config: (project: string, options?: ConfigOptions) => Config;
+    eventLog: (name: string, options?: EventLogOptions) => EventLog;
+    readonly cron: CronApi;
+  }
+  export interface ReleaseOptions extends AbortOptions {
+    untried?: boolean | undefined;
+  }
+  export interface RemoteMembers {
+    readonly clusterId: string;
+    readonly leader?: PeerId | undefined;
+    readonly term: number;
+    readonly configurationIndex: number;
+    readonly provisional: boolean;
+    readonly members: ReadonlyArray<{
+      peer: PeerId;
+      incarnation: string;
+      voter: boolean;
+      addresses: Multiaddr[];
+    }>;
+  }
+  export class RemovedError extends MembershipError {
+    static readonly name: string;
+  }
+  export interface RestoreOptions extends AbortOptions {
+    readonly dataDir: string;
+    readonly namespace: string;
+    readonly encryptionKey?: JoinOptions['encryptionKey'];
+  }
+  export interface Restored {
+    readonly clusterId: string;
+    readonly header: BackupHeader;
+  }
+  export interface Retries {
+    readonly max?: number | undefined;
+    readonly backoff?: number | undefined;
+    readonly maxBackoff?: number | undefined;
+  }
+  export type Role = 'none' | 'read' | 'write' | 'admin';
+  export interface RoleOptions extends ChangeOptions {
+    prefix?: Key | undefined;
+  }
+  export interface Row {
+    readonly key: Uint8Array;
+    readonly value: Uint8Array;
+    readonly createRevision: number;
+    readonly modRevision: number;
+    readonly version: number;
+    readonly lease: number;
+  }
+  export interface Run {
+    readonly job: string;
+    readonly tick: Date;
+    readonly state: RunState;
+    readonly attempt: number;
+    readonly worker: number | undefined;
+    readonly claimedAt: Date | undefined;
+    readonly startedAt: Date | undefined;
+    readonly endedAt: Date | undefined;
+    readonly error: string | undefined;
+  }
+  export interface RunContext {
+    readonly job: string;
+    readonly tick: Date;
+    readonly attempt: number;
+    readonly token: number;
+    readonly data: Uint8Array;
+    readonly signal: AbortSignal;
+  }
+  export type RunHandler = (run: RunContext) => unknown;
+  export interface RunOptions extends LeaseOptions {
+    readonly concurrency?: number | undefined;
+  }
+  export type RunState = 'waiting' | 'claimed' | 'running' | 'done' | 'failed' | 'lost';
+  export interface ScanOptions extends ReadOptions, KeyRange {
+    after?: Key | undefined;
+    limit?: number | undefined;
+    keysOnly?: boolean | undefined;
+    reverse?: boolean | undefined;
+  }
+  export type Schedule = string | {
+    readonly every: number;
+  } | {
+    readonly at: Date | number;
+  };
+  export type Secret = Uint8Array | string;
+  export interface Semaphore {
+    readonly name: string;
+    readonly permits: number;
+    acquire: (options?: TurnOptions) => Promise<Permit>;
+    tryAcquire: (options?: LeaseOptions) => Promise<Permit | undefined>;
+  }
+  export interface Session extends KeyValue, Pick<Recipes, 'config' | 'eventLog'>, AsyncDisposable {
+    readonly id: number;
+    readonly signal: AbortSignal;
+    close: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface SessionCommandOptions extends AbortOptions {
+    timeout?: number | undefined;
+  }
+  export class SessionExpiredError extends RaftMeshError {
+    readonly outcome: Outcome;
+    static readonly name: string;
+    constructor(message: string, outcome?: Outcome, options?: ErrorOptions);
+  }
+  export interface SessionOptions extends AbortOptions {
+    ttl?: number | undefined;
+  }
+  export interface SetAside {
+    readonly clusterId: string;
+    readonly incarnation: string;
+    readonly at: number;
+    readonly reason: string;
+  }
+  export interface SetOptions extends WriteOptions {
+    version?: number | undefined;
+    lease?: number | undefined;
+  }
+  export interface Skip {
+    readonly reason: SkipReason;
+    readonly from: Date;
+    readonly to: Date;
+    readonly count: number | undefined;
+  }
+  export type SkipReason = 'busy' | 'full' | 'late' | 'missed';
+  export interface SnapshotMeta {
+    readonly index: number;
+    readonly term: number;
+    readonly time: number;
+    readonly configuration: Configuration;
+    readonly configurationIndex: number;
+  }
+  export interface SnapshotOptions {
+    interval?: number | undefined;
+    threshold?: number | undefined;
+    trailing?: number | undefined;
+    retain?: number | undefined;
+  }
+  export interface SplitConflict {
+    readonly key: Uint8Array;
+    readonly own: Uint8Array;
+    readonly other: Uint8Array;
+  }
+  export type SplitFunction = (conflict: SplitConflict) => Uint8Array | undefined | Promise<Uint8Array | undefined>;
+  export interface StateMachine {
+    apply: (commands: readonly Command[]) => Uint8Array[] | Promise<Uint8Array[]>;
+    snapshot: () => AsyncIterable<Uint8Array>;
+    restore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<void>;
+    appliedIndex?: (() => Promise<number>) | undefined;
+    reset?: (() => Promise<void>) | undefined;
+    close?: (() => Promise<void>) | undefined;
+  }
+  export class StoreCorruptError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class StoreIdentityError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class StoreInUseError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class StorePoisonedError extends RaftMeshError {
+    static readonly name: string;
+    readonly outcome: 'unknown';
+  }
+  export interface Subscription extends AsyncDisposable {
+    close: () => Promise<void>;
+    readonly closed: Promise<void>;
+  }
+  export interface TakenItems {
+    ack: (token: number, sequences: readonly number[], options?: WriteOptions) => Promise<number>;
+    release: (token: number, sequences: readonly number[], options?: {
+      untried?: boolean | undefined;
+    } & WriteOptions) => Promise<number>;
+  }
+  export interface TimeoutOptions {
+    heartbeat?: number | undefined;
+    election?: number | undefined;
+    request?: number | undefined;
+  }
+  export interface Timer {
+    cancel: () => void;
+  }
+  export class TooLargeError extends InvalidArgumentError {
+    static readonly name: string;
+  }
+  export interface TurnOptions extends LeaseOptions {
+    wait?: number | undefined;
+  }
+  export interface Txn {
+    compare?: readonly Comparison[] | undefined;
+    then?: readonly TxnOperation[] | undefined;
+    else?: readonly TxnOperation[] | undefined;
+  }
+  export type TxnOperation = BatchOperation | {
+    type: 'get';
+    key: Key;
+  } | ({
+    type: 'deleteRange';
+    limit?: number | undefined;
+  } & KeyRange) | {
+    type: 'append';
+    prefix: Key;
+    value: Value;
+    lease?: number | undefined;
+  };
+  export type TxnOperationResult = {
+    readonly type: 'set';
+  } | {
+    readonly type: 'delete' | 'deleteRange';
+    readonly deleted: number;
+  } | {
+    readonly type: 'get';
+    readonly row: Row | undefined;
+  } | {
+    readonly type: 'append';
+    readonly key: Uint8Array;
+  };
+  export interface TxnResult extends Written {
+    readonly succeeded: boolean;
+    readonly results: readonly TxnOperationResult[];
+  }
+  export class UnavailableError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class UnknownNamespaceError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class UnknownOutcomeError extends RaftMeshError {
+    static readonly name: string;
+    readonly outcome: 'unknown';
+  }
+  export type Value = string | Uint8Array;
+  export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
+    readonly revision: number;
+    nextBatch: () => Promise<readonly WatchEvent[]>;
+  }
+  export type WatchEvent = {
+    readonly type: 'set';
+    readonly revision: number;
+    readonly key: Uint8Array;
+    readonly row: Row;
+  } | {
+    readonly type: 'delete';
+    readonly revision: number;
+    readonly key: Uint8Array;
+    readonly row?: undefined;
+  };
+  export interface WatchOptions extends AbortOptions, KeyRange {
+    revision?: number | undefined;
+  }
+  export interface WriteOptions extends AbortOptions {
+    forward?: boolean | undefined;
+  }
+  export interface Written {
+    readonly revision: number;
+  }
+  export function createNode(options?: CreateNodeOptions): Promise<RaftNode>;
+  export function generateEncryptionKey(): string;
+  export function importEntries(target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }?: ImportOptions): Promise<number>;
+  export function openCommandSession(group: CommandTarget, { signal, clock }?: AbortOptions & {
+    clock?: Clock | undefined;
+  }): Promise<CommandSession>;
+  export function openNodeStore(dataDir: string, options?: NodeStoreOptions): Promise<NodeStore>;
+  export function parseEntries(source: AsyncIterable<Uint8Array | string>): AsyncGenerator<ImportedEntry>;
+  export const presets: Readonly<Record<Preset, Readonly<Complete<TimeoutOptions>>>>;
+  export function raft(init?: RaftInit): (components: RaftComponents) => Raft;
+  export function restoreGroup(source: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored>;
+}
+
+declare module 'raftmesh/gateway' {
+  import type { IncomingMessage } from 'node:http';
+  import type { ServerResponse } from 'node:http';
+  import { RaftNode } from 'raftmesh';
+  export {};
+  export interface Gateway extends AsyncDisposable {
+    readonly listener: (request: IncomingMessage, response: ServerResponse) => void;
+    readonly fetch: (request: Request, bindings?: {
+      readonly incoming?: IncomingMessage | undefined;
+    }) => Promise<Response>;
+    close: () => void;
+  }
+  export interface GatewayLimits {
+    body?: number | undefined;
+    requests?: number | undefined;
+    streams?: number | undefined;
+    failedLogins?: number | undefined;
+  }
+  export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'>;
+  export interface GatewayOptions {
+    secret?: string | undefined;
+    namespaces?: readonly string[] | undefined;
+    admin?: boolean | undefined;
+    proxies?: readonly string[] | undefined;
+    dashboard?: boolean | undefined;
+    limits?: GatewayLimits | undefined;
+  }
+  export interface HttpServer extends AsyncDisposable {
+    readonly url: string;
+    close: () => Promise<void>;
+  }
+  export interface HttpServerOptions extends GatewayOptions {
+    host?: string | undefined;
+    port?: number | undefined;
+    tls?: {
+      readonly cert: string | Uint8Array;
+      readonly key: string | Uint8Array;
+    } | undefined;
+  }
+  export function gateway(node: GatewayNode, options?: GatewayOptions): Gateway;
+  export function serveHttp(node: GatewayNode, { host, port, tls, ...options }?: HttpServerOptions): Promise<HttpServer>;
+}

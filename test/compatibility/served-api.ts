@@ -1,0 +1,55 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { importBuilt } from './old-version.js'
+import type { OpenApi } from './compare-http.js'
+import type { Raftmesh } from './old-version.js'
+import type * as gateway from '../../src/gateway/index.js'
+import type { Endpoint } from '../../src/gateway/endpoint.js'
+
+/** Routes that the gateway adds beside its endpoints. Nothing lists them, so they are tried. */
+const OTHER_ROUTES = ['GET /', 'GET /health', 'GET /ready', 'GET /safe-to-stop', 'GET /openapi.json', 'POST /v1/session', 'DELETE /v1/session']
+
+export interface ServedApi {
+  readonly openapi: OpenApi
+  /** Routes that the OpenAPI document does not have. */
+  readonly routes: string[]
+  /** The type of each metric, and its series with their labels. */
+  readonly metrics: string[]
+}
+
+/** Runs a node of a built checkout, and returns what its gateway offers. */
+export async function readServedApi (checkout: string): Promise<ServedApi> {
+  const { createNode } = await importBuilt<Raftmesh>(checkout, 'index.js')
+  const { serveHttp } = await importBuilt<typeof gateway>(checkout, 'gateway/index.js')
+  const { endpoints } = await importBuilt<{ endpoints: Endpoint[] }>(checkout, 'gateway/endpoints/index.js')
+  const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-api-'))
+  try {
+    await using node = await createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })
+    await (await node.join('/raft/api', { bootstrap: { mode: 'force' } })).set('key', 'value')
+    await using server = await serveHttp(node)
+    const request = async (route: string): Promise<{ status: number, text: string }> => {
+      const [method, path = ''] = route.split(' ')
+      const response = await fetch(server.url + path, { method })
+      return { status: response.status, text: await response.text() }
+    }
+    const routes = endpoints.flatMap(({ method, aliases = [] }) => aliases.map(path => `${method} ${path}`))
+    for (const route of OTHER_ROUTES) if ((await request(route)).status !== 404) routes.push(route)
+    return {
+      openapi: JSON.parse((await request('GET /openapi.json')).text) as OpenApi,
+      routes: routes.sort(),
+      metrics: parseMetrics((await request('GET /metrics')).text)
+    }
+  } finally {
+    await rm(dataDir, { recursive: true })
+  }
+}
+
+/** Returns the types and series in Prometheus' text format. The values of labels are kept where they name what is measured. */
+function parseMetrics (text: string): string[] {
+  const types = [...text.matchAll(/^# TYPE (\w+) (\w+)$/mg)].map(([, name, type]) => `${name} (${type})`)
+  const series = [...text.matchAll(/^(\w+)\{(.*)\} \S+$/mg)].flatMap(([, name, labels = '']) => {
+    return [...labels.matchAll(/(\w+)="([^"]*)"/g)].map(([pair, label]) => `${name}{${label === 'namespace' || label === 'le' ? label : pair}}`)
+  })
+  return [...new Set([...types, ...series])].sort()
+}
