@@ -7,7 +7,7 @@ import { resolveClientOptions } from '../../src/service/api/options.js'
 import { RequestLostError } from '../../src/wire/index.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { ClientRouting } from '../../src/service/client/client-routing.js'
-import type { RequestBody, Response } from '../../src/wire/index.js'
+import type { Got, RequestBody, Response } from '../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 const makePeer = async (): Promise<PeerId> => peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
@@ -74,6 +74,15 @@ describe('Client', () => {
     expect(await run(clock, client.get('k'))).toEqual(utf8('v'))
     expect(asked.map(({ body }) => ({ namespace: body.namespace, forwarded: body.forwarded }))).toEqual([{ namespace: '/raft/t', forwarded: false }, { namespace: '/raft/t', forwarded: false }])
     expect(asked[0]?.body.timeoutMs).toBeLessThan(10_000)
+  })
+
+  it.each(['stale', 'bounded'] as const)('repeats a %s read as a linearizable one if its answer is older than a barrier', async consistency => {
+    const at = (revision: number): Response => ({ id: 1, got: { ...got(`at ${revision}`).got as Got, freshness: { revision } } })
+    const { clock, client, asked } = setup(new Map([[a, [{ id: 1, index: { index: 9, revision: 7 } }, at(6), at(8), at(7)]]]))
+    await run(clock, client.barrier())
+    expect(await run(clock, client.getText('k', { consistency }))).toBe('at 8')
+    expect(await run(clock, client.getText('k', { consistency }))).toBe('at 7')
+    expect(asked.slice(1).map(({ body }) => body.get?.consistency)).toEqual([consistency.toUpperCase(), 'LINEARIZABLE', consistency.toUpperCase()])
   })
 
   it('sends the next request to the leader that a response names', async () => {

@@ -54,7 +54,7 @@ export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOpera
   apply: (command: Uint8Array, options?: AbortOptions) => Promise<{ index: number, result: Uint8Array }>
   /** Opens a session, whose writes are done exactly once: see `Cluster.session`. */
   session: (options?: SessionOptions) => Promise<Session>
-  /** Resolves with a log index that includes everything that was committed before the call. */
+  /** Resolves with a log index that includes everything that was committed before the call. Later `stale` reads include it, too. */
   barrier: (options?: AbortOptions) => Promise<number>
   /** Asks a member for the list of members. */
   members: (options?: AbortOptions) => Promise<RemoteMembers>

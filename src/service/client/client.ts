@@ -16,14 +16,14 @@ import { queryCodecs } from '../protocol/query-codec.js'
 import { part } from '../protocol/requests.js'
 import { openSession } from '../kv/session.js'
 import { checkExpectedIndex } from '../api/validate.js'
-import { queryNames } from '../protocol/queries.js'
+import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
   SessionOptions
 } from '../api/api.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../kv/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { Answer, Query, QueryType } from '../protocol/queries.js'
+import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { SessionInit } from '../kv/session.js'
 import type { Action, ClientInit, ClientRequestOptions, Read } from './client-requests.js'
@@ -49,6 +49,8 @@ export class Client extends KvHandle implements ClientApi {
   readonly #requests: ClientRequests
   readonly #writes: GatheredWrites
   readonly #reads: GatheredReads
+  /** Revision that the newest barrier has confirmed. No later read may come from an older state. */
+  #barrierRevision = 0
 
   constructor (private readonly init: ClientInit) {
     super()
@@ -98,7 +100,18 @@ export class Client extends KvHandle implements ClientApi {
     return await this.#ask(query, options)
   }
 
-  async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+  #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    return this.#barrierRevision > 0 && mayBeStale(query) ? this.#askAfterBarrier(query, options) : this.#request(query, options)
+  }
+
+  /** Repeats the read as a linearizable one if its member is behind the barrier, which another member may have confirmed. */
+  async #askAfterBarrier<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    const required = this.#barrierRevision
+    const answer = await this.#request(query, options)
+    return (answer as Freshness).revision >= required ? answer : await this.#request(withoutStaleness(query), options)
+  }
+
+  async #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     const { encodeRequest, decodeResponse } = queryCodecs[query.type as K]
     // A node that is not a member for a while uses this client with the long polls of a member. They are shortened, because a lost response
     // would delay its watches for as long.
@@ -122,8 +135,10 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async barrier (options?: AbortOptions): Promise<number> {
-    const read: Read<number> = (response, peer) => part(response.index, 'an index', peer).index
-    return await this.#requests.request('barrier', { barrier: {} }, read, { signal: options?.signal })
+    const { index, revision = 0 } = await this.#requests.request('barrier', { barrier: {} },
+      (response, peer) => part(response.index, 'an index', peer), { signal: options?.signal })
+    this.#barrierRevision = Math.max(this.#barrierRevision, revision)
+    return index
   }
 
   async latestRevision (options?: AbortOptions): Promise<number> {

@@ -101,11 +101,15 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
 export type Query<K extends QueryType = QueryType> = { [T in K]: { readonly type: T } & Queries[T]['asks'] }[K]
 export type Answer<K extends QueryType> = Queries[K]['answer']
 
+/** Returns whether a member may answer the query from its own state, without the leader. */
+export function mayBeStale<K extends QueryType> (query: Query<K>): boolean {
+  return 'consistency' in query && (query.consistency === 'stale' || query.consistency === 'bounded')
+}
+
 /**
  * Returns a linearizable query in place of a `stale` or `bounded` one. Use it when a read moves to another member, whose state may be older
  * than the caller's last barrier.
  */
 export function withoutStaleness<K extends QueryType> (query: Query<K>): Query<K> {
-  const mayBeOld = 'consistency' in query && (query.consistency === 'stale' || query.consistency === 'bounded')
-  return mayBeOld ? { ...query, consistency: 'linearizable' } : query
+  return mayBeStale(query) ? { ...query, consistency: 'linearizable' } : query
 }

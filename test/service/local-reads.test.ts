@@ -1,0 +1,102 @@
+import { describe, expect, it, vi } from 'vitest'
+import { UnavailableError } from '../../src/errors.js'
+import { resolveJoinOptions } from '../../src/service/api/options.js'
+import { LocalKv } from '../../src/service/kv/local-kv.js'
+import { MemberQueries } from '../../src/service/kv/member-queries.js'
+import { Cluster } from '../../src/service/member/cluster.js'
+import { CutOffError } from '../../src/service/protocol/retry.js'
+import { Consistency } from '../../src/wire/index.js'
+import { ManualClock } from './support/manual-clock.js'
+import type { GroupHandle } from '../../src/engine/index.js'
+import type { KvState } from '../../src/machine/index.js'
+import type { LocalKvInit } from '../../src/service/kv/local-kv.js'
+import type { MemberQueriesInit } from '../../src/service/kv/member-queries.js'
+import type { ClusterHost } from '../../src/service/member/cluster.js'
+import type { LeaderCall } from '../../src/service/protocol/leader-call.js'
+
+const LIMITS = { timeoutMs: 1_000 }
+const key = Uint8Array.of(1)
+
+/** A member whose group has just opened with these learners. `needsLeader` makes a stale read, and returns whether it needed the leader. */
+function opened (learners: string[]): { configure: (index: number, learners: string[]) => void, apply: (index: number) => void, needsLeader: () => Promise<boolean> } {
+  const status = { configuration: { voters: ['other.1'], outgoing: [], learners, learnersNext: [] }, configurationIndex: 1 }
+  const events = new EventTarget()
+  const group = Object.assign(events, { self: 'self.2', status: () => status }) as unknown as GroupHandle
+  const state = { appliedIndex: 0, observe: () => () => {} }
+  const member = { namespace: '/raft/t', group, upToDateAt: -Infinity, checkOpen: () => {}, whenGroup: async () => group }
+  const kv = new LocalKv({ member, clock: new ManualClock(), options: resolveJoinOptions(), readIndex: async () => 99 } as unknown as LocalKvInit)
+  kv.open(group, state as unknown as KvState)
+  return {
+    configure: (index, learners) => {
+      status.configuration.learners = learners
+      status.configurationIndex = index
+      events.dispatchEvent(new Event('configuration'))
+    },
+    apply: index => { state.appliedIndex = index },
+    needsLeader: async () => (await kv.readable({ consistency: 'stale', maxAge: 0 }, LIMITS)).index === 99
+  }
+}
+
+describe('a stale read', () => {
+  it('needs the leader until a new member has applied its own admission', async () => {
+    const { configure, apply, needsLeader } = opened([])
+    expect(await needsLeader()).toBe(true)
+    // The log has the admission of an earlier incarnation, too.
+    configure(5, ['self.1'])
+    apply(10)
+    expect(await needsLeader()).toBe(true)
+    configure(20, ['self.2'])
+    apply(19)
+    expect(await needsLeader()).toBe(true)
+    apply(20)
+    expect(await needsLeader()).toBe(false)
+    configure(30, ['self.2', 'third.1'])
+    expect(await needsLeader()).toBe(false)
+  })
+
+  it('needs no leader on a node that was a member when its group opened', async () => {
+    expect(await opened(['self.2']).needsLeader()).toBe(false)
+  })
+
+  it('becomes linearizable when it moves to another member', async () => {
+    const queries = new MemberQueries({
+      node: { clock: new ManualClock() },
+      kv: { readable: async () => { throw new CutOffError('no leader') } },
+      callLeader: async ({ action }: LeaderCall<unknown>) => action
+    } as unknown as MemberQueriesInit)
+    expect(await queries.ask({ type: 'row', key, consistency: 'stale', maxAge: 0 }, LIMITS)).toMatchObject({ get: { consistency: Consistency.LINEARIZABLE } })
+  })
+
+  it('becomes linearizable when a node outside the group sends it to the members', async () => {
+    const ask = vi.fn(async () => ({ rows: [], more: false }))
+    const host = { member: { isGuest: true, state: 'removed' }, kv: { checkBuiltIn: () => {} }, guest: { ask } }
+    await new Cluster(host as unknown as ClusterHost).scan({ consistency: 'stale' })
+    expect(ask).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ consistency: 'linearizable' }), expect.anything())
+  })
+})
+
+describe('a membership that ends', () => {
+  it('fails a barrier that was confirmed in the same turn', async () => {
+    const member = { group: {} as object | undefined, checkOpen: () => {} }
+    const barrier = async (): Promise<number> => {
+      member.group = undefined
+      return 7
+    }
+    const cluster = new Cluster({ member, options: resolveJoinOptions(), operations: { barrier } } as unknown as ClusterHost)
+    await expect(cluster.barrier()).rejects.toThrow(UnavailableError)
+  })
+
+  it('fails the page of a watch that was being read, because changes may be missing from it', async () => {
+    const member = { group: {} as object | undefined, leader: 'other' }
+    const page = async (): Promise<object> => {
+      member.group = undefined
+      return { changes: [], next: { revision: 9, skip: 0 } }
+    }
+    const feed = { wait: () => ({ end: () => {} }), page }
+    const queries = new MemberQueries({
+      member, node: { clock: new ManualClock() }, kv: { readable: async () => ({ feed }) }, checkContact: () => {}
+    } as unknown as MemberQueriesInit)
+    const query = { type: 'changes', span: { from: key }, position: { revision: 1, skip: 0 }, waitMs: 0, maxBytes: 0 } as const
+    await expect(queries.ask(query, LIMITS)).rejects.toThrow(UnavailableError)
+  })
+})
