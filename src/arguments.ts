@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { utf8Bytes } from './bytes.js'
+import { copyOf, utf8Bytes } from './bytes.js'
 import { InvalidArgumentError } from './errors.js'
 import type { AbortOptions } from './async/signals.js'
 
@@ -17,6 +17,12 @@ export function viewBytes (value: unknown, what: string): Uint8Array {
 /** Like {@link viewBytes}, but returns a copy, because the caller may reuse its buffer while a request is being sent. */
 export function toBytes (value: unknown, what: string): Uint8Array {
   return value instanceof Uint8Array ? new Uint8Array(value) : viewBytes(value, what)
+}
+
+/** Returns options whose bytes are copies, for a call that reads them after its first wait. It leaves all checks to that call. */
+export function withOwnBytes<T extends object> (options: T): T {
+  const copies = Object.entries(options ?? {}).flatMap(([name, value]) => value instanceof Uint8Array ? [[name, copyOf(value)]] : [])
+  return copies.length === 0 ? options : { ...options, ...Object.fromEntries(copies) }
 }
 
 /**

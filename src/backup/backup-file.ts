@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { BackupError, EncryptionKeyError } from '../errors.js'
-import { concat, equalBytes, hex } from '../bytes.js'
+import { concat, copyOf, equalBytes, hex } from '../bytes.js'
 import { openAt, sealAt, SealError } from '../keys/index.js'
 import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/chunks.js'
@@ -75,7 +75,8 @@ export async function * encodeBackup (
     count++
     return concat(u32(data.length), hash, data)
   }
-  yield line
+  // A copy, because each record is sealed with the line.
+  yield copyOf(line)
   yield record(new TextEncoder().encode(JSON.stringify(manifest)))
   for await (const chunk of chunks) yield record(chunk)
 }
@@ -86,7 +87,9 @@ export async function * encodeBackup (
  * @throws BackupError if it is not a backup, damaged or incomplete; EncryptionKeyError if `keys` lacks the key
  */
 export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRing | undefined): Promise<OpenedBackup> {
-  const input = new StreamReader(source, () => new BackupError('The backup ends early, so a part of it is missing: copy the file again'))
+  const input = new StreamReader(copiesOf(source), () => {
+    return new BackupError('The backup ends early, so a part of it is missing: copy the file again')
+  })
   const line = await readLine(input)
   const header = parseHeader(line)
   const key = keyOf(header, keys)
@@ -113,6 +116,11 @@ export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRi
     }
   }
   return { header, manifest, chunks: chunks() }
+}
+
+/** The source may fill the same buffer again for each piece, and a record can span several pieces. */
+async function * copiesOf (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const piece of source) yield copyOf(piece)
 }
 
 async function readLine (input: StreamReader): Promise<Uint8Array> {

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { fromString } from 'uint8arrays/from-string'
 import { toString } from 'uint8arrays/to-string'
 import { EncryptionKeyError } from '../errors.js'
-import { hex } from '../bytes.js'
+import { copyOf, hex } from '../bytes.js'
 import { deriveKey, KEY_BYTES } from './derive.js'
 
 /**
@@ -22,14 +22,17 @@ const NO_SALT = new Uint8Array(0)
 export class EncryptionKey {
   /** 16 hex digits. */
   readonly id: string
-  readonly idBytes: Uint8Array
+  readonly #idBytes: Uint8Array
   readonly #secret: Uint8Array
 
   constructor (secret: Secret) {
     this.#secret = secretBytes(secret)
-    this.idBytes = deriveKey(this.#secret, 'key id', NO_SALT, [], KEY_ID_BYTES)
-    this.id = hex(this.idBytes)
+    this.#idBytes = deriveKey(this.#secret, 'key id', NO_SALT, [], KEY_ID_BYTES)
+    this.id = hex(this.#idBytes)
   }
+
+  /** The id as bytes. Each call returns a copy. */
+  get idBytes (): Uint8Array { return copyOf(this.#idBytes) }
 
   /** Derives a key for one use in one context; see `deriveKey`. */
   derive (use: string, salt: Uint8Array, context: ReadonlyArray<string | Uint8Array> = []): Uint8Array {

@@ -122,7 +122,8 @@ export class ExactlyOnce implements StateMachine {
 
   async apply (commands: readonly Command[]): Promise<Uint8Array[]> {
     const results: Uint8Array[] = []
-    for (const command of commands) results.push(await this.#applyCommand(command))
+    // Copies, because sessions keep their results.
+    for (const command of commands) results.push(copyOf(await this.#applyCommand(command)))
     return results
   }
 

@@ -1,7 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { LockLostError } from '../errors.js'
 import { checkOptions, toBytes } from '../arguments.js'
-import { byteString, equalBytes } from '../bytes.js'
+import { byteString, copyOf, equalBytes } from '../bytes.js'
 import { ClosableIterator } from './closable-iterator.js'
 import { Line } from './line.js'
 import { ownPrefix } from './names.js'
@@ -119,7 +119,7 @@ async function * observe (
     const { places, revision } = await retryTransient(context, signal, async () => await line.read({ signal }))
     const candidates = new Map(places.map(row => [byteString(row.key), row]))
     const now = leaderOf(places)
-    if (isNews(now)) yield now
+    if (isNews(now)) yield copyOfLeader(now)
     try {
       await using watch = await context.kv.watch({ prefix: line.prefix, revision: revision + 1, signal })
       for (;;) {
@@ -130,7 +130,7 @@ async function * observe (
             else if (row.modRevision >= (candidates.get(byteString(key))?.modRevision ?? 0)) candidates.set(byteString(key), row)
           }
           const next = leaderOf(candidates.values())
-          if (isNews(next)) yield next
+          if (isNews(next)) yield copyOfLeader(next)
         }
       }
     } catch (error) {
@@ -154,6 +154,11 @@ function leaderOf (rows: Iterable<Row>): Leader | undefined {
   let first: Row | undefined
   for (const row of rows) if (first === undefined || row.createRevision < first.createRevision) first = row
   return first === undefined ? undefined : { value: first.value, token: first.createRevision }
+}
+
+/** The observer compares later values with the original, and the program may write into its own. */
+function copyOfLeader (leader: Leader | undefined): Leader | undefined {
+  return leader === undefined ? undefined : { value: copyOf(leader.value), token: leader.token }
 }
 
 function sameLeader (a: Leader | undefined, b: Leader | undefined): boolean {

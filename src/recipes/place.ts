@@ -1,4 +1,5 @@
 import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../errors.js'
+import { copyOf } from '../bytes.js'
 import type { Comparison, Lease, RecipeContext } from './types.js'
 import type { AbortOptions } from '../async/signals.js'
 
@@ -51,7 +52,7 @@ export class Place {
     return this.#ended.signal
   }
 
-  fence (): Comparison { return { key: this.key, createRevision: this.token } }
+  fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
 
   /**
    * Gives up the place. Rejects if the group cannot be reached. The lease is no longer kept alive, so the place then ends after its ttl.
@@ -115,7 +116,7 @@ export async function revokeSoon ({ clock, log }: RecipeContext, lease: Lease): 
 export class HeldPlace implements Held {
   constructor (private readonly context: RecipeContext, readonly name: string, protected readonly place: Place) {}
 
-  get key (): Uint8Array { return this.place.key }
+  get key (): Uint8Array { return copyOf(this.place.key) }
   get token (): number { return this.place.token }
   get signal (): AbortSignal { return this.place.signal }
   fence (): Comparison { return this.place.fence() }

@@ -6,6 +6,7 @@ import {
 } from '../machine/queue-rows.js'
 import { InvalidArgumentError, UnknownOutcomeError } from '../errors.js'
 import { checkInteger, checkOptions, toBytes } from '../arguments.js'
+import { copyOf } from '../bytes.js'
 import { checkName, encodeText } from './names.js'
 import { consume } from './queue-consumer.js'
 import { TakenItem, VisibilityLease } from './queue-item.js'
@@ -235,8 +236,9 @@ export class Queue {
     const sent = this.#context.clock.now()
     const taking = this.#run('taken', { type: 'queue-take', queue: this.name, limit, visibility }, {}).then(({ items, revision }) => {
       const held = new VisibilityLease(this.#context, this.name, revision, visibility, sent, items)
+      // Copied, because the values are views of one result, and each item may go to another handler.
       const toItem = ({ sequence, id, value, attempts }: StoredItem): TakenItem =>
-        new TakenItem(held, sequence, toText(id), value, attempts)
+        new TakenItem(held, sequence, toText(id), copyOf(value), attempts)
       return { revision, items: items.map(toItem) }
     })
     try {

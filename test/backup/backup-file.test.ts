@@ -22,6 +22,28 @@ describe.each([['plain', undefined], ['sealed', new KeyRing(generateEncryptionKe
     expect(await read(await write(keys), keys)).toEqual(chunks)
   })
 
+  it('is whole even if its receiver overwrites each piece', async () => {
+    const pieces: Uint8Array[] = []
+    for await (const piece of encodeBackup(fields, manifest, stream(...chunks), keys)) {
+      pieces.push(piece.slice())
+      piece.fill(0)
+    }
+    expect(await read(concat(...pieces), keys)).toEqual(chunks)
+  })
+
+  it('is read from a source that fills one buffer again and again', async () => {
+    const whole = await write(keys)
+    const source = async function * (): AsyncGenerator<Uint8Array> {
+      const buffer = new Uint8Array(7)
+      for (let at = 0; at < whole.length; at += buffer.length) {
+        const part = whole.subarray(at, at + buffer.length)
+        buffer.set(part)
+        yield buffer.subarray(0, part.length)
+      }
+    }
+    expect(await collect((await openBackup(source(), keys)).chunks)).toEqual(chunks)
+  })
+
   it('is refused if any byte is missing or was changed', async () => {
     const whole = await write(keys)
     for (let at = 0; at < whole.length; at++) {

@@ -1,5 +1,5 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
-import { checkInteger, checkOptions } from '../../arguments.js'
+import { checkInteger, checkOptions, withOwnBytes } from '../../arguments.js'
 import { checkName } from '../names.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
 import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runsPrefix, seen, viewRun } from './rows.js'
@@ -29,9 +29,10 @@ export class Cron implements CronApi {
     if (ifExists !== undefined && ifExists !== 'update' && ifExists !== 'keep') {
       throw new InvalidArgumentError(`ifExists must be "update" or "keep", got ${String(ifExists)}`)
     }
-    const { name, ...given } = job
+    const own = withOwnBytes(job)
+    const { name, ...given } = own
     for (let tries = 1; ; tries++) {
-      const added = await this.#create(job, signal)
+      const added = await this.#create(own, signal)
       if (added !== undefined) return added
       if (ifExists === undefined) throw new ConflictError(`There is a job "${name}" already: pass ifExists, update it, or remove it first`)
       try {
@@ -62,7 +63,8 @@ export class Cron implements CronApi {
   }
 
   async update (name: string, changes: Changes<JobOptions>, options?: UpdateOptions): Promise<Job> {
-    return await this.#change(name, options, (definition, now) => changedDefinition(definition, changes, now))
+    const own = withOwnBytes(changes)
+    return await this.#change(name, options, (definition, now) => changedDefinition(definition, own, now))
   }
 
   async pause (name: string, options?: UpdateOptions): Promise<Job> { return await this.update(name, { paused: true }, options) }

@@ -1,6 +1,7 @@
 import { UnavailableError } from '../../errors.js'
+import { copyOf } from '../../bytes.js'
 import { handOver } from '../../free.js'
-import { checkNumber, checkOptions, checkSignal, toBytes } from '../../arguments.js'
+import { checkNumber, checkOptions, checkSignal, toBytes, withOwnBytes } from '../../arguments.js'
 import {
   spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact,
   toDelete, toDeleteRange, toKey, toSet, toText, toTxn
@@ -114,12 +115,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** Not async, so that the command's objects are not kept while the write is under way (see decision 21). */
   #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    return command.type === 'txn' ? this.#setIf(key, command, options) : this.#write('set', handOver(encode(command)), options)
+    return command.type === 'txn' ? this.#setIf(toKey(key), command, options) : this.#write('set', handOver(encode(command)), options)
   }
 
-  async #setIf (key: Key, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
+  async #setIf (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
     const done = await this.#transact('set', command, options)
-    checkHeld(done, toKey(key), options?.version)
+    checkHeld(done, key, options?.version)
     return { revision: done.revision }
   }
 
@@ -128,8 +129,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async delete (key: Key, options?: DeleteOptions): Promise<Deleted> {
-    const done = await this.#transact('delete', toDelete(key, options), options)
-    checkHeld(done, toKey(key), options?.version)
+    const own = toKey(key)
+    const done = await this.#transact('delete', toDelete(own, options), options)
+    checkHeld(done, own, options?.version)
     return { revision: done.revision, deleted: deletedBy(done) }
   }
 
@@ -165,8 +167,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async getJson<T = unknown> (key: Key, options?: ReadOptions): Promise<T | undefined> {
-    const value = await this.get(key, options)
-    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(toKey(key))}`) as T
+    const own = toKey(key)
+    const value = await this.get(own, options)
+    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(own)}`) as T
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
@@ -190,11 +193,14 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async scan (options?: ScanOptions): Promise<Page> {
     const { rows, more, revision, age } = await this.ask({ type: 'rows', ...resolveScan(options) }, options)
-    return { rows, revision, age, next: more ? lastKey(rows) : undefined }
+    return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
   }
 
-  async * rows (options?: ScanOptions): AsyncGenerator<Row> {
-    for (let after = options?.after; ;) {
+  /** Not a generator itself, because its body would read the caller's buffers only at the first `next`. */
+  rows (options?: ScanOptions): AsyncGenerator<Row> { return this.#rows(withOwnBytes(options ?? {})) }
+
+  async * #rows (options: ScanOptions): AsyncGenerator<Row> {
+    for (let { after } = options; ;) {
       const page = await this.scan({ ...options, after })
       yield * page.rows
       if (page.next === undefined) return

@@ -1,6 +1,7 @@
 import { NotAuthorizedError } from '../../errors.js'
 import { Client } from '../client/client.js'
 import { resolveClientOptions } from '../api/options.js'
+import { copyResponseBytes } from '../../wire/index.js'
 import type { ClientInit, PeerFinder } from '../client/client-requests.js'
 import type { ClientRouting } from '../client/client-routing.js'
 import type { RequestSender } from '../member/command-handlers.js'
@@ -29,7 +30,7 @@ export function makeLocalClient ({ node, principal, serve, namespace, clusterId,
     onClose,
     options: resolveClientOptions({ timeouts: { request: REQUEST_MS, attempt: REQUEST_MS } }),
     port: {
-      request: async (_peer, body, { signal }) => ({ id: 0, ...await serve(body, { peer: principal, signal }) })
+      request: async (_peer, body, { signal }) => copyResponseBytes({ id: 0, ...await serve(body, { peer: principal, signal }) })
     },
     self: node.self.toString(),
     clock: node.clock,

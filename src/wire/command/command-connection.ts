@@ -6,10 +6,11 @@ import { FramedStream } from '../stream/framed-stream.js'
 import { COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, requestBytes } from './commands.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import { Outbox } from './outbox.js'
+import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { KeyRing } from '../../keys/index.js'
-import type { BoxRefusal, Request, Response, Row, SealedCommands } from './pb/command.js'
+import type { BoxRefusal, Request, Response, SealedCommands } from './pb/command.js'
 
 export interface CommandConnectionInit {
   readonly maxFrameBytes: number
@@ -196,7 +197,7 @@ export class CommandConnection implements AsyncDisposable {
     if (pending === undefined) return
     const { failure } = response
     if (failure !== undefined) pending.reject(errorFromWire(failure.name, failure.message, failure.leader))
-    else pending.resolve(copyBytes(response))
+    else pending.resolve(copyResponseBytes(response))
   }
 
   /**
@@ -311,31 +312,3 @@ export class CommandConnection implements AsyncDisposable {
 const MAX_REFUSAL = 1_024
 
 function boxName (namespace: string, keyId: Uint8Array, sequence: number): string { return `${keyName(keyId)} ${sequence} ${namespace}` }
-
-/** Copies the response's bytes out of the socket's buffer. Otherwise a value that the caller keeps would keep the whole buffer. */
-function copyBytes (response: Response): Response {
-  if (response.got !== undefined) response.got.value = response.got.value.slice()
-  for (const got of response.gotMany?.values ?? []) got.value = got.value.slice()
-  if (response.proposed !== undefined) response.proposed.result = response.proposed.result.slice()
-  if (response.rowList !== undefined) for (const row of response.rowList.rows) copyRow(row)
-  if (response.changeList !== undefined) {
-    for (const change of response.changeList.changes) {
-      if (change.row !== undefined) copyRow(change.row)
-      change.deleted = change.deleted.slice()
-    }
-  }
-  if (response.leaseState !== undefined) response.leaseState.keys = response.leaseState.keys.map(k => k.slice())
-  if (response.messageList !== undefined) for (const message of response.messageList.messages) message.data = message.data.slice()
-  if (response.snapshotPart !== undefined) response.snapshotPart.data = response.snapshotPart.data.slice()
-  if (response.formation !== undefined) response.formation.message = response.formation.message.slice()
-  if (response.joined !== undefined) response.joined.clusterId = response.joined.clusterId.slice()
-  if (response.memberList !== undefined) response.memberList.clusterId = response.memberList.clusterId.slice()
-  if (response.peerList !== undefined) response.peerList.clusterId = response.peerList.clusterId.slice()
-  for (const info of [...response.peerList?.peers ?? [], ...response.met?.peers ?? []]) info.record = info.record.slice()
-  return response
-}
-
-function copyRow (row: Row): void {
-  row.key = row.key.slice()
-  row.value = row.value.slice()
-}
