@@ -125,7 +125,7 @@ describe.skipIf(await diskFaultsMissing() !== undefined)('a start that the opera
       for (const path of [parent, dataDir, ...names.map(name => join(dataDir, name))]) await chown(path, NOBODY, NOBODY)
       await child.call('becomeUser', { uid: NOBODY })
     }
-    for (const name of ['.', ...names.filter(name => /^(CURRENT|LOCK|MANIFEST)/.test(name)), 'journal-0']) {
+    for (const name of ['.', ...names.filter(name => /\.log$|^(CURRENT|LOCK|MANIFEST)/.test(name)), 'journal-0']) {
       await chmod(join(dataDir, name), 0)
       await expect(child.call('open', { dataDir }), name).rejects.toMatchObject({ name: 'StorePermissionError' })
       await chmod(join(dataDir, name), 0o700)

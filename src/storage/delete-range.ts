@@ -16,10 +16,10 @@ export async function deleteRange (store: OrderedStore, range: ByteRange, option
   while (true) {
     options.signal?.throwIfAborted()
     const keys: Uint8Array[] = []
-    for await (const page of store.range({ gte, lt: range.lt, limit: KEYS_PER_BATCH, keysOnly: true })) {
+    for await (const page of store.range({ gte, lt: range.lt, limit: KEYS_PER_BATCH, keysOnly: true, skipDamaged: true })) {
       keys.push(...page.map(([key]) => key))
     }
-    if (keys.length === 0) return
+    if (keys.length === 0) return store.forgetDamage?.(range)
     await store.batch(keys.map(key => ({ type: 'del', key })), { sync: options.sync })
     // LevelDB keeps a tombstone for each deleted key. A scan from the start of the range would step over all of them again.
     gte = keyAfter(keys[keys.length - 1])

@@ -53,7 +53,7 @@ export function damagedDirectory (path: string, what: string, cause?: unknown): 
 
 /** Returns the error for a data directory after a failed write. */
 export function poisonedError (path: string, cause: Error): StorePoisonedError {
-  const advice = levelCode(cause) === 'LEVEL_CORRUPTION'
+  const advice = cause instanceof StoreCorruptError || levelCode(cause) === 'LEVEL_CORRUPTION'
     ? 'restart the process, which then looks for the damage'
     : `${causeOf(cause).advice}, then restart the process`
   return new StorePoisonedError(

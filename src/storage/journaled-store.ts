@@ -1,6 +1,6 @@
 import { Arena } from '../arena.js'
 import { ClosedError } from '../errors.js'
-import { concat, copyOf, isBefore, keyAfter } from '../bytes.js'
+import { concat, copyOf, equalBytes, isBefore, keyAfter } from '../bytes.js'
 import { checkOps } from './check-ops.js'
 import { damagedDirectory, poisonedError } from './disk-errors.js'
 import { encodeOps, NO_CHANGE, readRecord, RECORD_HEADER, writeRecordHeader } from './journal/record.js'
@@ -66,12 +66,14 @@ export class JournaledStore implements OrderedStore {
   static async open (level: LevelOrderedStore, journal: Journal, path: string): Promise<JournaledStore> {
     const split = await level.get(SPLIT_BATCH)
     const record = split === undefined ? undefined : readRecord(split, 0, 0)
+    if (split !== undefined && record === undefined) throw damagedDirectory(path, 'the record of the end of its journal cannot be read')
     if (split !== undefined && record !== undefined && record.number > journal.lastRecord) {
       if (record.number > journal.lastRecord + 1) {
         throw damagedDirectory(path,
           `its journal ends at record ${journal.lastRecord}, but had ${record.number - 1}, so its newest file is missing or damaged`)
       }
-      await journal.write([split.subarray(RECORD_HEADER, record.end)])
+      const ops = split.subarray(RECORD_HEADER, record.end)
+      if (!equalBytes(ops, NO_CHANGE)) await journal.write([ops])
     }
     return new JournaledStore(level, journal, path)
   }
@@ -149,11 +151,26 @@ export class JournaledStore implements OrderedStore {
     await this.level.compact(range, options)
   }
 
+  async forgetDamage (range: ByteRange): Promise<void> { await this.level.forgetDamage(range) }
+
   async close (): Promise<void> {
     this.#closed = true
     await this.#writing
     await this.level.close()
     await this.journal.close()
+  }
+
+  /**
+   * Ends all writing, and leaves a proof in LevelDB that the last record of the journal is complete. The next start then does not take
+   * damage to that record for a write that a crash interrupted. Call `close` next. If the proof cannot be written, `failure` is set.
+   */
+  async witnessEnd (): Promise<void> {
+    if (this.#closed) return
+    this.#closed = true
+    await this.#writing
+    const next = this.journal.lastRecord + 1
+    if (this.#failure !== undefined || next === 1) return
+    await this.level.batch([this.#splitBatch([NO_CHANGE], next)], { sync: true }).catch((error: Error) => { this.#fail(error) })
   }
 
   #encode (ops: readonly StoreOp[]): Uint8Array {

@@ -1,14 +1,18 @@
 import { ClosedError } from '../errors.js'
+import { isBefore, keyAfter } from '../bytes.js'
 import { checkOps } from './check-ops.js'
-import { diskError, levelCode, poisonedError } from './disk-errors.js'
+import { corruptError } from './damage.js'
+import { describe, diskError, levelCode, poisonedError } from './disk-errors.js'
 import { erase } from './erase.js'
 import { LevelBatchPool } from './level-batch.js'
+import { lostError, namespaceOf } from './level-files/damaged-rows.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
 import { freeHandedOver } from '../free.js'
 import type { ByteRange } from '../bytes.js'
 import type { StorePoisonedError } from '../errors.js'
 import type { LevelBatch } from './level-batch.js'
+import type { DamagedRows } from './level-files/damaged-rows.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from './types.js'
 import type { Level } from 'level'
 
@@ -77,8 +81,11 @@ export class LevelOrderedStore implements OrderedStore {
   readonly #reads = new OpenReads()
   readonly #preloads = new Preloads()
   #compacted: Promise<void> = Promise.resolve()
+  /** Resolves when the search for a damaged block has ended. Undefined if none is running. */
+  #searching: Promise<void> | undefined
 
-  constructor (level: RootLevel) {
+  /** @param damage - ranges that must not be read. Without it, damaged blocks are neither isolated nor remembered */
+  constructor (level: RootLevel, private readonly damage?: DamagedRows) {
     this.#level = level
     this.#batches = new LevelBatchPool(level, 2)
     this.#largeBatches = new LevelBatchPool(level, 1)
@@ -149,7 +156,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
-    this.#assertUsable()
+    this.#assertReadable(key)
     try {
       // Synchronous on purpose: it takes 3 µs instead of 24 µs, and most values are in LevelDB's or the operating system's cache.
       const value = options?.snapshot !== undefined
@@ -157,21 +164,39 @@ export class LevelOrderedStore implements OrderedStore {
         : this.#level.getSync(key)
       return value === undefined ? undefined : asUint8Array(value)
     } catch (error) {
-      throw readError(this.#level.location, error)
+      throw this.#readError(error, rangeOf(key))
     }
   }
 
   getNow (key: Uint8Array): Uint8Array | undefined {
-    this.#assertUsable()
+    this.#assertReadable(key)
     try {
       const value = this.#level.getSync(key)
       return value === undefined ? undefined : asUint8Array(value)
     } catch (error) {
-      throw readError(this.#level.location, error)
+      throw this.#readError(error, rangeOf(key))
     }
   }
 
-  async * range (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+  range (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    return this.damage?.isEmpty === false && options.skipDamaged !== true ? this.#pagesUpToDamage(options) : this.#pages(options)
+  }
+
+  /** Returns the pages before the first lost range, and throws if the reader needs more. */
+  async * #pagesUpToDamage (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    const all = this.damage?.overlapping(options) ?? []
+    if (all.length === 0) return yield * this.#pages(options)
+    const lost = options.reverse === true ? all.reduce((a, b) => isBefore(a.lt, b.lt) ? b : a) : all[0]
+    const intact = options.reverse === true ? { ...options, gte: lost.lt } : { ...options, lt: lost.gte }
+    let left = options.limit ?? Infinity
+    for await (const page of isBefore(intact.gte, intact.lt) ? this.#pages(intact) : []) {
+      left -= page.length
+      yield page
+    }
+    if (left > 0) throw lostError(lost)
+  }
+
+  async * #pages (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     const { gte, lt, reverse, limit, snapshot, keysOnly, signal } = options
     this.#assertUsable()
     signal?.throwIfAborted()
@@ -195,7 +220,9 @@ export class LevelOrderedStore implements OrderedStore {
     const ended = this.#reads.begin()
     try {
       while (true) {
-        const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw readError(this.#level.location, error) })
+        const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw this.#readError(error, options) })
+        // A block may have been emptied since this read began.
+        if (options.skipDamaged !== true) this.#assertIntact(options)
         if (page.length === 0) return
         yield page.map(([key, value]) => [asUint8Array(key), keysOnly === true ? EMPTY : asUint8Array(value)])
         signal?.throwIfAborted()
@@ -207,6 +234,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   async preload (range: ByteRange): Promise<() => void> {
+    if (this.damage?.overlapping(range).at(0) !== undefined) return () => {}
     // A batch that was accepted before may still be on its way.
     await Promise.allSettled(this.#queue.map(async ({ done }) => { await done }))
     const { loaded, forget } = this.#preloads.begin(range)
@@ -257,13 +285,17 @@ export class LevelOrderedStore implements OrderedStore {
       },
       readsEnded: async () => { await this.#reads.ended(signal) }
     }, range)
+    await this.damage?.erase(range)
   }
+
+  async forgetDamage (range: ByteRange): Promise<void> { await this.damage?.forget(range) }
 
   /** Writes all batches that were accepted before the call, then closes the database. */
   async close (): Promise<void> {
     this.#closed = true
     // The callers of batch() get the errors. This only waits until the writes are over.
     await Promise.allSettled(this.#queue.map(async gathered => { await gathered.done }))
+    await this.#searching
     await this.#level.close()
   }
 
@@ -309,6 +341,7 @@ export class LevelOrderedStore implements OrderedStore {
       try {
         await gathered.chain.write({ sync: gathered.sync })
       } catch (error) {
+        if (levelCode(error) === 'LEVEL_CORRUPTION') this.#suspect()
         this.#poison(error as Error)
         return
       }
@@ -324,12 +357,44 @@ export class LevelOrderedStore implements OrderedStore {
    * write is never retried.
    */
   #poison (cause: Error): void {
+    if (this.#failure !== undefined) return
     this.#failure = poisonedError(this.#level.location, cause)
     const failed = this.#queue
     this.#queue = []
     this.#writing = false
     for (const gathered of failed) gathered.reject(this.#failure)
     for (const listener of this.#listeners) listener(this.#failure)
+  }
+
+  /** Returns the error for a failed read. If LevelDB has met damage, this begins to isolate it, before a compaction fails on it. */
+  #readError (error: unknown, range: ByteRange): unknown {
+    if (levelCode(error) !== 'LEVEL_CORRUPTION') return readError(this.#level.location, error)
+    this.#suspect()
+    this.#searching ??= this.damage?.search(range)
+      .catch((failure: Error) => { this.#poison(failure) })
+      .finally(() => { this.#searching = undefined })
+    const namespace = namespaceOf({ gte: range.gte, lt: range.gte })
+    return namespace === undefined
+      ? readError(this.#level.location, error)
+      : corruptError(namespace, `a block of its rows cannot be read (${describe(error)})`, error)
+  }
+
+  #suspect (): void {
+    try {
+      this.damage?.suspect()
+    } catch (error) {
+      this.#poison(error as Error)
+    }
+  }
+
+  #assertReadable (key: Uint8Array): void {
+    this.#assertUsable()
+    if (this.damage?.isEmpty === false) this.#assertIntact(rangeOf(key))
+  }
+
+  #assertIntact (range: ByteRange): void {
+    const lost = this.damage?.overlapping(range).at(0)
+    if (lost !== undefined) throw lostError(lost)
   }
 
   #assertUsable (): void {
@@ -354,6 +419,8 @@ function isFilled (path: string, { fill, chain, resolve, reject }: Gathered): bo
 const VIEWS = { keyEncoding: 'view', valueEncoding: 'view' } as const
 const EMPTY = new Uint8Array(0)
 const SYNC_MARK = new TextEncoder().encode('n/sync')
+
+const rangeOf = (key: Uint8Array): ByteRange => ({ gte: key, lt: keyAfter(key) })
 
 const levelSnapshotOf = (snapshot: StoreSnapshot): LevelSnapshot => {
   if (!(snapshot instanceof LevelStoreSnapshot)) throw new TypeError('This snapshot belongs to another kind of store')

@@ -11,6 +11,8 @@ import { damagedDirectory, describe, diskError, levelCode } from './disk-errors.
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
 import { nodeKey } from './keys.js'
+import { DamagedRows } from './level-files/damaged-rows.js'
+import { writeStopMark } from './level-files/stop-mark.js'
 import { LevelOrderedStore } from './level-store.js'
 import { syncDirectory } from './sync-directory.js'
 import { OrderedDatastore } from './ordered-datastore.js'
@@ -74,6 +76,7 @@ export class NodeStore implements AsyncDisposable {
   /** Store for raftmesh's own data. */
   readonly store: JournaledStore
   readonly #lock: DirectoryLock
+  #closing: Promise<void> | undefined
 
   private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock) {
     this.store = store
@@ -91,8 +94,9 @@ export class NodeStore implements AsyncDisposable {
     let journal: Journal | undefined
     try {
       await checkContents(path)
+      const damage = await DamagedRows.open(path)
       level = await openLevel(path)
-      const inLevel = new LevelOrderedStore(level)
+      const inLevel = new LevelOrderedStore(level, damage)
       // Before the journal is opened, because a directory that is refused must stay as its own version left it.
       await checkFormat(inLevel, path, keepFormat)
       journal = await Journal.open(path)
@@ -138,11 +142,23 @@ export class NodeStore implements AsyncDisposable {
 
   /** Waits for running writes, then releases the directory. Further calls do nothing. */
   async close (): Promise<void> {
-    await this.store.close()
-    await this.#lock.release()
+    await (this.#closing ??= this.#closeOnce())
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  async #closeOnce (): Promise<void> {
+    await this.store.witnessEnd()
+    await this.store.close()
+    try {
+      if (this.store.failure === undefined) await writeStopMark(this.dataDir)
+    } catch (error) {
+      // A node must be able to stop on a full disk. Without the mark, the next start checks the files as after a crash.
+      if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+    } finally {
+      await this.#lock.release()
+    }
+  }
 
   /**
    * Throws if other users may read the directory. It has the node's private key, so a copy of it is enough to connect, vote and write as

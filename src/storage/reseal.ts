@@ -51,7 +51,7 @@ export async function reseal (
  * meanwhile.
  */
 async function firstPage (store: OrderedStore, range: ByteRange): Promise<Array<[Uint8Array, Uint8Array]>> {
-  for await (const page of store.range(range)) return page
+  for await (const page of store.range({ ...range, skipDamaged: true })) return page
   return []
 }
 

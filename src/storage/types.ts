@@ -16,6 +16,8 @@ export interface RangeOptions {
   snapshot?: StoreSnapshot
   /** Whether to leave the values out. They are then empty bytes. */
   keysOnly?: boolean
+  /** Whether to pass over rows that were lost to damage, and not throw StoreCorruptError. Never use the result as an answer. */
+  skipDamaged?: boolean
   signal?: AbortSignal
 }
 
@@ -61,6 +63,8 @@ export interface OrderedStore {
    * are closed, because they may still read such values.
    */
   compact: (range: ByteRange, options: { signal: AbortSignal }) => Promise<void>
+  /** Makes a range readable again that had lost rows to damage. Call it when all other rows of the range are deleted. */
+  forgetDamage?: (range: ByteRange) => Promise<void>
   /** The error of the write or sync that failed, or undefined. */
   readonly failure: Error | undefined
   /** Calls `listener` when a write or sync fails. This happens at most once. */

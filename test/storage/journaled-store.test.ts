@@ -88,7 +88,8 @@ describe('JournaledStore', () => {
     const last = whole.lastIndexOf('entry 20')
     for (let cut = last - 40; cut < last + 24; cut += 8) {
       const torn = Buffer.from(whole)
-      torn.fill(0, cut, cut + 8)
+      // Not with zeros. At one place they differ from the record in a single bit, which is damage and not a torn write.
+      torn.fill(0xff, cut, cut + 8)
       await writeFile(file, torn)
       const next = await open(path, 64 * 1024)
       expect([text(await next.get(a.hardState)), text(await next.get(a.frame(19))), text(await next.get(a.frame(20)))]).toEqual(['19', 'entry 19', undefined])
@@ -121,7 +122,7 @@ describe('JournaledStore', () => {
     await store.close()
     const file = join(path, 'journal-0')
     const damaged = await readFile(file)
-    damaged[9] ^= 1
+    damaged[9] ^= 0xff
     await writeFile(file, damaged)
     await expect(open(path)).rejects.toThrow(/its newest file is missing or damaged/)
   })

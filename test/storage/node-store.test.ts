@@ -153,7 +153,7 @@ describe('openNodeStore', () => {
     await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 6']) })
     for (const crashed of [true, false]) {
       const converted = await open(path)
-      expect(await dump(converted.store)).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame'],
+      expect((await dump(converted.store)).filter(([key]) => key !== 'n/split-batch')).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame'],
         ['g/raft/a\0stable/raft/hard-state', 'vote'], ['n/format', 'raftmesh 6']])
       await converted.close()
       await level(async store => {

@@ -3,6 +3,7 @@ import { constants, readSync, write } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { readU32, readU64, writeU32, writeU64 } from '../codec.js'
+import { CRC_32, differInOneBit, hasFlippedBit } from '../flipped-bit.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Arena } from '../../arena.js'
 
@@ -37,6 +38,8 @@ export class JournalFile {
   end = FILE_HEADER
   /** Bytes of the operations that are the newest of their key. */
   live = 0
+  /** Whether one bit of the header has changed. Any other unreadable header counts as a first write that a crash interrupted. */
+  hasFlippedHeader = false
   #size = 0
 
   private constructor (readonly number: number, private readonly handle: FileHandle, private readonly buffers: Arena) {}
@@ -48,7 +51,10 @@ export class JournalFile {
     file.#size = (await handle.stat()).size
     const header = new Uint8Array(FILE_HEADER)
     const { bytesRead } = await handle.read(header, 0, FILE_HEADER, 0)
-    if (bytesRead === FILE_HEADER && readU32(header, 0) === crc32(header.subarray(4)) && readU32(header, 4) === FORMAT) {
+    const [stored, computed] = [readU32(header, 0), crc32(header.subarray(4))]
+    file.hasFlippedHeader = bytesRead === FILE_HEADER &&
+      (differInOneBit(stored, computed) || hasFlippedBit(header, { from: 4, end: FILE_HEADER }, stored ^ computed, CRC_32))
+    if (bytesRead === FILE_HEADER && stored === computed && readU32(header, 4) === FORMAT) {
       file.life = readU64(header, 8)
       file.oldest = readU64(header, 16)
       file.firstRecord = readU64(header, 24)

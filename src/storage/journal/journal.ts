@@ -5,7 +5,9 @@ import { damagedDirectory, diskError } from '../disk-errors.js'
 import { FILE_HEADER, JournalFile } from './journal-file.js'
 import { KeyIndex, ReplayedKeys } from './key-index.js'
 import { pack, unpack } from './place.js'
-import { hasLaterRecord, NO_CHANGE, operationsSize, readOp, readOps, readRecord, RECORD_HEADER, writeRecordHeader } from './record.js'
+import {
+  hasLaterRecord, isFlippedRecord, NO_CHANGE, operationsSize, readOp, readOps, readRecord, RECORD_HEADER, writeRecordHeader
+} from './record.js'
 import { syncDirectory } from '../sync-directory.js'
 import type { StoreCorruptError } from '../../errors.js'
 import type { StoredOp } from './record.js'
@@ -76,9 +78,7 @@ export class Journal {
     if (place === undefined) return undefined
     const { file, offset, size } = unpack(place)
     const found = readOp(this.#readPart(file, offset, size), 0)
-    if (Buffer.compare(found.key, key) !== 0 || found.value === undefined) {
-      throw this.#damaged(`journal-${file} has changed at offset ${offset}`)
-    }
+    if (Buffer.compare(found.key, key) !== 0 || found.value === undefined) throw this.#changed(file, offset)
     return found.value
   }
 
@@ -230,7 +230,10 @@ export class Journal {
     while (this.#cleared < until) {
       const from = this.#cleared + RECORD_HEADER
       const size = operationsSize(file.readPart(this.#cleared, RECORD_HEADER))
-      const ops = file.readPart(from, size)
+      const record = file.readPart(this.#cleared, Math.min(RECORD_HEADER + size, file.end - this.#cleared))
+      // The copies get a new checksum, which would hide damage.
+      if (readRecord(record, 0, file.salt) === undefined) throw this.#changed(file.number, this.#cleared)
+      const ops = record.subarray(RECORD_HEADER)
       for (const { key, value, offset, size } of readOps(ops, 0, ops.length)) {
         const isCurrent = value !== undefined && this.#index.get(key) === pack({ file: file.number, offset: from + offset, size })
         if (isCurrent) parts.push(ops.subarray(offset, offset + size))
@@ -254,6 +257,8 @@ export class Journal {
   /** Reads the files that the newest one names as needed. */
   async #recover (): Promise<void> {
     const files = this.#files.filter(() => true).sort((a, b) => a.life - b.life)
+    const flipped = files.find(({ hasFlippedHeader }) => hasFlippedHeader)
+    if (flipped !== undefined) throw this.#damaged(`the header of journal-${flipped.number} cannot be read`)
     const newest = files.at(-1)
     this.#used = files.filter(({ life }) => life > 0 && life >= (newest?.oldest ?? 0))
     this.#free = files.filter(file => !this.#used.includes(file))
@@ -284,9 +289,12 @@ export class Journal {
       }
     }
     // A record is written only after the one before it is on the disk. So only the last one can be incomplete.
-    const isNewest = file === this.#used.at(-1)
-    if (isNewest && hasLaterRecord(bytes, file.end, { number: this.#lastRecord + 1, salt: file.salt })) throw this.#unreadable()
+    if (file !== this.#used.at(-1)) return
+    const next = { number: this.#lastRecord + 1, salt: file.salt }
+    if (hasLaterRecord(bytes, file.end, next) || isFlippedRecord(bytes, file.end, next)) throw this.#unreadable()
   }
+
+  #changed (file: number, offset: number): StoreCorruptError { return this.#damaged(`journal-${file} has changed at offset ${offset}`) }
 
   #unreadable (): StoreCorruptError { return this.#damaged(`record ${this.#lastRecord + 1} cannot be read`) }
 

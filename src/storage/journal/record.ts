@@ -1,7 +1,8 @@
 import { crc32 } from 'node:zlib'
 import { allocateShared } from '../../bytes.js'
+import { CRC_32, differInOneBit, hasFlippedBit } from '../flipped-bit.js'
 import { ALIGNMENT } from './place.js'
-import { readU32, readU64, writeU32, writeU64 } from '../codec.js'
+import { readU32, readU64, u64, writeU32, writeU64 } from '../codec.js'
 import type { StoreOp } from '../types.js'
 
 /**
@@ -82,11 +83,34 @@ export const operationsSize = (header: Uint8Array): number => readU32(header, 0)
 /** Returns the number and the end of the record at `at`. Undefined if there is none of this life of the file, or only a part. */
 export function readRecord (bytes: Uint8Array, at: number, salt: number): { readonly number: number, readonly end: number } | undefined {
   if (at + RECORD_HEADER > bytes.length) return undefined
-  const size = readU32(bytes, at)
-  const end = at + RECORD_HEADER + size
-  if (size === 0 || size % ALIGNMENT !== 0 || end > bytes.length) return undefined
-  if (readU32(bytes, at + 4) !== checksum(bytes, at, end, salt)) return undefined
+  const end = endOf(bytes, at, readU32(bytes, at))
+  if (end === undefined || readU32(bytes, at + 4) !== checksum(bytes, at, end, salt)) return undefined
   return { number: readU64(bytes, at + NUMBER_OFFSET), end }
+}
+
+/** Returns whether the unreadable bytes at `at` are the complete record `number`, except for one flipped bit. */
+export function isFlippedRecord (bytes: Uint8Array, at: number, { number, salt }: { number: number, salt: number }): boolean {
+  if (at + RECORD_HEADER > bytes.length) return false
+  const [size, stored] = [readU32(bytes, at), readU32(bytes, at + 4)]
+  const expected = u64(number)
+  const checksumUpTo = (end: number): number => crc32(bytes.subarray(at + RECORD_HEADER, end), crc32(expected, salt))
+  const end = endOf(bytes, at, size)
+  // Zeros, or what an earlier life of the file has left, have another number.
+  const [high, low] = [0, 4].map(offset => readU32(bytes, at + NUMBER_OFFSET + offset) ^ readU32(expected, offset))
+  if (high !== 0 || low !== 0) return differInOneBit(high, low) && end !== undefined && stored === checksumUpTo(end)
+  for (let bit = 0; bit < 32; bit++) {
+    const otherEnd = endOf(bytes, at, (size ^ (1 << bit)) >>> 0)
+    if (otherEnd !== undefined && stored === checksumUpTo(otherEnd)) return true
+  }
+  if (end === undefined) return false
+  const computed = checksumUpTo(end)
+  return differInOneBit(stored, computed) || hasFlippedBit(bytes, { from: at + RECORD_HEADER, end }, stored ^ computed, CRC_32)
+}
+
+/** Returns the end of a record at `at` whose operations have `size` bytes, if there can be one. */
+function endOf (bytes: Uint8Array, at: number, size: number): number | undefined {
+  const end = at + RECORD_HEADER + size
+  return size === 0 || size % ALIGNMENT !== 0 || end > bytes.length ? undefined : end
 }
 
 /** Returns whether there is a record from `from` on whose number is above `number`. It need not follow an intact one. */

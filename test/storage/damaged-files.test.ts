@@ -1,0 +1,194 @@
+import { createHash } from 'node:crypto'
+import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Key } from 'interface-datastore'
+import { describe, expect, it, vi } from 'vitest'
+import { prefixRange } from '../../src/bytes.js'
+import { StoreCorruptError } from '../../src/errors.js'
+import { deleteRange } from '../../src/storage/delete-range.js'
+import { Journal } from '../../src/storage/journal/journal.js'
+import { encodeOps } from '../../src/storage/journal/record.js'
+import { checkLevelFiles } from '../../src/storage/level-files/check.js'
+import { readLogFile } from '../../src/storage/level-files/log-file.js'
+import { openNodeStore } from '../../src/storage/node-store.js'
+import { bytes, closeAfterTest, collect, filesOf, put, temporaryDirectory, text } from './support.js'
+import type { NodeStore } from '../../src/storage/node-store.js'
+
+const ROWS = 300
+const keyOf = (namespace: string, row: number): string => `g/raft/${namespace}\0data/${String(row).padStart(4, '0')}`
+/** Half of a value can be compressed, so that the blocks are. */
+const valueOf = (namespace: string, row: number): string => createHash('sha256').update(keyOf(namespace, row)).digest('hex') + '.'.repeat(64)
+const rowsOf = (namespace: string): { gte: Uint8Array, lt: Uint8Array } => prefixRange(bytes(`g/raft/${namespace}\0data/`))
+
+async function open (path: string): Promise<NodeStore> {
+  const node = await openNodeStore(path)
+  closeAfterTest(async () => { await node.close() })
+  return node
+}
+
+/** Returns an open store with the rows of two namespaces in a table, and newer batches in the `.log` file and the journal. */
+async function filledStore (): Promise<NodeStore> {
+  const path = await temporaryDirectory()
+  const first = await open(path)
+  await first.datastore.put(new Key('/pkcs8/self'), bytes('the private key'))
+  const rows = ['a', 'b'].flatMap(name => Array.from({ length: ROWS }, (_, row) => put(keyOf(name, row), valueOf(name, row))))
+  await first.store.batch(rows, { sync: true })
+  await first.close()
+  const node = await open(path)
+  for (const n of [1, 2]) {
+    await node.store.batch([put(`g/raft/a\0log/${n}`, `frame ${n}`)], { sync: true })
+    await node.store.batch([put(`n/record ${n}`, `value ${n}`)], { sync: true })
+  }
+  return node
+}
+
+async function stoppedDirectory (): Promise<string> {
+  const node = await filledStore()
+  await node.close()
+  return node.dataDir
+}
+
+/** Returns the files of a store as a killed process leaves them. */
+async function crashedDirectory (): Promise<string> {
+  const copy = await temporaryDirectory()
+  await cp((await filledStore()).dataDir, copy, { recursive: true })
+  return copy
+}
+
+async function fileOf (path: string, pattern: RegExp): Promise<string> {
+  return join(path, (await readdir(path)).find(name => pattern.test(name)) ?? 'none')
+}
+
+const flipped = (contents: Buffer, bit: number): Buffer => {
+  const copy = Buffer.from(contents)
+  copy[bit >>> 3] ^= 1 << (bit & 7)
+  return copy
+}
+
+/** Changes a file in place, so that a LevelDB that has it open sees the change. */
+async function change (file: string, edit: (contents: Buffer) => Buffer): Promise<void> {
+  await writeFile(file, edit(await readFile(file)), { flag: 'r+' })
+}
+
+const offsetOf = (table: Buffer, namespace: string, row: number): number => table.indexOf(valueOf(namespace, row).slice(8, 24))
+
+describe('damage to the files of a node', () => {
+  it('is told from a torn write for every bit of a .log file, and every cut of the file counts as torn', async () => {
+    const log = await readFile(await fileOf(await crashedDirectory(), /\.log$/))
+    const records = [...readLogFile(log, false)]
+    for (let bit = 0; bit < 8 * log.length; bit++) expect(() => [...readLogFile(flipped(log, bit), true)], `bit ${bit}`).toThrow('cannot be read')
+    for (let size = 0; size < log.length; size++) {
+      expect([...readLogFile(log.subarray(0, size), true)].length).toBeLessThan(records.length)
+    }
+    expect([...readLogFile(Buffer.concat([log, Buffer.alloc(4096)]), true)]).toEqual(records)
+  })
+
+  it('is told from a torn write for every byte of the journal, also in its header and its last record', async () => {
+    const path = await temporaryDirectory()
+    const journal = await Journal.open(path)
+    await journal.write([encodeOps([put('g/raft/a\0stable/raft/hard-state', 'the only vote')])])
+    await journal.close()
+    const file = join(path, 'journal-0')
+    const intact = (await readFile(file)).subarray(0, 512)
+    for (let byte = 0; byte < intact.indexOf('vote') + 4; byte++) {
+      await writeFile(file, flipped(intact, 8 * byte + byte % 8))
+      await expect(Journal.open(path), `byte ${byte}`).rejects.toThrow(StoreCorruptError)
+    }
+  })
+
+  it.each<[string, RegExp, (file: string) => Promise<void>]>([
+    ['a shortened .log file', /\.log$/, async file => { await truncate(file, (await stat(file)).size - 1) }],
+    ['an emptied .log file', /\.log$/, truncate],
+    ['a missing .log file', /\.log$/, rm],
+    ['a shortened MANIFEST', /^MANIFEST/, async file => { await truncate(file, (await stat(file)).size - 1) }],
+    ['a changed CURRENT', /^CURRENT/, async file => { await change(file, contents => flipped(contents, 8 * 10)) }],
+    ['a shortened table', /\.ldb$/, async file => { await truncate(file, 5_000) }],
+    ['a changed private key', /\.ldb$/, async file => { await change(file, table => flipped(table, 8 * table.indexOf('private'))) }],
+    ['a lost last record of the journal', /^journal/, async file => {
+      await change(file, journal => journal.fill(0, journal.indexOf('frame 1') + 16))
+    }]
+  ])('refuses the start with %s, changes no data, and advises to move the directory aside', async (_, pattern, damage) => {
+    const path = await stoppedDirectory()
+    await damage(await fileOf(path, pattern))
+    const data = async (): Promise<unknown> => (await filesOf(path)).filter(([name]) => pattern.test(name))
+    const before = await data()
+    for (let start = 0; start < 2; start++) {
+      await expect(openNodeStore(path)).rejects.toMatchObject({ name: 'StoreCorruptError', message: expect.stringContaining('Move the directory aside') })
+    }
+    expect(await data()).toEqual(before)
+  })
+
+  it('is found in the Bloom filter, the index and the footer of a table', async () => {
+    const path = await stoppedDirectory()
+    const file = await fileOf(path, /\.ldb$/)
+    const intact = await readFile(file)
+    const found = new Set<string>()
+    for (let back = 1; back < 1_200; back += 23) {
+      await writeFile(file, flipped(intact, 8 * (intact.length - back)))
+      await checkLevelFiles(path).catch((error: Error) => { found.add(/the (Bloom filter|index|footer)/.exec(error.message)?.[1] ?? 'other') })
+    }
+    expect([...found]).toEqual(expect.arrayContaining(['Bloom filter', 'index', 'footer']))
+  })
+
+  it('is not seen in the files of a killed process, or in a changed mark of the last stop', async () => {
+    const stopped = await stoppedDirectory()
+    await change(join(stopped, 'STOPPED'), mark => flipped(mark, 100))
+    for (const path of [stopped, await crashedDirectory()]) {
+      const { store } = await open(path)
+      expect([await store.get(bytes('n/record 2')), await store.get(bytes('g/raft/a\0log/2'))].map(text)).toEqual(['value 2', 'frame 2'])
+    }
+  })
+})
+
+describe('a damaged block with rows of one namespace', () => {
+  const damageBlock = async (path: string): Promise<void> => {
+    await change(await fileOf(path, /\.ldb$/), table => table.fill(0xff, offsetOf(table, 'a', 150), offsetOf(table, 'a', 150) + 200))
+  }
+
+  /** Merges all tables, which fails for good if LevelDB meets a block that it cannot decode. */
+  async function expectIsolated ({ store }: NodeStore): Promise<void> {
+    await store.compact(rowsOf('b'), { signal: new AbortController().signal })
+    await store.batch([put(keyOf('b', ROWS), 'new')], { sync: true })
+    expect((await collect(store.range(rowsOf('b')))).flat()).toHaveLength(ROWS + 1)
+    await expect(store.get(bytes(keyOf('a', 150)))).rejects.toThrow(/\/raft\/a .*damaged/)
+    expect(() => store.getNow(bytes(keyOf('a', 150)))).toThrow(StoreCorruptError)
+    for (const reverse of [false, true]) {
+      await expect(collect(store.range({ ...rowsOf('a'), reverse }))).rejects.toThrow(StoreCorruptError)
+      expect((await collect(store.range({ ...rowsOf('a'), reverse, limit: 10 }))).flat()).toHaveLength(10)
+    }
+    expect(store.failure).toBeUndefined()
+  }
+
+  it('fails only the reads that need it, also after a restart, until its rows are deleted', async () => {
+    const path = await stoppedDirectory()
+    await damageBlock(path)
+    const first = await open(path)
+    await expectIsolated(first)
+    await first.close()
+    const second = await open(path)
+    await expectIsolated(second)
+    await deleteRange(second.store, rowsOf('a'), { sync: true })
+    expect(await collect(second.store.range(rowsOf('a')))).toEqual([])
+    expect((await readdir(path)).filter(name => name.startsWith('damaged'))).toEqual([])
+  })
+
+  it('is isolated when a read of a running node meets it', async () => {
+    const node = await filledStore()
+    await damageBlock(node.dataDir)
+    await expect(node.store.get(bytes(keyOf('a', 150)))).rejects.toThrow(/\/raft\/a .*damaged/)
+    await vi.waitFor(async () => { expect(await checkLevelFiles(node.dataDir)).toEqual([]) }, { timeout: 20_000 })
+    await expectIsolated(node)
+  })
+
+  it('is isolated by the next start if a compaction meets it first', async () => {
+    const node = await filledStore()
+    await damageBlock(node.dataDir)
+    const compactAndWrite = async (): Promise<void> => {
+      await node.store.compact(rowsOf('b'), { signal: new AbortController().signal })
+      await node.store.batch([put('n/more', '')], { sync: true })
+    }
+    await expect(compactAndWrite()).rejects.toThrow(/restart the process, which then looks for the damage/)
+    await node.close()
+    await expectIsolated(await open(node.dataDir))
+  })
+})
