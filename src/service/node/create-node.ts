@@ -101,7 +101,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
     ping: ping({ maxOutboundStreams: 8 }),
     dht: components => {
       // The DHT gets a datastore of its own, see DhtRecords.
-      const records = new DhtRecords(components as KadDHTComponents)
+      const records = new DhtRecords(components as object as KadDHTComponents)
       const own = Object.create(components as object, { datastore: { value: records } }) as KadDHTComponents
       return kadDHT({ protocol: DHT_PROTOCOL, clientMode: listen.length === 0, peerInfoMapper: passthroughMapper })(own)
     },
