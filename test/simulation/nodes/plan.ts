@@ -124,8 +124,9 @@ export function drawPlan (random: Random): Plan {
 
 /** Draws the programs. They have their own random generator, so a new kind of program does not change the rest of a seed. */
 export function drawPrograms (random: Random): ProgramKind[] {
-  // Timekeepers take the most time.
-  return programKinds.filter(kind => random.chance(kind === 'timekeepers' ? 0.06 : 0.2))
+  // Timekeepers take the most time. Readers only run if the plan has removals.
+  const chances: Partial<Record<ProgramKind, number>> = { timekeepers: 0.06, readers: 0.7 }
+  return programKinds.filter(kind => random.chance(chances[kind] ?? 0.2))
 }
 
 function drawNamespaces (random: Random, nodes: number, faultsFromStart: boolean, leaseReads: boolean): NamespacePlan[] {

@@ -1,5 +1,6 @@
 import { Handlers } from './handlers.js'
 import { Lockers } from './lockers.js'
+import { Readers } from './readers.js'
 import { Timekeepers } from './timekeepers.js'
 import { Versions } from './versions.js'
 import { Watchers } from './watchers.js'
@@ -7,9 +8,9 @@ import { Writers } from './writers.js'
 import type { Program } from './program.js'
 import type { World } from '../world.js'
 
-export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers'] as const
+export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers'] as const
 export type ProgramKind = typeof programKinds[number]
 
-const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers }
+const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers }
 
 export const programsOf = (world: World, kinds: readonly ProgramKind[]): Program[] => kinds.map(kind => new makers[kind](world))

@@ -12,7 +12,7 @@ const text = new TextDecoder()
 /** A request and its response. `floor` is the highest revision that any client knew when the request began. */
 interface Asked { readonly who: string, readonly group: string, readonly floor: number, readonly at: number }
 
-type Told = Asked & (
+export type Told = Asked & (
   | { readonly type: 'read', readonly key: string, readonly row: Row | undefined, readonly revision: number, readonly consistency: Consistency }
   | { readonly type: 'swapped', readonly key: string, readonly version: number, readonly value: string, readonly revision: number }
   | { readonly type: 'conflict', readonly key: string, readonly version: number }
@@ -120,7 +120,7 @@ export class Versions extends Program {
 }
 
 /** Returns a description of the contradiction between a response and the log, or undefined. */
-function contradiction (told: Told, replay: LogReplay): string | undefined {
+export function contradiction (told: Told, replay: LogReplay): string | undefined {
   const { key, floor } = told
   const seen = replay.applied.until(told.at)
   switch (told.type) {
