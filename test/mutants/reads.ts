@@ -158,6 +158,16 @@ export const reads = [
       caughtBy: 'test/wire/link.test.ts'
     }
   ]),
+  ...inFile('src/service/kv/local-kv.ts', [
+    {
+      name: 'stale-read-of-empty-store',
+      bug: 'A member that was removed and has joined again answers a stale read from its empty store',
+      find: 'mayBeOld && !this.#isCatchingUp',
+      replace: 'mayBeOld',
+      caughtBy: 'nodes',
+      seeds: 200
+    }
+  ]),
   ...inFile('src/service/kv/early-read.ts', [
     {
       name: 'early-read-too-old',
