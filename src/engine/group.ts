@@ -437,6 +437,11 @@ export class Group {
     this.failure = failure
     this.#host.log.error('%s failed: %s', this.namespace, error.stack ?? error.message)
     this.snapshots.installs.fail(failure)
+    if (!poisoned) {
+      // The node and its links stay, so nothing else would tell the members of a quiet group. No other message leaves.
+      this.#messageBatcher.stop()
+      this.sayFarewell()
+    }
     this.end(failure)
     if (poisoned) {
       try {
