@@ -18,7 +18,7 @@ const layers = {
   backup: ['raft', 'keys', 'storage', 'machine'],
   recipes: ['machine'],
   service: ['raft', 'keys', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes', 'backup'],
-  offline: ['raft', 'keys', 'storage', 'wire', 'machine', 'formation', 'backup', 'service'],
+  offline: ['raft', 'keys', 'storage', 'wire', 'machine', 'formation', 'recipes', 'backup', 'service'],
   gateway: ['machine', 'engine', 'recipes', 'service'],
   cli: ['raft', 'keys', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes', 'backup', 'service', 'offline', 'gateway']
 }
@@ -34,6 +34,9 @@ const wires = { stream: [], link: ['stream'], command: ['stream'] }
 
 /** @typedef {{ group?: string[], regex?: string, message: string }} Pattern */
 
+/** @type {Pattern} */
+const oldFormat = { regex: '(^|/)format-1/', message: 'Only offline/migrate.ts may import the reader of format 1.' }
+
 /** @type {(files: string, banned: string[], message: string, ...more: Pattern[]) => import('oxlint').OxlintOverride} */
 const importRule = (files, banned, message, ...more) => ({
   files: [files],
@@ -44,12 +47,14 @@ const outside = layer => Object.keys(layers).filter(other => other !== layer && 
 const oneWay = 'Imports point one way: see the layers in oxlint.config.js.'
 
 const layerRules = [
-  ...Object.keys(layers).map(layer => importRule(`src/${layer}/**/*.ts`, outside(layer), oneWay,
+  importRule('src/**/*.ts', [], oneWay, oldFormat),
+  ...Object.keys(layers).map(layer => importRule(`src/${layer}/**/*.ts`, outside(layer), oneWay, oldFormat,
     ...(layer === 'raft' ? [{ regex: '^[^.]|^(\\.\\./)+(errors|async/)', message: 'The core imports nothing from outside itself.' }] : []))),
   // These also hold the rule of their layer, because the last one that matches a file counts.
-  ...rooms.map((room, i) => importRule(`src/service/${room}/**/*.ts`, outside('service'), oneWay, { regex: `^\\.\\./(${rooms.slice(i + 1).join('|') || '-'})/`, message: `service/${room}/ is below this folder: imports point one way.` })),
-  ...Object.entries(wires).map(([folder, below]) => importRule(`src/wire/${folder}/**/*.ts`, outside('wire'), oneWay,
-    { regex: `^\\.\\./(${Object.keys(wires).filter(other => other !== folder && !below.includes(other)).join('|')})/`, message: `wire/${folder}/ must not know this folder.` }))
+  ...rooms.map((room, i) => importRule(`src/service/${room}/**/*.ts`, outside('service'), oneWay, oldFormat, { regex: `^\\.\\./(${rooms.slice(i + 1).join('|') || '-'})/`, message: `service/${room}/ is below this folder: imports point one way.` })),
+  ...Object.entries(wires).map(([folder, below]) => importRule(`src/wire/${folder}/**/*.ts`, outside('wire'), oneWay, oldFormat,
+    { regex: `^\\.\\./(${Object.keys(wires).filter(other => other !== folder && !below.includes(other)).join('|')})/`, message: `wire/${folder}/ must not know this folder.` })),
+  importRule('src/offline/migrate.ts', outside('offline'), oneWay)
 ]
 
 /** `#name` is private at run time, too. Only the parameters of a constructor cannot be written like this. */

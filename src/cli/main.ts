@@ -32,7 +32,7 @@ async function main (argv: readonly string[]): Promise<number> {
   return await (await import('./client-commands.js')).runClientCommand(parsed, { signal, output })
 }
 
-function isOffline (command: string): boolean { return ['id', 'inspect', 'recover', 'restore'].includes(command) }
+function isOffline (command: string): boolean { return ['id', 'inspect', 'migrate', 'recover', 'restore'].includes(command) }
 
 async function version (): Promise<string> {
   // The package's root is at a different distance from dist/src/cli/main.js and src/cli/main.ts.

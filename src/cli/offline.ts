@@ -13,7 +13,7 @@ import type { DamagedGroup, GroupReport } from '../offline/inspect.js'
 import type { RecoveryFacts } from '../offline/recover.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output }
-export type OfflineCommand = 'id' | 'inspect' | 'recover' | 'restore'
+export type OfflineCommand = 'id' | 'inspect' | 'migrate' | 'recover' | 'restore'
 
 /** Runs a command on the data of a node that is not running. Returns the exit code. */
 export async function runOffline (parsed: Parsed, context: Context): Promise<number> {
@@ -40,6 +40,8 @@ const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed
     }
     return isDamaged ? 1 : 0
   },
+
+  migrate: async (dataDir, parsed, context) => await (await import('./migrate.js')).runMigrate(dataDir, parsed, context),
 
   restore: async (dataDir, parsed, { signal, output }) => {
     const [path = ''] = parsed.positionals

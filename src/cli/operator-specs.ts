@@ -33,6 +33,30 @@ export const operatorCommands = {
     summary: 'replace a group that has lost its majority for good, from the data of one node that is not running',
     options: stopped
   },
+  migrate: {
+    positionals: [],
+    summary: 'report on a data directory of format 1, or migrate its namespaces, on a node that is not running',
+    options: {
+      keep: {
+        type: 'string', multiple: true, value: 'NS',
+        help: 'make a new group from the data of this node, on one voter only (repeatable)'
+      },
+      report: {
+        type: 'string', multiple: true, value: 'FILE',
+        help: 'with --keep: output of "migrate --json" on another voter (repeatable)'
+      },
+      machine: {
+        type: 'string', value: 'KIND',
+        help: 'with --keep: built-in or own, if the data does not show which state machine it has'
+      },
+      follow: {
+        type: 'string', multiple: true, value: 'NS',
+        help: 'set the data aside, and join the group that another node kept (repeatable)'
+      },
+      cluster: { type: 'string', multiple: true, value: 'ID', help: 'for each --follow: the cluster id that --keep printed' },
+      ...stopped
+    }
+  },
   id: {
     positionals: [],
     summary: 'print the peer id of a node, also before its first start',

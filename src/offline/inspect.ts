@@ -2,6 +2,7 @@ import { hex } from '../bytes.js'
 import { KvMachine } from '../machine/index.js'
 import { decodeKvSnapshot } from '../machine/kv-snapshot.js'
 import { peerOf } from '../wire/index.js'
+import { readStates, waitingOf } from './migration/states.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { openStoredGroup } from './stored-group.js'
 import { storedNamespaces } from './stored-groups.js'
@@ -60,7 +61,9 @@ export interface GroupReport {
 export async function inspectNode ({ dataDir, keys, signal }: InspectOptions): Promise<NodeReport> {
   await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
   const groups: Array<GroupReport | DamagedGroup> = []
-  for (const namespace of await storedNamespaces(store.store)) {
+  // A namespace that waits for its migration has no records. Opening it gives the advice.
+  const waiting = waitingOf(await readStates(store.store))
+  for (const namespace of [...new Set([...await storedNamespaces(store.store), ...waiting])].sort()) {
     signal?.throwIfAborted()
     try {
       const group = await openStoredGroup(store, namespace, keys)

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { loadOrCreateSelfKey } from '@libp2p/config'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { NotFoundError } from '../errors.js'
+import { diskError } from '../storage/disk-errors.js'
 import { NodeStore } from '../storage/index.js'
 import type { AbortOptions } from '../async/signals.js'
 
@@ -12,10 +13,16 @@ import type { AbortOptions } from '../async/signals.js'
  * @throws NotFoundError if the directory has none; StoreInUseError if the node is running; the other errors of `openNodeStore`
  */
 export async function openExistingStore (dataDir: string, options: AbortOptions & { keepFormat?: boolean } = {}): Promise<NodeStore> {
-  await access(join(dataDir, 'CURRENT')).catch((cause: unknown) => {
+  await checkDataDirectory(dataDir)
+  return await NodeStore.open(dataDir, { signal: options.signal }, { keepFormat: options.keepFormat })
+}
+
+/** @throws NotFoundError if the directory has no database; the errors of `diskError` if it cannot be read */
+export async function checkDataDirectory (dataDir: string): Promise<void> {
+  await access(join(dataDir, 'CURRENT')).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code !== 'ENOENT' && cause.code !== 'ENOTDIR') throw diskError(dataDir, cause)
     throw new NotFoundError(`${dataDir} has no data of a node: name its data directory`, { cause })
   })
-  return await NodeStore.open(dataDir, { signal: options.signal }, { keepFormat: options.keepFormat })
 }
 
 /** Returns the peer id of a node's store. Creates the node's identity if it has none yet. */
