@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode, EncryptionKeyError, generateEncryptionKey, KeyRing } from '../src/index.js'
+import { JournaledStore } from '../src/storage/journaled-store.js'
 import type { Cluster, JoinOptions } from '../src/index.js'
 
 const NS = '/raft/at-rest'
@@ -38,6 +39,38 @@ async function filesWith (words: string): Promise<string[]> {
 }
 
 describe('a node with encryption at rest', () => {
+  it('is ready only when its disk needs no old key, and reports the progress', async () => {
+    await life({ encryptionKey: first }, async cluster => { await cluster.set('key', SECRET) })
+    const gate = Promise.withResolvers<void>()
+    const { compact } = JournaledStore.prototype
+    using held = vi.spyOn(JournaledStore.prototype, 'compact')
+    held.mockImplementation(async function (this: JournaledStore, ...args) {
+      await gate.promise
+      await compact.apply(this, args)
+    })
+    await life({ encryptionKey: new KeyRing({ keys: [second, first] }) }, async cluster => {
+      const progress: string[] = []
+      const onProgress = (missing: string): void => {
+        progress.push(missing)
+        if (missing.includes('being encrypted')) gate.resolve()
+      }
+      await cluster.ready({ onProgress }).finally(gate.resolve)
+      expect(progress.at(-1)).toMatch(new RegExp(`with key ${idOf(second)}: [\\d.]+ MB are done, and a part still needs key ${idOf(first)}`))
+    })
+    await life({ encryptionKey: second }, async cluster => { expect(text(await cluster.get('key'))).toBe(SECRET) })
+  })
+
+  it('is not ready, and says why, if the encryption with a new key has failed', async () => {
+    const ring = new KeyRing({ keys: [first, second] })
+    using failing = vi.spyOn(JournaledStore.prototype, 'compact')
+    failing.mockRejectedValue(new Error('no compaction today'))
+    await life({ encryptionKey: ring }, async cluster => {
+      ring.use(idOf(second))
+      await vi.waitFor(() => { expect(cluster.stats().atRest?.failure).toBeDefined() }, { timeout: 20_000 })
+      await expect(cluster.ready({ timeout: 1 })).rejects.toThrow(/has failed \(no compaction today\)/)
+    })
+  })
+
   it('encrypts existing data, rotates keys while it runs, and opens only with the keys that its data needs', async () => {
     await life({}, async cluster => {
       for (let i = 0; i < 40; i++) await cluster.set(`key-${i}`, `${SECRET} ${i}`)

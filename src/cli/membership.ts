@@ -1,6 +1,6 @@
 import { systemClock } from '../async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
-import { toJson } from './output.js'
+import { escapeLine, toJson } from './output.js'
 import { READY_MS } from './reach.js'
 import type { Client, MemberChangeOptions } from '../service/api/api.js'
 import type { Parsed } from './args.js'
@@ -62,7 +62,12 @@ export async function leaveGroup (client: Client, parsed: Parsed, { signal, outp
 
 export async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {
   const endsAt = startedAt + (parsed.number('timeout') ?? READY_MS)
-  await client.ready({ signal, member: node, timeout: Math.max(1, endsAt - systemClock.now()) })
+  let shown: string | undefined
+  const onProgress = (missing: string): void => {
+    if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${escapeLine(missing)}`)
+    shown = missing
+  }
+  await client.ready({ signal, member: node, timeout: Math.max(1, endsAt - systemClock.now()), onProgress: json ? undefined : onProgress })
   output.out(json ? toJson({ ready: true, node }) : `${client.namespace} is ready on ${node}`)
   return 0
 }

@@ -52,6 +52,7 @@ export class SealedVault implements Vault {
   readonly #closing = new AbortController()
   #rewritten = 0
   #unreadable = 0
+  #failure: string | undefined
   #rewriting: Promise<void> | undefined
   /** Ends with the last change of the record of epochs. Changes run one at a time. */
   #turn: Promise<void> = Promise.resolve()
@@ -82,7 +83,8 @@ export class SealedVault implements Vault {
 
   get status (): AtRest {
     const needs = [...new Set(this.#epochs.map(({ keyId }) => keyId))]
-    return { key: this.#current.keyId, needs, plain: this.#plain, rewritten: this.#rewritten }
+    const failure = this.#failure === undefined ? {} : { failure: this.#failure }
+    return { key: this.#current.keyId, needs, plain: this.#plain, rewritten: this.#rewritten, ...failure }
   }
 
   /** Starts to follow changes of the key ring, and to seal older records again. */
@@ -205,6 +207,7 @@ export class SealedVault implements Vault {
       const upTo = this.#current.number
       const erase = this.#hasOtherKeys
       this.#unreadable = 0
+      this.#failure = undefined
       // When this empty batch has landed, all operations of older epochs have landed, too. New ones use the current epoch.
       await store.batch([], { sync: false })
       const change = (key: Uint8Array, stored: Uint8Array): Uint8Array | undefined => this.#sealAgain(key, stored)
@@ -247,7 +250,8 @@ export class SealedVault implements Vault {
   #rewriteFailed (error: unknown): void {
     const { store, namespace, log } = this.#init
     if (this.#closing.signal.aborted || store.failure !== undefined || error instanceof ClosedError) return
-    log.error('%s: sealing data again with the current key failed, and the next start tries again: %s', namespace, (error as Error).message)
+    this.#failure = (error as Error).message
+    log.error('%s: sealing data again with the current key failed, and the next start tries again: %s', namespace, this.#failure)
   }
 }
 
@@ -281,7 +285,7 @@ function openEpochs (init: SealedVaultOptions, stored: Uint8Array): { epochs: Ep
   if (missing.length > 0) {
     throw new EncryptionKeyError(
       `The data of ${namespace} on this node is encrypted with key ${idsOf(missing)}, but the key ring has only ${ring.ids}: ` +
-      'add that key to encryptionKey, or remove this namespace\'s data on this node and join again')
+      'add that key to encryptionKey again, after the current one. You can remove it when "raftmesh ready" or ready() has succeeded here')
   }
   const epochs = record.epochs.map(epoch => openEpoch(init, epoch))
   if (!isTagged(keys.epochs, record, epochs[epochs.length - 1])) {

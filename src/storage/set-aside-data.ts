@@ -30,6 +30,8 @@ export class SetAsideData {
   /** Memberships whose data is kept, or is still being deleted. */
   #old: readonly OldSlot[]
   #turn: Promise<void> = Promise.resolve()
+  /** Why the deletion of dropped data at the start has stopped. */
+  #deletionFailure: string | undefined
 
   private constructor (init: SetAsideDataOptions, old: readonly OldSlot[]) {
     this.#init = init
@@ -42,7 +44,10 @@ export class SetAsideData {
     for (const { slot, incarnation } of data.#kept) {
       await data.#seal(slot).catch((error: unknown) => { data.#failed(`sealing the data of incarnation ${incarnation}`, error) })
     }
-    data.#inTurn(async () => { await data.#deleteDropped() }).catch((error: unknown) => { data.#failed('deleting old data', error) })
+    data.#inTurn(async () => { await data.#deleteDropped() }).catch((error: Error) => {
+      data.#deletionFailure = error.message
+      data.#failed('deleting old data', error)
+    })
     return data
   }
 
@@ -52,8 +57,10 @@ export class SetAsideData {
   /** Returns the encryption state of all data: of the data in use, which is `current`, and of the data that is kept here. */
   status (current: AtRest): AtRest {
     const all = [current, ...[...this.#vaults.values()].map(({ status }) => status)]
+    const failure = all.find(({ failure }) => failure !== undefined)?.failure ?? this.#deletionFailure
     return {
       ...current,
+      ...(failure === undefined ? {} : { failure }),
       needs: [...new Set(all.flatMap(({ needs }) => needs))],
       plain: all.some(({ plain }) => plain) || this.#old.some(({ isDropped }) => isDropped),
       rewritten: all.reduce((sum, { rewritten }) => sum + rewritten, 0)

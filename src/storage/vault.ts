@@ -34,6 +34,8 @@ export interface AtRest {
   readonly plain: boolean
   /** Bytes that this process has encrypted again. */
   readonly rewritten: number
+  /** Why encrypting older data again has stopped. The next start tries again. */
+  readonly failure?: string | undefined
 }
 
 export const NOT_ENCRYPTED: AtRest = { needs: [], plain: true, rewritten: 0 }

@@ -37,6 +37,8 @@ export interface MemberChangeOptions extends ChangeOptions {
 export interface ReadyOptions extends AbortOptions {
   /** How long to wait, in ms. Default: no limit. */
   timeout?: number | undefined
+  /** Called from time to time with what is still missing, for example how much data is encrypted with a new key. The text is for people. */
+  onProgress?: ((missing: string) => void) | undefined
 }
 
 export interface LeaveOptions extends AbortOptions {

@@ -3,6 +3,7 @@ import { checkBoolean, checkNumber, checkOptions } from '../../arguments.js'
 import { ChangeOp } from '../../wire/index.js'
 import { checkPeer } from '../api/options.js'
 import { checkMemberChange } from '../api/validate.js'
+import type { WhenReadyOptions } from './when-ready.js'
 import type { LeaveOptions, MemberChangeOptions, MemberOperations, ReadyOptions } from '../api/api.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { ManualChange } from '../../formation/index.js'
@@ -95,8 +96,12 @@ export function checkLeave (options: LeaveOptions = {}): { timeoutMs: number, si
 }
 
 /** `more`: names of further options that the caller reads itself. */
-export function checkReady (options: ReadyOptions = {}, more: readonly string[] = []): { timeoutMs: number, signal?: AbortSignal } {
-  checkOptions(options, ['signal', 'timeout', ...more], 'the options of ready')
+export function checkReady (options: ReadyOptions = {}, more: readonly string[] = []): WhenReadyOptions {
+  checkOptions(options, ['signal', 'timeout', 'onProgress', ...more], 'the options of ready')
+  const { signal, onProgress } = options
+  if (onProgress !== undefined && typeof onProgress !== 'function') {
+    throw new InvalidArgumentError(`onProgress must be a function, got ${typeof onProgress}`)
+  }
   const timeoutMs = options.timeout === undefined ? Infinity : checkNumber(options.timeout, 0, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
-  return { timeoutMs, signal: options.signal }
+  return { timeoutMs, signal, onProgress }
 }

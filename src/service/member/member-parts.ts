@@ -9,6 +9,7 @@ import type { LocalKv } from '../kv/local-kv.js'
 import type { MemberQueries } from '../kv/member-queries.js'
 import type { WorkerSight } from '../leader/worker-sight.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
+import type { AtRest } from '../../storage/index.js'
 
 /**
  * The parts of a member that carry out calls. `Cluster` uses them for the program on this node, and command-handlers.ts for other peers.
@@ -26,6 +27,8 @@ export interface MemberParts {
   readonly kv: LocalKv
   readonly workers: WorkerSight
   readonly snapshots: SnapshotReads
+  /** State of the encryption of this member's disk. Undefined until its storage is open. */
+  readonly atRest: AtRest | undefined
   /** A client of the members, for use while this node is not one. */
   readonly guest: GuestClient
 }

@@ -8,23 +8,26 @@ export interface WhenReadyOptions {
   /** In ms. Infinity: no timeout. */
   readonly timeoutMs: number
   readonly signal?: AbortSignal
+  /** Called whenever what is missing has changed. */
+  readonly onProgress?: (missing: string) => void
 }
 
-type Parts = Pick<MemberParts, 'member' | 'node' | 'operations' | 'options'>
+type Parts = Pick<MemberParts, 'atRest' | 'member' | 'node' | 'operations' | 'options'>
 
 const POLL_MS = 250
 
 /**
  * Resolves once this member has applied everything committed, and its group is as safe as its members can make it: it has as many voters as
- * it should have, and with three voters or more, at least one of them may fail.
+ * it should have, and with three voters or more, at least one of them may fail. With encryption at rest, this member's disk must need
+ * no key but the current one, so that the next step of a key rotation may remove the old key.
  *
  * @throws UnavailableError with what is missing, after the timeout; RemovedError if an operator removed this node
  */
-export async function whenReady (parts: Parts, { timeoutMs, signal }: WhenReadyOptions): Promise<Readiness> {
+export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }: WhenReadyOptions): Promise<Readiness> {
   const { member, node: { clock }, options: { requestMs } } = parts
   const { namespace } = member
   const endsAt = clock.now() + timeoutMs
-  for (;;) {
+  for (let reported: string | undefined; ;) {
     signal?.throwIfAborted()
     member.checkOpen()
     if (member.state === 'removed') {
@@ -44,15 +47,35 @@ export async function whenReady (parts: Parts, { timeoutMs, signal }: WhenReadyO
     if (clock.now() >= endsAt) {
       throw new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
     }
+    if (why !== reported) onProgress?.(reported = why)
     await pause(clock, POLL_MS, signal)
   }
 }
 
-async function look ({ member, operations }: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
+/** Returns what is missing, from the error of a member whose {@link whenReady} has timed out. Undefined for any other error. */
+export const missingIn = ({ message }: Error): string | undefined => / is not ready on this node after \d+ ms: (.*)/s.exec(message)?.[1]
+
+async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
+  const { member, operations } = parts
   const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
   const status = member.group?.status()
   if (status === undefined) return notReady('its group is forming')
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady('this node is joining the group')
+  const encrypting = encryptionLeft(parts)
+  if (encrypting !== undefined) return notReady(encrypting)
   await operations.readIndex(false, { timeoutMs, signal })
   return await operations.readiness({ timeoutMs, signal })
+}
+
+/** Describes the progress, while data on this member's disk is not encrypted with the current key. That includes data that is set aside. */
+function encryptionLeft ({ atRest, options: { keys } }: Parts): string | undefined {
+  if (atRest?.key === undefined || keys === undefined) return undefined
+  // The ring's key, because the storage follows a change of it a moment later.
+  const { id } = keys.current
+  const old = atRest.needs.filter(needed => needed !== id)
+  if (old.length === 0 && !atRest.plain) return undefined
+  const left = old.length > 0 ? `a part still needs key ${old.join(', ')}` : 'a part is not encrypted yet'
+  return atRest.failure !== undefined
+    ? `encrypting its data with key ${id} has failed (${atRest.failure}), and ${left}. Restart the node with the same keys`
+    : `its data is being encrypted with key ${id}: ${(atRest.rewritten / 1e6).toFixed(1)} MB are done, and ${left}`
 }
