@@ -120,4 +120,10 @@ describe.skipIf(executablePath === undefined)('the dashboard in a browser', () =
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390)
     expect(complaints).toEqual([])
   })
+
+  it('shows that the majority is lost when the second node is killed', async () => {
+    await others.find(({ running }) => running)?.kill('SIGKILL')
+    await page.getByText('The majority of the voters is lost').waitFor()
+    await page.locator('.figure', { hasText: 'Voters that may fail' }).getByText('-1', { exact: true }).waitFor()
+  })
 })

@@ -102,8 +102,21 @@ const handlers: Readonly<Record<ClientCommand, Handler>> = {
 
 async function listMembers (client: Client, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const answer = await client.members({ signal })
-  output.out(json ? toJson(plainMembers(answer)) : membersText(client.namespace, answer))
+  const { faultTolerance, unreachable }: Availability = await client.stats({ signal }).catch((error: unknown) => {
+    // A peer without the right to read still gets a short list of members.
+    if (error instanceof NotAuthorizedError) return {}
+    throw error
+  })
+  const availability = { faultTolerance, unreachable }
+  output.out(json ? toJson({ ...plainMembers(answer), ...availability }) : membersText(client.namespace, answer, availability))
   return 0
+}
+
+type Availability = Pick<ClusterStats, 'faultTolerance' | 'unreachable'>
+
+function toleranceText (faultTolerance: number | undefined): string {
+  if (faultTolerance === undefined) return 'not known'
+  return `${faultTolerance} voters${faultTolerance < 0 ? ': the majority is lost, so nothing can be written' : ''}`
 }
 
 function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
@@ -114,13 +127,17 @@ function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
   }
 }
 
-function membersText (namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers): string {
+function membersText (
+  namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers, { faultTolerance, unreachable = [] }: Availability
+): string {
   const rows = members.map(({ peer, voter, incarnation, addresses }) => [
-    peer.toString(), voter ? 'voter' : 'learner', leader?.equals(peer) === true ? 'leader' : '',
+    peer.toString(), voter ? 'voter' : 'learner',
+    unreachable.includes(peer.toString()) ? 'unreachable' : leader?.equals(peer) === true ? 'leader' : '',
     incarnation, addresses.map(String).join(' ')
   ])
   return [
-    `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}`,
+    `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
+      `may fail: ${toleranceText(faultTolerance)}`,
     table([['PEER', 'ROLE', '', 'INCARNATION', 'ADDRESSES'], ...rows])
   ].join('\n')
 }
@@ -136,7 +153,7 @@ function statusText (stats: ClusterStats): string {
       ['cluster', `${clusterId}${provisional ? ' (provisional)' : ''}`],
       ['state', `${state}, term ${term}`],
       ['leader', leader ?? 'none'],
-      ['may fail', faultTolerance === undefined ? 'not known' : `${Math.max(0, faultTolerance)} voters`],
+      ['may fail', toleranceText(faultTolerance)],
       ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
       ['committed', String(commitIndex)],
       ['applied', String(appliedIndex)]

@@ -19,8 +19,8 @@ async function request (path, body) {
 function show ({ nodeId, term, faultTolerance, nodes }) {
   $('#unlock').hidden = true
   $('#status').hidden = false
-  const safety = ['No voter may fail now.', 'One voter may fail now.'][Math.max(0, faultTolerance)] ?? `${faultTolerance} voters may fail now.`
-  $('#summary').textContent = `You are on node ${nodeId}, in term ${term}. ${faultTolerance === undefined ? 'There is no leader.' : safety}`
+  const safety = ['No voter may fail now.', 'One voter may fail now.'][faultTolerance] ?? `${faultTolerance} voters may fail now.`
+  $('#summary').textContent = `You are on node ${nodeId}, in term ${term}. ${faultTolerance >= 0 ? safety : 'There is no leader.'}`
   $('#rows').replaceChildren(...nodes.map(node => {
     const row = document.createElement('tr')
     const address = document.createElement('a')

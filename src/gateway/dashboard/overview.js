@@ -7,8 +7,10 @@ import { drawTimeline } from './timeline.js'
 /** Returns what is wrong with a group, in words, or undefined. */
 export function problemOf ({ faultTolerance, leader, members, otherGroups, needsDecision, state }) {
   if (needsDecision !== undefined) return { level: 'bad', text: needsDecision }
+  if (state === 'failed') return { level: 'bad', text: 'The group has failed on this node. The log of the node has the cause' }
   if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }
   if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
+  if (faultTolerance < 0) return { level: 'bad', text: 'The majority of the voters is lost, so nothing can be written' }
   if (leader === undefined) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
   const voters = members.filter(({ voter }) => voter).length
   if (faultTolerance !== undefined && faultTolerance < 1 && voters > 1) return { level: 'warn', text: 'If one more voter fails, writes stop' }
@@ -52,7 +54,7 @@ function drawFigures (group, samples, peers) {
       el('p', { class: 'note' }, `term ${count(group.term)}`)),
     el('div', { class: `figure ${spare === undefined || spare < 1 ? 'warn' : ''}` },
       el('h3', null, 'Voters that may fail'),
-      el('p', { class: 'value' }, spare === undefined ? '?' : String(Math.max(0, spare))),
+      el('p', { class: 'value' }, spare === undefined ? '?' : String(spare)),
       el('p', { class: 'note' }, silent > 0 ? `${plural(silent, 'member')} not answering` : 'all members answer')))
 }
 
@@ -68,7 +70,7 @@ function drawNamespaces ({ namespaces, more, selected, select, peers }) {
           el('td', null, el('span', { class: `pill ${problem?.level ?? 'good'}` }, problem === undefined ? 'healthy' : problem.level === 'bad' ? 'broken' : 'at risk')),
           el('td', null, drawPeer(group.leader, peers)),
           el('td', null, String(group.members.length)),
-          el('td', null, group.faultTolerance === undefined ? '?' : String(Math.max(0, group.faultTolerance))))
+          el('td', null, group.faultTolerance === undefined ? '?' : String(group.faultTolerance)))
       })))),
     more > 0 && el('p', { class: 'note' }, `${plural(more, 'more namespace')} not shown`))
 }
