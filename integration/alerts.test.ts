@@ -1,0 +1,159 @@
+import { readFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { serveHttp } from '../src/gateway/index.js'
+import { createNode } from '../src/index.js'
+import { evaluate, parseMetrics } from './promql.js'
+import type { HttpServer } from '../src/gateway/index.js'
+import type { Cluster, JoinOptions, RaftNode, StateMachine } from '../src/index.js'
+import type { Scrape } from './promql.js'
+
+const wait = { timeout: 60_000, interval: 100 }
+const file = readFileSync(new URL('../examples/monitoring/alerts.yml', import.meta.url), 'utf8')
+const rules = [...file.matchAll(/- alert: (\w+)\n +expr: (.+)/g)].map(([, name, expression]) => ({ name, expression }))
+
+interface Target { readonly instance: string, readonly node: RaftNode, readonly web: HttpServer }
+
+let directory: string
+const targets: Target[] = []
+let scrapes: Scrape[] = []
+
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'raftmesh-alerts-'))
+  for (const instance of ['a', 'b', 'c']) {
+    const bootstrap = targets.flatMap(({ node }) => node.addresses())
+    const node = await createNode({ dataDir: join(directory, instance), bootstrap, balanceLeaders: false })
+    targets.push({ instance, node, web: await serveHttp(node) })
+  }
+})
+afterAll(async () => {
+  await Promise.all(targets.map(stop))
+  await rm(directory, { recursive: true, force: true })
+})
+
+async function stop ({ node, web }: Target): Promise<void> {
+  await web.close()
+  await node.stop()
+}
+
+/** Scrapes all nodes as Prometheus does. Returns each rule whose expression has a result, with the labels of that. It does not wait `for`. */
+async function alerts (): Promise<string[]> {
+  scrapes.push((await Promise.all(targets.map(async ({ instance, web }) => {
+    const text = await fetch(`${web.url}/metrics`).then(async response => `up 1\n${await response.text()}`, () => 'up 0')
+    return parseMetrics(text, { job: 'raftmesh', instance })
+  }))).flat())
+  return rules.flatMap(({ name, expression }) => evaluate(expression, scrapes).map(({ labels }) => {
+    return [name, labels['namespace'], labels['instance']].filter(Boolean).join(' ')
+  }))
+}
+
+/** Forms a group of all three nodes, which the first one leads. No alert fires for it. */
+async function form (namespace: string, optionsOf: (instance: string) => JoinOptions = () => ({})): Promise<Cluster[]> {
+  const clusters = await Promise.all(targets.map(async ({ instance, node }) => {
+    return await node.join(namespace, { preset: 'local', timeouts: { election: 1_000 }, bootstrap: { mode: 'expect', expect: 3 }, ...optionsOf(instance) })
+  }))
+  await clusters[0].ready()
+  if (!clusters[0].isLeader()) await clusters[0].transferLeadership(targets[0].node.peerId)
+  await expect.poll(() => clusters.map(cluster => cluster.stats().faultTolerance), wait).toEqual([1, 1, 1])
+  scrapes = []
+  await expect.poll(alerts, wait).toEqual([])
+  return clusters
+}
+
+/** A state machine without state. The one on node c calls `onApply` first. */
+const machineWith = (onApply: () => Promise<void>) => (instance: string): JoinOptions => {
+  const machine: StateMachine = {
+    apply: async commands => {
+      if (instance === 'c') await onApply()
+      return commands.map(() => new Uint8Array(0))
+    },
+    snapshot: async function * () { yield new Uint8Array(1) },
+    restore: async () => {}
+  }
+  return { machine }
+}
+
+const status = async (at: number, path: string): Promise<number> => (await fetch(`${targets[at].web.url}${path}`)).status
+
+/** The test of each rule, by its name. The last ones stop nodes. */
+const situations: Record<string, () => Promise<void>> = {
+  RaftManyLeaderChanges: async () => {
+    const [first] = await form('/raft/restless')
+    await first.transferLeadership(targets[1].node.peerId)
+    for (let scrape = 0; scrape < 7; scrape++) expect(await alerts()).not.toContain('RaftManyLeaderChanges /raft/restless')
+    for (let change = 2; change <= 6; change++) await first.transferLeadership(targets[change % 3].node.peerId)
+    await expect.poll(alerts, wait).toEqual(['RaftManyLeaderChanges /raft/restless'])
+  },
+
+  RaftMemberFarBehind: async () => {
+    let release = (): void => {}
+    const released = new Promise<void>(resolve => { release = resolve })
+    const [leader] = await form('/raft/slow', machineWith(async () => { await released }))
+    try {
+      for (let round = 0; round < 11; round++) await Promise.all(Array.from({ length: 1_000 }, async () => await leader.apply(Uint8Array.of(1))))
+      await expect.poll(alerts, wait).toEqual(['RaftMemberFarBehind /raft/slow c'])
+    } finally {
+      release()
+    }
+    await expect.poll(alerts, wait).toEqual([])
+  },
+
+  RaftGroupFailed: async () => {
+    const [, , healthy] = await form('/raft/healthy')
+    const [leader] = await form('/raft/buggy', machineWith(async () => { throw new Error('a bug') }))
+    await leader.apply(Uint8Array.of(1))
+    await expect.poll(alerts, wait).toEqual(['RaftNoFaultTolerance /raft/buggy', 'RaftGroupFailed /raft/buggy c'])
+    expect([await status(2, '/health'), await status(2, '/ready'), await status(0, '/safe-to-stop')]).toEqual([200, 503, 503])
+    await healthy.set('key', 'value')
+    await healthy.close()
+    expect(await status(2, '/health')).toBe(503)
+  },
+
+  RaftTwoGroups: async () => {
+    const [a, b] = targets
+    // These two nodes found their groups before they can meet.
+    await using apart = await createNode({ dataDir: join(directory, 'apart') })
+    await Promise.all([a.node, apart].map(async node => {
+      await (await node.join('/raft/twice', { preset: 'local', bootstrap: { mode: 'force' } })).waitForLeader()
+    }))
+    await (await b.node.join('/raft/twice', { preset: 'local', bootstrap: { mode: 'join' } })).waitForLeader()
+    await expect.poll(alerts, wait).toEqual([])
+    await apart.libp2p.dial(a.node.addresses())
+    await expect.poll(alerts, wait).toEqual(['RaftTwoGroups /raft/twice'])
+  },
+
+  RaftNoLeader: async () => {
+    const [alone, ...others] = await form('/raft/left')
+    // Their nodes stay connected, so only the failing elections show that the votes are missing.
+    await Promise.all(others.map(async cluster => { await cluster.close() }))
+    await expect.poll(alerts, wait).toEqual(['RaftNoLeader /raft/left', 'RaftNoFaultTolerance /raft/left'])
+    expect(alone.stats().faultTolerance).toBe(-1)
+  },
+
+  RaftNoFaultTolerance: async () => {
+    await form('/raft/pair')
+    await targets[2].node.stop()
+    await expect.poll(alerts, wait).toEqual(['RaftNoFaultTolerance /raft/pair'])
+  },
+
+  RaftNodeDown: async () => {
+    await targets[2].web.close()
+    expect(await alerts()).toEqual(['RaftNodeDown c'])
+  }
+}
+
+describe('the shipped alert rules', () => {
+  afterEach(async () => {
+    await Promise.all(targets.flatMap(({ node: { raft } }) => raft.namespaces().map(async namespace => { await raft.joined(namespace)?.close() })))
+    scrapes = []
+  })
+
+  it('have a situation each', () => {
+    expect(rules).toHaveLength(file.split('- alert:').length - 1)
+    expect(Object.keys(situations).sort()).toEqual(rules.map(({ name }) => name).sort())
+  })
+
+  it.each(Object.entries(situations))('%s fires in its situation', async (_name, cause) => { await cause() })
+})
