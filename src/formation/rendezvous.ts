@@ -12,7 +12,7 @@ const RAW = 0x55
 const SHA2_256 = 0x12
 
 /**
- * Interval at which a namespace is announced. Provider records live for two days, but the addresses stored with them only for 30 to 60
+ * Interval at which a namespace is announced. Provider records live for hours, but the addresses stored with them only for 30 to 60
  * minutes.
  */
 const ANNOUNCE_MS = 20 * 60_000
@@ -23,8 +23,13 @@ const SEARCH_LIMIT_MS = 5_000
 const SEARCH_MIN_MS = 200
 const SEARCH_MAX_MS = 5_000
 const SEARCH_SETTLED_MS = 60_000
-/** Delay before a namespace that found a group in that time is announced. New nodes meet it through the connected peers, too. */
-const FIRST_ANNOUNCE_MS = 30_000
+/** Delay before a namespace that found a group during its head start begins its regular announcements and searches. */
+const SETTLED_START_MS = 30_000
+/**
+ * Maximum number of groups that wait for an urgent first announcement. The newest ones are kept. The others are announced at the regular
+ * pace, so that a start of thousands of namespaces does not cause thousands of queries.
+ */
+const MAX_URGENT = 32
 /** Delay before all namespaces are announced again after a new peer was identified. Peers that turn up together then cause only one. */
 const IDENTIFY_PAUSE_MS = 250
 /** Maximum number of queries at the same time. Each one opens streams to several peers. */
@@ -80,14 +85,18 @@ export interface Seeker {
 /**
  * Announces the namespaces of a node in the DHT, and looks there for other nodes that serve them.
  *
- * All namespaces share one queue and a bounded rate, and those without a group go first. A namespace that has nothing to do costs an entry
- * in a list, and no timer of its own.
+ * All namespaces share one queue and a bounded rate. The first announcement of a group goes first, because a node that does not find the
+ * group founds another one. Namespaces without a group come next. A namespace that has nothing to do costs an entry in a list, and no timer
+ * of its own.
  */
 export class Rendezvous {
   readonly #places = new Set<Place>()
   /** Tasks that wait for their turn, the next one first. */
+  readonly #urgent = new Set<Task>()
   readonly #eager = new Set<Task>()
   readonly #settled = new Set<Task>()
+  /** First announcements of groups that have not succeeded yet, the oldest first. */
+  readonly #unannounced = new Set<Task>()
   #running = 0
   #tokens = EAGER_BURST
   #refilledAt: number
@@ -113,6 +122,9 @@ export class Rendezvous {
     this.#refilledAt = init.clock.now()
     this.#surroundings = {
       add: task => { this.#add(task) },
+      hurry: task => { this.#hurry(task) },
+      relax: task => { this.#unannounced.delete(task) },
+      isUrgent: task => this.#unannounced.has(task),
       left: place => { this.#places.delete(place) },
       peers: () => this.#peers.size,
       ...init
@@ -137,11 +149,19 @@ export class Rendezvous {
     return place
   }
 
+  #hurry (task: Task): void {
+    this.#unannounced.add(task)
+    if (this.#unannounced.size <= MAX_URGENT) return
+    const [oldest] = this.#unannounced
+    this.#unannounced.delete(oldest)
+    if (this.#urgent.has(oldest)) this.#add(oldest)
+  }
+
   #add (task: Task): void {
-    const [queue, other] = task.place.isSettled ? [this.#settled, this.#eager] : [this.#eager, this.#settled]
+    const queue = this.#unannounced.has(task) ? this.#urgent : task.place.isSettled ? this.#settled : this.#eager
     if (queue.has(task)) return
-    // The namespace may have lost its leader while the task was waiting.
-    other.delete(task)
+    // The namespace may have got or lost its leader while the task was waiting.
+    for (const other of [this.#urgent, this.#eager, this.#settled]) other.delete(task)
     queue.add(task)
     this.#pump()
   }
@@ -169,6 +189,12 @@ export class Rendezvous {
 
   #next (now: number): Task | undefined {
     if (this.#tokens >= 1) {
+      for (const task of this.#urgent) {
+        this.#urgent.delete(task)
+        if (task.place.isClosed) continue
+        this.#tokens--
+        return task
+      }
       for (const task of this.#eager) {
         this.#eager.delete(task)
         if (task.place.isClosed) continue
@@ -197,7 +223,7 @@ export class Rendezvous {
 
   /** Time until the next queued query may start, in ms. Infinity if none is queued. */
   #waitMs (): number {
-    const eager = this.#eager.size > 0 ? Math.max(0, 1 - this.#tokens) * EAGER_SPACING_MS : Infinity
+    const eager = this.#urgent.size + this.#eager.size > 0 ? Math.max(0, 1 - this.#tokens) * EAGER_SPACING_MS : Infinity
     const settled = this.#settled.size > 0 ? Math.max(0, this.#settledAt + SETTLED_SPACING_MS - this.init.clock.now()) : Infinity
     return Math.ceil(Math.min(eager, settled))
   }
@@ -205,6 +231,10 @@ export class Rendezvous {
 
 interface Surroundings extends RendezvousInit {
   readonly add: (task: Task) => void
+  /** Makes a task urgent, until `relax` is called or too many newer ones are. */
+  readonly hurry: (task: Task) => void
+  readonly relax: (task: Task) => void
+  readonly isUrgent: (task: Task) => boolean
   readonly left: (place: Place) => void
   /** Returns the number of peers that this node has met. */
   readonly peers: () => number
@@ -222,6 +252,7 @@ export class Place {
   #searchPause = SEARCH_MIN_MS
   /** Number of peers that this node had met at the last announcement. */
   #announcedAmong = 0
+  #isAnnounced = false
   readonly #stopWatching: (() => void) | undefined
 
   constructor (private readonly seeker: Seeker, private readonly around: Surroundings) {
@@ -232,7 +263,7 @@ export class Place {
       this.renew()
     }
     this.#headStart = around.deadlines.add(seeker.headStartMs, () => {
-      if (this.#isSettled) this.#headStart = around.deadlines.add(FIRST_ANNOUNCE_MS * (0.5 + around.random()), begin)
+      if (this.#isSettled) this.#headStart = around.deadlines.add(SETTLED_START_MS * (0.5 + around.random()), begin)
       else begin()
     })
     // Other nodes may have rotated their keys already, so announce and search at the new place too.
@@ -245,10 +276,17 @@ export class Place {
   get isSettled (): boolean { return this.#isSettled }
   get isClosed (): boolean { return this.#isClosed }
 
-  /** Searches rarely once the namespace has a group with a leader (true), or often again (false). */
+  /**
+   * Searches rarely once the namespace has a group with a leader (true), or often again (false). A group that was not announced yet is
+   * announced at once.
+   */
   setSettled (settled: boolean): void {
     if (this.#isSettled === settled) return
     this.#isSettled = settled
+    if (settled && !this.#isAnnounced && !this.#isClosed) {
+      this.around.hurry(this.#announcing)
+      this.#announcing.start()
+    }
     if (settled || this.#headStart !== undefined) return
     this.#searchPause = SEARCH_MIN_MS
     this.#searching.start()
@@ -259,9 +297,10 @@ export class Place {
    * started again. A group with a leader is announced again only if this node has met twice as many peers since the last time.
    */
   renew (): void {
-    if (this.#headStart !== undefined) return
-    if (!this.#isSettled || this.around.peers() >= 2 * this.#announcedAmong) this.#announcing.start()
-    if (this.#isSettled) return
+    const hasBegun = this.#headStart === undefined
+    const isOutdated = !this.#isSettled || this.around.peers() >= 2 * this.#announcedAmong
+    if (isOutdated && (hasBegun || this.around.isUrgent(this.#announcing))) this.#announcing.start()
+    if (this.#isSettled || !hasBegun) return
     this.#searchPause = SEARCH_MIN_MS
     this.#searching.start()
   }
@@ -271,6 +310,7 @@ export class Place {
     this.#isClosed = true
     this.#headStart?.cancel()
     this.#stopWatching?.()
+    this.around.relax(this.#announcing)
     this.#announcing.stop()
     this.#searching.stop()
     this.around.left(this)
@@ -285,6 +325,8 @@ export class Place {
       })
       this.#announcePause = SEARCH_MIN_MS
       this.#announcedAmong = among
+      this.#isAnnounced = true
+      this.around.relax(this.#announcing)
       return ANNOUNCE_MS * (0.75 + random() / 4)
     } catch (error) {
       log('could not announce %s - %e', this.seeker.namespace, error)

@@ -115,6 +115,25 @@ describe('one namespace', () => {
     expect(found).toEqual([other.toString()])
   })
 
+  it('is announced at once, and only once, if it has a group before that second is over', async () => {
+    identify(await peerId())
+    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true)
+    await quiet()
+    expect(dht.provided).toEqual(rendezvousCids('/raft/test').map(String))
+    await clock.advance(120_000)
+    expect(dht.provided).toHaveLength(1)
+  })
+
+  it('is announced as soon as the first peer connects, if its group was founded without one', async () => {
+    dht.lonely = true
+    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true)
+    await clock.advance(2_000)
+    dht.lonely = false
+    identify(await peerId())
+    await clock.advance(300)
+    expect([dht.provided.length, dht.running]).toEqual([2, 0])
+  })
+
   it('is announced and searched with a new key as soon as the key ring has it', async () => {
     const keys = new KeyRing(generateEncryptionKey())
     const [first] = rendezvousCids('/raft/test', keys).map(String)
@@ -208,6 +227,16 @@ describe('a thousand namespaces', () => {
     await clock.advance(600_000)
     expect(dht.provided.length + dht.searched.length - before).toBeLessThanOrEqual(121)
     expect(clock.pending).toBeLessThanOrEqual(2)
+  })
+
+  it('cause few queries when they start with groups, and do not hold up a group that is founded later', async () => {
+    const found = (namespace: string): void => { rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true) }
+    for (const namespace of all) found(namespace)
+    await clock.advance(60_000)
+    expect(dht.provided.length + dht.searched.length).toBeLessThan(60)
+    found('/raft/new')
+    await quiet()
+    expect(dht.provided.at(-1)).toBe(rendezvousCids('/raft/new')[0].toString())
   })
 
   it('let one that has lost its leader go first, although it waits for its turn already', async () => {
