@@ -93,7 +93,10 @@ export class ClientGroup {
     const { namespace, port } = this.#init
     const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, readGroupFacts: {} }
     const { groupFacts } = await port.request(peer, request, options)
-    if (groupFacts === undefined || this.#id === undefined || !groupFacts.absorbed.includes(hex(this.#id))) return false
+    if (groupFacts === undefined || this.#id === undefined) return false
+    // Another request of this client may have followed meanwhile.
+    if (Buffer.compare(this.#id, groupFacts.clusterId) === 0) return true
+    if (!groupFacts.absorbed.includes(hex(this.#id))) return false
     this.#id = groupFacts.clusterId
     // Indexes of the old group's log mean nothing in the new one.
     this.#configurationIndex = -1

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import {
-  BusyError, EncryptionKeyError, ForeignClusterError, NoLeaderError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError
+  asError, BusyError, EncryptionKeyError, ForeignClusterError, NoLeaderError, NotLeaderError, RaftMeshError, UnavailableError,
+  UnknownNamespaceError
 } from '../../errors.js'
 import { peerIdOrNone } from '../peers/addresses.js'
 import { ClientGroup, trustedPeers } from './client-group.js'
@@ -147,20 +148,26 @@ export class ClientRequests {
       if (response.leader !== undefined) this.#follow(response.leader, peer)
       return answer
     } catch (err) {
+      const limits = { timeoutMs: attemptMs, signal, keys }
+      const error = err instanceof ForeignClusterError ? await this.#followSuccessor(peer, err, limits) : err
       // The peer did nothing, and the next attempt names the right group.
-      if (err instanceof ForeignClusterError && await this.#follows(peer, { timeoutMs: attemptMs, signal, keys })) throw err
-      this.#learn(peer, err, signal)
-      if (err instanceof BusyError && waitMs > 0) this.routing.busy(peer)
+      if (error === undefined) {
+        throw new NoLeaderError(`Another group has just taken over ${this.init.namespace}, and this client has followed it: try again`)
+      }
+      this.#learn(peer, error, signal)
+      if (error instanceof BusyError && waitMs > 0) this.routing.busy(peer)
       this.#checkOpen()
-      throw err
+      throw error
     }
   }
 
-  async #follows (peer: PeerId, options: SendOptions): Promise<boolean> {
+  /** Follows the group of a peer if it has replaced this client's group. Otherwise returns the error for the refused request. */
+  async #followSuccessor (peer: PeerId, refusal: ForeignClusterError, options: SendOptions): Promise<RaftMeshError | undefined> {
     try {
-      return await this.#group.follow(peer, options)
-    } catch {
-      return false // Another peer of that group may confirm it.
+      return await this.#group.follow(peer, options) ? undefined : refusal
+    } catch (cause) {
+      return new UnavailableError(`Peer ${peer.toString()} is in another group of ${this.init.namespace}, and did not say whether that ` +
+        `group has replaced this client's (${asError(cause).message}): try again`, { cause })
     }
   }
 
