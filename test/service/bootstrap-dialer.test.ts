@@ -7,6 +7,8 @@ import { BootstrapError } from '../../src/errors.js'
 import { BootstrapDialer, parseBootstrap } from '../../src/service/node/bootstrap-dialer.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { BootstrapStatus } from '../../src/service/api/api.js'
+import type { ResolveName } from '../../src/service/peers/dns-names.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Connection, Libp2pEvents, PeerId } from '@libp2p/interface'
 
 const makePeer = async (): Promise<PeerId> => peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
@@ -15,7 +17,7 @@ const address = multiaddr(`/ip4/127.0.0.1/tcp/4001/p2p/${other.toString()}`)
 
 interface World { clock: ManualClock, dialer: BootstrapDialer, dial: ReturnType<typeof vi.fn>, changes: BootstrapStatus[], logged: string[], lose: () => void, up: boolean, live: boolean }
 
-function setup (addresses = [address]): World {
+function setup (addresses = [address], resolve?: ResolveName): World {
   const clock = new ManualClock()
   const events = new TypedEventEmitter<Libp2pEvents>()
   const world = { clock, changes: [] as BootstrapStatus[], logged: [] as string[], up: true, live: true } as unknown as World
@@ -31,7 +33,7 @@ function setup (addresses = [address]): World {
   const log = Object.assign(() => {}, { error: (_format: string, message: string) => { world.logged.push(message) }, trace: () => {}, enabled: false, newScope: () => log }) as never
   world.dialer = new BootstrapDialer(addresses, {
     connectionManager: { openConnection: world.dial as never, getConnections: () => world.live ? [{} as Connection] : [] },
-    events, self, clock, random: () => 0, log, onChange: status => { world.changes.push(status) }
+    resolve, events, self, clock, random: () => 0, log, onChange: status => { world.changes.push(status) }
   })
   return world
 }
@@ -112,6 +114,73 @@ describe('entry points', () => {
     expect(world.dialer.entryPoints()).toEqual([])
     expect(world.dial).toHaveBeenCalledTimes(1)
     world.dialer.stop()
+  })
+})
+
+describe('a name', () => {
+  const name = multiaddr('/dns/all.test/tcp/4001')
+  const [one, two, three, six] = ['/ip4/127.0.0.1', '/ip4/127.0.0.2', '/ip4/127.0.0.3', '/ip6/::1'].map(host => multiaddr(`${host}/tcp/4001`))
+
+  /** `listed`: the addresses of the name. `listening`: the node at each address. A test may change both. */
+  async function start (listed: Multiaddr[], listening: Map<Multiaddr, PeerId>): Promise<World & { peers: () => unknown[] }> {
+    const world = setup([name], async () => {
+      if (listed.length === 0) throw new Error('ENOTFOUND')
+      return [...listed]
+    })
+    world.dial.mockImplementation(async (target: Multiaddr) => {
+      const remotePeer = listening.get(target)
+      if (remotePeer === undefined || remotePeer === self) throw new Error(remotePeer === self ? 'Can not dial self' : 'refused')
+      return { remotePeer }
+    })
+    world.dialer.start()
+    await world.clock.advance(0)
+    return Object.assign(world, { peers: () => world.dialer.entryPoints().map(({ peer }) => peer) })
+  }
+
+  it('is an entry point for each address except the own one, and has one status', async () => {
+    const world = await start([one, two, three], new Map([[one, self], [two, other]]))
+    expect(world.peers()).toEqual([other.toString(), undefined])
+    expect(world.dialer.status()).toEqual([{ address: name.toString(), connected: true, failures: 0 }])
+    world.dialer.stop()
+    expect(world.clock.pending).toBe(0)
+  })
+
+  it('is resolved again: new addresses are dialled, and old ones no longer', async () => {
+    const listed = [one, three]
+    const world = await start(listed, new Map([[one, self], [two, other]]))
+    listed[1] = two
+    await world.clock.advance(5_000)
+    world.dial.mockClear()
+    await world.clock.advance(60_000)
+    expect(world.peers()).toEqual([other.toString()])
+    expect(world.dial.mock.calls.map(([target]) => target as Multiaddr)).not.toContain(three)
+  })
+
+  it('counts as a missing node until it is resolved, and keeps its addresses when the resolver fails later', async () => {
+    const listed: Multiaddr[] = []
+    const world = await start(listed, new Map([[two, other]]))
+    expect(world.dialer.entryPoints()).toEqual([{ address: name.toString(), tried: true }])
+    expect(world.dialer.status()[0]?.error?.message).toContain('ENOTFOUND')
+    listed.push(two)
+    await world.clock.advance(5_000)
+    listed.pop()
+    await world.clock.advance(60_000)
+    expect(world.peers()).toEqual([other.toString()])
+  })
+
+  it('finds another node at an address that was the own one', async () => {
+    const listening = new Map([[one, self]])
+    const world = await start([one], listening)
+    expect(world.peers()).toEqual([])
+    listening.set(one, other)
+    await world.clock.advance(1_000)
+    expect(world.peers()).toEqual([other.toString()])
+  })
+
+  it('counts a host once if it has addresses of both IP versions', async () => {
+    expect((await start([six, one], new Map([[one, self]]))).peers()).toEqual([])
+    expect((await start([six, one], new Map([[six, other]]))).peers()).toEqual([other.toString()])
+    expect((await start([six, one], new Map())).peers()).toEqual([undefined])
   })
 })
 

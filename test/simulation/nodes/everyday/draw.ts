@@ -10,8 +10,11 @@ const SECOND = 1_000
 /** Returns the events of this seed as plain data. */
 export function draw (seed: number): Script | Encounter {
   const random = new Random(seed)
-  return random.chance(0.1) ? drawEncounter(random) : drawScript(random)
+  return random.chance(0.1) ? drawEncounter(random) : { ...drawScript(random), byName: drawsName(seed) }
 }
+
+/** Uses numbers of its own, so that the other events of a seed do not depend on it. */
+const drawsName = (seed: number): boolean => new Random(~seed).chance(0.25)
 
 export const tell = (drawn: Script | Encounter): Story => 'steps' in drawn ? storyOf(drawn) : storyOfEncounter(drawn)
 

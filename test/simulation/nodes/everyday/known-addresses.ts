@@ -1,7 +1,8 @@
+import { multiaddr } from '@multiformats/multiaddr'
 import { BootstrapDialer } from '../../../../src/service/node/bootstrap-dialer.js'
 import { addresses, recordOf } from '../sim-components.js'
 import type { SimNode } from '../sim-node.js'
-import type { World } from '../world.js'
+import type { EverydayWorld } from './everyday-world.js'
 import type { Random } from '../../random.js'
 import type { Libp2pEvents, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -10,15 +11,19 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 const INTRODUCE_MS = 1_500
 /** A dial fails if the other process has not completed the handshake after this time. */
 const DIAL_MS = 10_000
+const NAME = multiaddr('/dns4/all/tcp/4001')
+const RESOLVE_MS = 2
 
 /**
  * Tracks which nodes know each other's addresses. A process starts with its entry addresses, dials them like a real node, and learns other
  * addresses from the peers that it reaches. Two nodes can only communicate if one of them knows the address of the other.
  */
 export class KnownAddresses {
+  /** Returns the machines whose addresses the DNS name has now, as one machine sees it. Default: the entries of that machine. */
+  listed: ((machine: number) => readonly number[]) | undefined
   private readonly known = new Map<SimNode, Set<SimNode>>()
 
-  constructor (private readonly world: World, private readonly random: Random) {
+  constructor (private readonly world: EverydayWorld, private readonly random: Random) {
     world.mesh.apart = (a, b) => !a.isClient && !b.isClient && !this.has(a, b) && !this.has(b, a)
   }
 
@@ -40,8 +45,16 @@ export class KnownAddresses {
 
   /** Dials the entry addresses while the process runs. */
   dial (node: SimNode, machines: readonly number[]): void {
-    const { clock } = node.alive
-    const dialer = new BootstrapDialer(machines.map(machine => addresses[machine]), {
+    const { alive } = node
+    const { clock } = alive
+    const byName = this.world.story.setting.byName === true && machines.length > 0
+    const dialer = new BootstrapDialer(byName ? [NAME] : machines.map(machine => addresses[machine]), {
+      resolve: async () => {
+        await alive.sleep(RESOLVE_MS)
+        const listed = this.listed?.(node.machine) ?? machines
+        if (listed.length === 0) throw new Error('getaddrinfo ENOTFOUND all')
+        return listed.toSorted((a, b) => Number(b === node.machine) - Number(a === node.machine)).map(machine => addresses[machine])
+      },
       connectionManager: {
         openConnection: async target => await this.connect(node, target as Multiaddr) as never,
         getConnections: peer => this.world.nodes.filter(other => peer?.equals(other.identity.peerId) === true && this.world.mesh.reachable(node, other)) as never

@@ -80,6 +80,18 @@ export class People {
     })
   }
 
+  /** Changes the addresses of the DNS name. `listed` returns the machines that the resolver of one machine names. */
+  setName (listed: (machine: number) => readonly number[]): void {
+    this.world.trace('the name has other addresses')
+    this.world.known.listed = listed
+  }
+
+  /** Moves each of two stopped nodes to the machine of the other. */
+  swapMachines (a: SimNode, b: SimNode): void {
+    [a.machine, b.machine] = [b.machine, a.machine]
+    this.world.trace(`${a.name} and ${b.name} swap their addresses`)
+  }
+
   /** Returns a new node on a machine of its own. */
   newcomer (): SimNode { return this.world.unused() }
 

@@ -29,16 +29,19 @@ export type Entries = 'all' | 'the first' | 'the first two' | 'the one before'
 export interface Script {
   readonly nodes: number
   readonly entries: Entries
+  /** Whether one DNS name stands for all entries of a node. */
+  readonly byName?: boolean
   readonly expect: boolean
   readonly opening: Opening
   readonly steps: readonly Step[]
 }
 
-export function storyOf ({ nodes, entries, expect, opening, steps }: Script): Story {
+export function storyOf ({ nodes, entries, byName = false, expect, opening, steps }: Script): Story {
   const setting: Setting = {
     nodes,
     later: steps.reduce((sum, step) => sum + (step.what === 'redeploy' && step.keeps === 'nothing' ? nodes + steps.length : step.what === 'visit' ? step.visitors : 1), 0),
     entries: machine => entriesOf(entries, nodes, machine),
+    byName,
     ...(expect ? { join: { bootstrap: { mode: 'expect', expect: nodes } } } : {})
   }
   return {

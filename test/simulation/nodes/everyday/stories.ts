@@ -335,5 +335,47 @@ export const stories: readonly Story[] = [
       await people.start(entry)
       await people.ready(waiting, entry)
     }
+  },
+  {
+    name: 'three nodes know one name with all their addresses, and two of them swap addresses',
+    setting: { nodes: 3, byName: true },
+    needs: ['founding by majority'],
+    run: async people => {
+      const [a, b, c] = people.all
+      await people.start(people.all)
+      await people.ready(a, b, c)
+      await people.kill(a)
+      await people.kill(b)
+      people.swapMachines(a, b)
+      await people.start([a, b])
+      await people.ready(a, b, c)
+    }
+  },
+  {
+    name: 'a name has only the own address of each node, and gets the others just before they would found alone',
+    setting: { nodes: 3, byName: true },
+    needs: ['founding by majority'],
+    run: async people => {
+      people.setName(machine => [machine])
+      await people.start(people.all)
+      await people.sleep(9_500)
+      people.setName(() => [0, 1, 2])
+      await people.ready(...people.all)
+    }
+  },
+  {
+    name: 'a name does not exist at first, and then has the address of a node that starts a minute late',
+    setting: { nodes: 3, byName: true },
+    needs: ['founding by majority'],
+    run: async people => {
+      const [a, b, late] = people.all
+      people.setName(() => [])
+      await people.start([a, b])
+      await people.sleep(30_000)
+      people.setName(() => [0, 1, 2])
+      await people.sleep(30_000)
+      await people.start(late)
+      await people.ready(a, b, late)
+    }
   }
 ]

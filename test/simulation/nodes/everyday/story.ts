@@ -28,6 +28,8 @@ export interface Setting {
   readonly later?: number
   /** Returns the machines whose addresses a node knows at the start. By default, these are all first nodes. */
   readonly entries?: (machine: number) => readonly number[]
+  /** If true, a node gets one DNS name for all of its `entries`. The name has its own address first. */
+  readonly byName?: boolean
   /** Options that programs pass to `join`. */
   readonly join?: JoinOptions
   /** Groups that are already on the disks, each with its founders. */
