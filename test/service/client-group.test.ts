@@ -1,7 +1,9 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { ForeignClusterError, NoLeaderError } from '../../src/errors.js'
+import { hex } from '../../src/bytes.js'
+import { MemberState } from '../../src/service/member/member-state.js'
 import { Client } from '../../src/service/client/client.js'
 import { resolveClientOptions } from '../../src/service/api/options.js'
 import { RequestLostError } from '../../src/wire/index.js'
@@ -19,6 +21,8 @@ class Peer {
   readonly written: RequestBody[] = []
   /** Number of responses with the cluster id that get lost. */
   losing = 0
+  /** Cluster ids of the groups whose state this peer's group has taken over. */
+  absorbed: Uint8Array[] = []
   constructor (readonly id: PeerId, public group: Uint8Array | undefined) {}
 
   answer (body: RequestBody): Response {
@@ -26,6 +30,8 @@ class Peer {
       if (this.losing-- > 0) throw new RequestLostError('the connection was reset', true)
       return { id: 1, peerList: { peers: [], configurationIndex: 0, clusterId: this.group ?? new Uint8Array(0) } }
     }
+    if (body.readGroupFacts !== undefined) return { id: 1, groupFacts: { clusterId: this.group, absorbed: this.absorbed.map(id => hex(id)) } } as Response
+    if (body.ready !== undefined && this.group === body.clusterId) return { id: 1, readiness: { ready: true, faultTolerance: 1, why: '' } }
     if (body.clusterId === undefined || this.group === undefined || Buffer.compare(body.clusterId, this.group) !== 0) throw new ForeignClusterError('two groups have this name')
     this.written.push(body)
     return { id: 1, proposed: { index: 1, result: Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 1), refused: [] } }
@@ -155,5 +161,42 @@ describe('a client with a list of peers', () => {
     await run(clock, client.set('k', 'v'))
     expect(b.written).toHaveLength(1)
     expect(() => resolveClientOptions({ trust: 'named' })).toThrow(/needs peers/)
+  })
+})
+
+describe('a group that a recovery or a merge has replaced', () => {
+  it('does not fail a wait for readiness, even if the client learns of it at the end of one of its requests', async () => {
+    const a = await makePeer(groupA)
+    const { clock, client } = setup([a], groupA)
+    const answer = a.answer.bind(a)
+    a.answer = body => {
+      if (a.group === groupB) return answer(body)
+      a.group = groupB
+      a.absorbed = [groupA]
+      // The refusal arrives when the time of this request is over.
+      return clock.advance(10_000).then(() => answer(body)) as never
+    }
+    await client.ready({ member: a.id, timeout: 60_000 })
+    expect(client.clusterId).toBe(hex(groupB))
+  })
+
+  it('is followed by simultaneous requests, and none of them counts as a failure of the peer', async () => {
+    const a = await makePeer(groupB)
+    a.absorbed = [groupA]
+    const { clock, client, routing } = setup([a], groupA)
+    const failed = vi.spyOn(routing, 'failed')
+    await run(clock, Promise.all([1, 2, 3].map(async n => await client.apply(Uint8Array.of(n)))))
+    expect(a.written.map(({ clusterId }) => clusterId)).toEqual([groupB, groupB, groupB])
+    expect(failed).not.toHaveBeenCalled()
+  })
+
+  it('is not called foreign by a node that still joins the new group, although it follows a leader already', async () => {
+    const member = new MemberState({ namespace: '/raft/t', onGroupId: () => {}, onState: () => {} } as never)
+    member.groupId = groupB
+    member.leader = (await makePeer()).id
+    member.setState('joining')
+    expect(() => { member.checkGroup(groupA) }).toThrow(NoLeaderError)
+    member.setState('follower')
+    expect(() => { member.checkGroup(groupA) }).toThrow(ForeignClusterError)
   })
 })
