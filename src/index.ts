@@ -45,6 +45,10 @@ export type { EntryPoint } from './formation/index.js'
 export type { RaftComponents } from './service/peers/node-context.js'
 export type { CommandServerStats, LinkStats } from './wire/index.js'
 export type { LinkCounters } from './wire/link/link-stats.js'
+export { migrateNode, migrationReport } from './offline/migrate.js'
+export type {
+  MachineKind, Migrated, MigrateOptions, MigrationProgress, MigrationReport, MigrationReportOptions, NamespaceMigration, OldGroup
+} from './offline/migrate.js'
 export { restoreGroup } from './offline/restore.js'
 export type { Restored, RestoreOptions } from './offline/restore.js'
 export type { BackupHeader } from './backup/backup-file.js'
