@@ -107,7 +107,7 @@ export interface CreateNodeOptions extends AbortOptions {
   announce?: Array<string | Multiaddr> | undefined
   /**
    * Multiaddrs of other nodes of the mesh. The node dials them again, with back-off, for as long as it runs. Only the first node of a mesh
-   * has none. The node's own address may be among them.
+   * has none. The node's own address may be among them. A DNS name stands for all of its addresses, and is resolved again.
    */
   bootstrap?: Array<string | Multiaddr> | undefined
   /** Identity of the node. Default: created at the first start and stored in `dataDir`. */
