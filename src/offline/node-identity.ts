@@ -1,10 +1,9 @@
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
-import { loadOrCreateSelfKey } from '@libp2p/config'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { NotFoundError } from '../errors.js'
 import { diskError } from '../storage/disk-errors.js'
-import { NodeStore } from '../storage/index.js'
+import { loadNodeKey, NodeStore } from '../storage/index.js'
 import type { AbortOptions } from '../async/signals.js'
 
 /**
@@ -29,7 +28,7 @@ export async function checkDataDirectory (dataDir: string): Promise<void> {
 export async function identityOf (store: NodeStore): Promise<string> {
   const bound = await store.peerId()
   if (bound !== undefined) return bound
-  return peerIdFromPrivateKey(await loadOrCreateSelfKey(store.datastore)).toString()
+  return peerIdFromPrivateKey(await loadNodeKey(store)).toString()
 }
 
 /**

@@ -68,6 +68,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly timeoutMs?: number
   /** Sends the request only to this peer. */
   readonly at?: PeerId
+  /** Called with the error of each attempt that fails. */
+  readonly onFailedAttempt?: (error: Error) => void
 }
 
 type AttemptOptions = AbortOptions & Required<Pick<ClientRequestOptions, 'write' | 'waitMs' | 'anyone'>> & Pick<ClientRequestOptions, 'at'>
@@ -111,7 +113,12 @@ export class ClientRequests {
     const startedAt = clock.now()
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     const attempt = async (remainingMs: number): Promise<T> => {
-      return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at })
+      try {
+        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at })
+      } catch (error) {
+        options.onFailedAttempt?.(error as Error)
+        throw error
+      }
     }
     try {
       return await attempt(timeoutMs)

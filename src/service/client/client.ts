@@ -8,6 +8,7 @@ import { GatheredReads } from '../kv/gathered-reads.js'
 import { GatheredWrites } from '../kv/gathered-writes.js'
 import { KvHandle } from '../kv/handle.js'
 import { checkLeave, checkReady, encodeChanges, memberChanges } from '../member/member-changes.js'
+import { missingIn } from '../member/when-ready.js'
 import { checkPeer } from '../api/options.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
@@ -37,6 +38,8 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 const JOIN_TRIES = 5
 /** Longest single request whether a member is ready, in ms. */
 const READY_MS = 10_000
+/** First such request of a caller that shows progress, in ms. A member says what is missing only when the request times out. */
+const FIRST_PROGRESS_MS = 1_000
 /** Longest time in which a member takes a snapshot for a backup, in ms. */
 const SNAPSHOT_MS = 5 * 60_000
 /** Longest single poll, in ms. A member that dies silently is only noticed when its response is overdue. */
@@ -230,18 +233,23 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async ready ({ member, ...options }: ReadyOptions & { member?: PeerId | string } = {}): Promise<void> {
-    const { timeoutMs, signal } = checkReady(options)
+    const { timeoutMs, signal, onProgress } = checkReady(options)
+    const onFailedAttempt = (error: Error): void => {
+      const missing = missingIn(error)
+      if (missing !== undefined) onProgress?.(missing)
+    }
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     // Several short requests, so that the client notices if the member dies.
     const until = this.init.clock.now() + timeoutMs
-    for (;;) {
+    for (let ms = onProgress === undefined ? READY_MS : FIRST_PROGRESS_MS; ; ms = Math.min(2 * ms, READY_MS)) {
       const left = until - this.init.clock.now()
       try {
         const read: Read<unknown> = (response, peer) => part(response.readiness, 'whether it is ready', peer)
-        await this.#requests.request('ready', { ready: { group: false } }, read, { signal, at, timeoutMs: Math.min(left, READY_MS) })
+        const limits = { signal, at, timeoutMs: Math.min(left, ms), onFailedAttempt }
+        await this.#requests.request('ready', { ready: { group: false } }, read, limits)
         return
       } catch (error) {
-        if (!(error instanceof UnavailableError || error instanceof NoLeaderError) || left <= READY_MS) throw error
+        if (!(error instanceof UnavailableError || error instanceof NoLeaderError) || left <= ms) throw error
       }
     }
   }

@@ -1,4 +1,3 @@
-import { loadOrCreateSelfKey } from '@libp2p/config'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
@@ -8,7 +7,7 @@ import { TypedEventEmitter } from 'main-event'
 import { systemClock } from '../../async/clock.js'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkBoolean, checkOptions, describe } from '../../arguments.js'
-import { openNodeStore } from '../../storage/index.js'
+import { loadNodeKey, openNodeStore } from '../../storage/index.js'
 import { tunedNoise, tunedYamux } from '../../wire/index.js'
 import { signedAddressesFirst } from './address-order.js'
 import { endAddressTimer } from './address-timer.js'
@@ -70,7 +69,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   const store = options.dataDir === undefined ? undefined : await openNodeStore(options.dataDir, { signal: options.signal })
   let libp2p: Libp2p<Services> | undefined
   try {
-    const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadOrCreateSelfKey(store.datastore))
+    const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
     libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints }))
     node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options.libp2p)
