@@ -11,7 +11,7 @@ import { encodeOps } from '../../src/storage/journal/record.js'
 import { checkLevelFiles } from '../../src/storage/level-files/check.js'
 import { readLogFile } from '../../src/storage/level-files/log-file.js'
 import { openNodeStore } from '../../src/storage/node-store.js'
-import { bytes, closeAfterTest, collect, filesOf, put, temporaryDirectory, text } from './support.js'
+import { bytes, closeAfterTest, collect, filesOf, filesWith, put, temporaryDirectory, text } from './support.js'
 import type { NodeStore } from '../../src/storage/node-store.js'
 
 const ROWS = 300
@@ -170,6 +170,19 @@ describe('a damaged block with rows of one namespace', () => {
     await deleteRange(second.store, rowsOf('a'), { sync: true })
     expect(await collect(second.store.range(rowsOf('a')))).toEqual([])
     expect((await readdir(path)).filter(name => name.startsWith('damaged'))).toEqual([])
+  })
+
+  it('is isolated in a snapshot, too', async () => {
+    const node = await filledStore()
+    const chunkKey = (n: number): string => `g/raft/c\0snap/chunk/${1000 + n}`
+    await node.store.batch(Array.from({ length: ROWS }, (_, n) => put(chunkKey(n), valueOf('c', n))), { sync: true })
+    await node.store.compact(prefixRange(bytes('g/raft/c\0snap/')), { signal: new AbortController().signal })
+    await node.close()
+    const [name] = await filesWith(node.dataDir, valueOf('c', 150).slice(8, 24))
+    await change(join(node.dataDir, name), table => flipped(table, 8 * offsetOf(table, 'c', 150)))
+    const { store } = await open(node.dataDir)
+    await expect(store.get(bytes(chunkKey(150)))).rejects.toThrow(/\/raft\/c .*damaged/)
+    expect(text(await store.get(bytes(keyOf('a', 150))))).toBe(valueOf('a', 150))
   })
 
   it('is isolated when a read of a running node meets it', async () => {

@@ -22,8 +22,8 @@ const RANGE_FILE = /^damaged-\d+-\d+$/
 const BLOCK_SUFFIX = '.block'
 /** Exists after LevelDB has reported damage. The next start then checks all rows, however many there are. */
 const SUSPECT = 'CHECK-ALL'
-/** The prefix of the keys of one state machine, with its namespace: see keys.ts. */
-const MACHINE_PREFIX = /^g\d*(\/[^\0]*)\0data\//
+/** The prefix of the keys of one membership, with its namespace: see keys.ts. */
+const GROUP_PREFIX = /^g\d*(\/[^\0]*)\0/
 
 /**
  * Keeps a damaged block of one namespace's rows from harming anything else.
@@ -113,9 +113,9 @@ export class DamagedRows {
   }
 }
 
-/** Returns the namespace whose state machine has all keys of the range, if there is one. */
+/** Returns the namespace that has all keys of the range, if there is one. */
 export function namespaceOf ({ gte, lt }: ByteRange): string | undefined {
-  const [prefix, namespace] = MACHINE_PREFIX.exec(byteString(gte)) ?? []
+  const [prefix, namespace] = GROUP_PREFIX.exec(byteString(gte)) ?? []
   return prefix !== undefined && byteString(lt).startsWith(prefix) ? Buffer.from(namespace, 'latin1').toString() : undefined
 }
 
