@@ -30,6 +30,7 @@ declare module 'raftmesh' {
   }, options: {
     signal: AbortSignal;
   }) => boolean | Promise<boolean>;
+  export type Applies = CommandTarget;
   export interface AtRest {
     readonly key?: string | undefined;
     readonly needs: readonly string[];
@@ -844,6 +845,8 @@ declare module 'raftmesh' {
     constructor(message: string, leader?: string | undefined, options?: ErrorOptions);
   }
   export type OnSplit = 'keep-both' | 'winner' | 'last-writer' | SplitFunction;
+  export type Once = CommandSession;
+  export type OnceOptions = SessionCommandOptions;
   export interface OtherGroup {
     readonly clusterId: string;
     readonly peers: readonly string[];
@@ -1253,7 +1256,9 @@ declare module 'raftmesh' {
   }
   export function createNode(options?: CreateNodeOptions): Promise<RaftNode>;
   export function generateEncryptionKey(): string;
+  export const generateKey: typeof generateEncryptionKey;
   export function importEntries(target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }?: ImportOptions): Promise<number>;
+  export const once: typeof openCommandSession;
   export function openCommandSession(group: CommandTarget, { signal, clock }?: AbortOptions & {
     clock?: Clock | undefined;
   }): Promise<CommandSession>;

@@ -48,7 +48,7 @@ const CHANGES: readonly Change[] = [
   ['a new required parameter of a constructor', 'message: string', 'message: string, code: number', ['new BusyError(code) is now required']],
   ['a new method that programs must implement', 'Machine { ', 'Machine { digest: () => string, ', ['Machine.digest is now required']],
   ['a field that a callback may no longer get', 'readonly index:', 'readonly index?:', ['Command.index can now be missing']],
-  ['a result that may be missing', 'Promise<Written>', 'Promise<Written | undefined>', ['Cluster.set() can now be undefined']],
+  ['a result that may be missing', 'Promise<Written>', 'Promise<Written | undefined>', ['Cluster.set() can now be undefined', 'serve(part).set() can now be undefined']],
   ['a field of another type', 'revision: number', 'revision: bigint', ['Written.revision changed from number to bigint']],
   ['a result that became read-only', 'keys: string[]', 'keys: readonly string[]', ['Written.keys changed from string[] to readonly string[]']],
 
