@@ -3,8 +3,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach } from 'vitest'
+import { hex } from '../../src/bytes.js'
+import { KeyRing } from '../../src/keys/index.js'
+import { KvMachine } from '../../src/machine/index.js'
 import { migrationReport } from '../../src/offline/migrate.js'
+import { openDatabase } from '../../src/offline/migration/database.js'
+import { openStoredGroup, storedEntries } from '../../src/offline/stored-group.js'
+import { decodePolicy } from '../../src/service/access/policy.js'
+import { openNodeStore } from '../../src/storage/index.js'
 import type { MigrationReport } from '../../src/offline/migrate.js'
+import type { OrderedStore } from '../../src/storage/index.js'
 
 /** A row, with its bytes as Latin-1. */
 export interface TextRow { key: string, value: string, createRevision: number, modRevision: number, version: number, lease: number }
@@ -53,4 +61,41 @@ export function useFixtures (): {
     return dataDir
   }
   return { path, copy, report: async fixture => await migrationReport({ dataDir: await copy(fixture), encryptionKey: expected.key }) }
+}
+
+export async function inDatabase<T> (dataDir: string, use: (store: OrderedStore) => Promise<T>): Promise<T> {
+  await using database = await openDatabase(dataDir)
+  return await use(database.store)
+}
+
+/** Returns all records of a directory's LevelDB database. */
+export async function recordsOf (dataDir: string): Promise<string[]> {
+  return await inDatabase(dataDir, async store => {
+    const records: string[] = []
+    for await (const page of store.range({ gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) })) {
+      records.push(...page.map(([key, value]) => `${hex(key)} ${hex(value)}`))
+    }
+    return records
+  })
+}
+
+/** Returns the state of a kept namespace, without what is random or depends on the time. */
+export async function stateOf (dataDir: string, namespace: string): Promise<{ clusterId: string, content: unknown[], replaced: unknown }> {
+  await using node = await openNodeStore(dataDir)
+  const { storage, initial, isKv } = await openStoredGroup(node, namespace, new KeyRing(expected.key))
+  const content: unknown[] = []
+  if (isKv) {
+    const machine = new KvMachine({ store: node.store, namespace, vault: storage.vault })
+    await machine.open()
+    const { rows } = await machine.rows({ from: new Uint8Array(0), limit: 1_000 })
+    content.push(machine.revision, ...rows.map(({ key, value, version, modRevision }) => [latin1(key), latin1(value), version, modRevision]))
+    await machine.close()
+  }
+  for (const { meta, digest } of storage.snapshots()) content.push([meta.index, hex(digest)])
+  for await (const { index, kind, data } of storedEntries(storage, initial.prevIndex + 1, initial.lastIndex)) {
+    content.push([index, kind === 'command' ? latin1(data) : kind])
+  }
+  await storage.close()
+  const { merge } = decodePolicy(initial.configurations.at(-1)?.configuration.policy as string)
+  return { clusterId: hex(storage.identity?.clusterId as Uint8Array), content, replaced: merge?.replaced }
 }

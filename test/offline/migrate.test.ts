@@ -1,4 +1,4 @@
-import { cpSync, existsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -7,61 +7,20 @@ import {
   ConflictError, EncryptionKeyError, InvalidArgumentError, NotFoundError, StoreCorruptError, StoreIdentityError, StoreInUseError
 } from '../../src/errors.js'
 import { generateEncryptionKey, KeyRing } from '../../src/keys/index.js'
-import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { encodeKvCommand } from '../../src/machine/index.js'
 import { KvKeys } from '../../src/machine/kv-rows.js'
 import { convertCommand } from '../../src/offline/format-1/commands.js'
 import { inspectNode } from '../../src/offline/inspect.js'
 import { migrateNode, migrationReport } from '../../src/offline/migrate.js'
-import { openDatabase } from '../../src/offline/migration/database.js'
 import { checkMajority } from '../../src/offline/migration/majority.js'
-import { openStoredGroup, storedEntries } from '../../src/offline/stored-group.js'
-import { decodePolicy } from '../../src/service/access/policy.js'
 import { GroupKeys, nodeKey, openGroupStorage, openNodeStore, prefixRange } from '../../src/storage/index.js'
 import { memberId } from '../../src/wire/index.js'
-import { APP, expected, latin1, LIST, SECRET, useFixtures } from './format-1.js'
+import { APP, expected, inDatabase, LIST, recordsOf, SECRET, stateOf, useFixtures } from './format-1.js'
 import type { MigrateOptions, MigrationProgress, MigrationReport } from '../../src/offline/migrate.js'
-import type { OrderedStore } from '../../src/storage/index.js'
 
 const fixtures = useFixtures()
 const { key: encryptionKey, three } = expected
 const NEW_ID = 'ab'.repeat(32)
-
-async function inDatabase<T> (dataDir: string, use: (store: OrderedStore) => Promise<T>): Promise<T> {
-  await using database = await openDatabase(dataDir)
-  return await use(database.store)
-}
-
-/** Returns all records of a directory's LevelDB database. */
-async function recordsOf (dataDir: string): Promise<string[]> {
-  return await inDatabase(dataDir, async store => {
-    const records: string[] = []
-    for await (const page of store.range({ gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) })) {
-      records.push(...page.map(([key, value]) => `${hex(key)} ${hex(value)}`))
-    }
-    return records
-  })
-}
-
-/** Returns the state of a kept namespace, without what is random or depends on the time. */
-async function stateOf (dataDir: string, namespace: string): Promise<{ clusterId: string, content: unknown[], replaced: unknown }> {
-  await using node = await openNodeStore(dataDir)
-  const { storage, initial, isKv } = await openStoredGroup(node, namespace, new KeyRing(encryptionKey))
-  const content: unknown[] = []
-  if (isKv) {
-    const machine = new KvMachine({ store: node.store, namespace, vault: storage.vault })
-    await machine.open()
-    const { rows } = await machine.rows({ from: new Uint8Array(0), limit: 1_000 })
-    content.push(machine.revision, ...rows.map(({ key, value, version, modRevision }) => [latin1(key), latin1(value), version, modRevision]))
-    await machine.close()
-  }
-  for (const { meta, digest } of storage.snapshots()) content.push([meta.index, hex(digest)])
-  for await (const { index, kind, data } of storedEntries(storage, initial.prevIndex + 1, initial.lastIndex)) {
-    content.push([index, kind === 'command' ? latin1(data) : kind])
-  }
-  await storage.close()
-  const { merge } = decodePolicy(initial.configurations.at(-1)?.configuration.policy as string)
-  return { clusterId: hex(storage.identity?.clusterId as Uint8Array), content, replaced: merge?.replaced }
-}
 
 async function expectRefused (options: MigrateOptions, error: new (message: string) => Error, message: string): Promise<void> {
   const before = await recordsOf(options.dataDir)
@@ -231,47 +190,22 @@ describe('following a namespace', () => {
 })
 
 describe('an interrupted migration', () => {
-  it('can be repeated after a kill at each step, and until then no namespace opens with a part of its data', async () => {
-    const dataDir = await fixtures.copy('a')
-    const before = await recordsOf(dataDir)
-    const options = { keep: [SECRET, LIST], follow: { [APP]: NEW_ID }, reports: [await fixtures.report('c')], encryptionKey }
-    const images = new Map<string, string>()
-    const onProgress = ({ step, namespace = '', done }: MigrationProgress): void => {
-      // At the start of each step, and after its last work. A kill leaves the files as they are now.
-      const image = fixtures.path(`${step}${namespace.replaceAll('/', '-')}-${done > 0}`)
-      if (!existsSync(`${image}-${done}`)) cpSync(dataDir, `${image}-${done}`, { recursive: true })
-      images.set(image, `${image}-${done}`)
-    }
-    const { kept } = await migrateNode({ ...options, dataDir, onProgress })
-    expect(await migrateNode({ ...options, dataDir })).toMatchObject({ kept })
-    const whole = [await stateOf(dataDir, SECRET), await stateOf(dataDir, LIST)].map(({ content }) => content)
-    expect(images.size).toBe(17)
-
-    for (const image of images.values()) {
-      const { namespaces } = await migrationReport({ dataDir: image, encryptionKey })
-      const node = await openNodeStore(image).catch((error: Error) => { expect(error.message).toContain('raftmesh migrate') })
-      for (const { namespace, state } of namespaces) {
-        if (node !== undefined && state === 'waiting') await expect(openGroupStorage(node.store, namespace)).rejects.toThrow('not migrated')
-      }
-      await node?.close()
-
-      const repeated = await migrateNode({ ...options, dataDir: image })
-      const states = [await stateOf(image, SECRET), await stateOf(image, LIST)]
-      expect(states.map(({ content }) => content), image).toEqual(whole)
-      expect(states.map(({ clusterId }) => clusterId)).toEqual([repeated.kept[SECRET], repeated.kept[LIST]])
-      expect(await recordsOf(repeated.oldDirectory)).toEqual(before)
-    }
-  })
-
-  it('can be repeated after its signal was aborted at one step after the other', async () => {
-    const [dataDir, whole] = [await fixtures.copy('single'), await fixtures.copy('single')]
-    for (const at of ['copy', 'switch', 'clear', 'state', 'log', 'leases', 'finish']) {
+  it.each([
+    [SECRET, ['copy', 'switch', 'clear', 'state', 'log', 'leases', 'finish']],
+    [LIST, ['state', 'log', 'finish']]
+  ])('of %s can be repeated after each step, and the namespace never opens with a part of its data', async (namespace, steps) => {
+    const [dataDir, whole] = [await fixtures.copy('a'), await fixtures.copy('a')]
+    const options = { keep: [namespace], reports: [await fixtures.report('c')], encryptionKey }
+    for (const at of steps) {
       const controller = new AbortController()
       const onProgress = ({ step }: MigrationProgress): void => { if (step === at) controller.abort(new Error(at)) }
-      await expect(migrateNode({ dataDir, keep: [APP], signal: controller.signal, onProgress })).rejects.toThrow(at)
+      await expect(migrateNode({ ...options, dataDir, signal: controller.signal, onProgress })).rejects.toThrow(at)
+      await expect(stateOf(dataDir, namespace)).rejects.toThrow('raftmesh migrate')
     }
-    for (const directory of [dataDir, whole]) await migrateNode({ dataDir: directory, keep: [APP] })
-    expect((await stateOf(dataDir, APP)).content).toEqual((await stateOf(whole, APP)).content)
+    const { kept } = await migrateNode({ ...options, dataDir })
+    expect(await migrateNode({ ...options, dataDir })).toMatchObject({ kept })
+    await migrateNode({ ...options, dataDir: whole })
+    expect(await stateOf(dataDir, namespace)).toEqual({ ...await stateOf(whole, namespace), clusterId: kept[namespace] })
   })
 })
 

@@ -1,0 +1,10 @@
+// Migrates a data directory, and kills itself at one report of progress. Arguments: the options as JSON, and the number of that report.
+import '../../src/polyfill.js'
+import { migrateNode } from '../../src/offline/migrate.js'
+import type { MigrateOptions } from '../../src/offline/migrate.js'
+
+let left = Number(process.argv[3])
+await migrateNode({
+  ...JSON.parse(process.argv[2]) as MigrateOptions,
+  onProgress: () => { if (left-- === 0) process.kill(process.pid, 'SIGKILL') }
+})
