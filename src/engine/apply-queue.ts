@@ -1,5 +1,6 @@
 import { Fifo } from '../async/fifo.js'
 import { asError } from '../errors.js'
+import { isMark } from '../raft/mark.js'
 import type { HostedMachine } from '../machine/types.js'
 import type { Entry } from '../raft/types.js'
 
@@ -117,7 +118,10 @@ export class ApplyQueue {
 
   #nextPage (): readonly Entry[] {
     const batch = this.#batches.first as readonly Entry[]
-    const end = Math.min(this.#offset + PAGE, batch.length)
+    const most = Math.min(this.#offset + PAGE, batch.length)
+    // A page ends with a mark, so that the state of exactly that index can be looked at.
+    let end = this.#offset + 1
+    while (end < most && !isMark(batch[end - 1])) end++
     const page = this.#offset === 0 && end === batch.length ? batch : batch.slice(this.#offset, end)
     if (end === batch.length) {
       this.#batches.shift()

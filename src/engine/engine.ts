@@ -1,5 +1,6 @@
 import { systemClock } from '../async/clock.js'
 import { byteString } from '../bytes.js'
+import { checkCommandSet, commandSetOf } from '../command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../async/fifo.js'
 import { SharedBudget } from '../shared-budget.js'
@@ -268,6 +269,9 @@ export class Engine implements GroupHost {
     const { meta } = offer.manifest
     // A snapshot of an index that is committed here is not needed. The leader learns that from the response to its next append.
     if (group === undefined || offer.term < group.core.term || meta.term > offer.term || meta.index <= group.core.commit) return undefined
+    // Before the state machine reads the snapshot, which a newer version may have made in another form.
+    group.run(() => { checkCommandSet(commandSetOf(meta.configuration)) })
+    if (group.ended) return undefined
     try {
       return await group.snapshots.installs.stage(offer)
     } catch (thrown) {

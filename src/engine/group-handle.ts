@@ -3,12 +3,13 @@ import { UnknownOutcomeError, asError } from '../errors.js'
 import { endedError } from './proposals.js'
 import { refusalError } from './refusals.js'
 import { successor } from './successor.js'
+import type { StoreCorruptError } from '../errors.js'
 import type { Core, MemberChange, MemberId, Proposed, RaftStatus } from '../raft/types.js'
 import type { Group } from './group.js'
 import type { GroupHost } from './group-host.js'
 import type { OpenGroup } from './open-group.js'
 import type { ProposalResult } from './proposals.js'
-import type { GroupEvents, GroupHandle, GroupStats, WaitOptions } from './types.js'
+import type { ConfigurationOptions, GroupEvents, GroupHandle, GroupStats, WaitOptions } from './types.js'
 
 /** Implements {@link GroupHandle} for the service and formation layers. */
 export class Handle implements GroupHandle {
@@ -41,16 +42,17 @@ export class Handle implements GroupHandle {
     return this.#group.reads.add(this.#host.clock.now(), lease === true, signal)
   }
 
-  async changeMembers (
-    changes: readonly MemberChange[],
-    { signal, expectedIndex, policy }: WaitOptions & { expectedIndex?: number, policy?: string } = {}
-  ): Promise<number> {
-    this.#assertOpen()
-    signal?.throwIfAborted()
-    const { index, term } = this.#runOrThrow(core => core.changeMembers(changes, this.#host.clock.wall(), expectedIndex, policy))
-    await this.#group.proposals.track(index, term, signal)
+  async changeMembers (changes: readonly MemberChange[], options: ConfigurationOptions = {}): Promise<number> {
+    const { signal, expectedIndex, policy, commandSet } = options
+    const index = await this.#append(core => core.changeMembers(changes, this.#host.clock.wall(), expectedIndex, policy, commandSet), signal)
     return await raceSignal(this.#whenSettled(index), signal)
   }
+
+  async mark ({ signal }: WaitOptions = {}): Promise<number> {
+    return await this.#append(core => core.mark(this.#host.clock.wall()), signal)
+  }
+
+  stopDamaged (damage: StoreCorruptError): void { this.#group.fail(damage) }
 
   accepts (member: MemberId): boolean { return this.#group.accepts(member) }
   trustedPeers (): ReadonlySet<string> { return this.#group.trustedPeers }
@@ -107,6 +109,15 @@ export class Handle implements GroupHandle {
   async close (options: WaitOptions & { handOver?: boolean } = {}): Promise<void> {
     this.#closing ??= this.#close(options)
     await this.#closing
+  }
+
+  /** Has the core append an entry. Resolves with its index once it is applied. */
+  async #append (ask: (core: Core) => Proposed, signal: AbortSignal | undefined): Promise<number> {
+    this.#assertOpen()
+    signal?.throwIfAborted()
+    const { index, term } = this.#runOrThrow(ask)
+    await this.#group.proposals.track(index, term, signal)
+    return index
   }
 
   async #transfer (to: MemberId | undefined, signal: AbortSignal | undefined): Promise<void> {

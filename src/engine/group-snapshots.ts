@@ -1,4 +1,4 @@
-import { UnavailableError } from '../errors.js'
+import { StoreCorruptError, UnavailableError } from '../errors.js'
 import { SnapshotInstalls } from './snapshot-install.js'
 import type { MemberId, SnapshotMeta } from '../raft/types.js'
 import type { GroupStorage, SnapshotManifest } from '../storage/types.js'
@@ -102,6 +102,18 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
+    try {
+      await this.#build(signal, purpose)
+    } catch (error) {
+      this.stopIfDamaged(error)
+      throw error
+    }
+  }
+
+  /** Stops the group if a snapshot could not be built or read because of damage. Every further attempt would fail in the same way. */
+  stopIfDamaged (error: unknown): void { if (error instanceof StoreCorruptError) this.#group.fail(error) }
+
+  async #build (signal: AbortSignal, purpose: Purpose): Promise<void> {
     if (purpose === 'trim') return await this.#trim()
     this.#lastBuildAt = this.#host.clock.now()
     const needsCopy = purpose === 'copy' || this.#group.machine.isInStore !== true

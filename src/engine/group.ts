@@ -1,5 +1,9 @@
-import { GroupFailedError, ProtocolVersionError, StorePoisonedError, asError } from '../errors.js'
+import { checkCommandSet, commandSetOf } from '../command-set.js'
+import { GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, asError } from '../errors.js'
+import { LostEntriesError } from '../raft/assert.js'
+import { isMark } from '../raft/mark.js'
 import { farewell } from '../raft/quiesce.js'
+import { corruptError } from '../storage/damage.js'
 import { LivenessChecks } from './liveness-checks.js'
 import { ApplyQueue } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
@@ -281,6 +285,8 @@ export class Group {
   }
 
   #carryOut ({ soft, configuration, messages, write, committed, reads, fetches, snapshots }: Ready): void {
+    // First, because a member that is too old must neither store nor acknowledge what follows.
+    if (configuration !== undefined) checkCommandSet(commandSetOf(configuration.configuration))
     if (soft !== undefined) this.#softChanged(soft)
     if (configuration !== undefined) {
       this.#members.update(configuration.configuration, this.core.possibleMembers())
@@ -333,9 +339,17 @@ export class Group {
       this.#unannounced = undefined
       this.events.push('leader', this.#softState)
     }
+    if (isMark(entries[entries.length - 1])) this.#onMark(index)
     this.snapshots.considerBuild()
     this.snapshots.reportSpareEntries()
     this.events.push('applied', index)
+  }
+
+  #onMark (index: number): void {
+    const looking = this.init.onMark?.(index)
+    if (looking === undefined) return
+    this.applies.pause()
+    void looking.then(() => { this.applies.resume() })
   }
 
   #installIfPrepared (): void {
@@ -428,12 +442,7 @@ export class Group {
   fail (error: Error): void {
     if (this.#ended) return
     const poisoned = error instanceof StorePoisonedError
-    const failure = poisoned
-      ? error
-      : new GroupFailedError(error instanceof ProtocolVersionError
-        ? `${this.namespace} stopped on this node: ${error.message}`
-        : `${this.namespace} stopped on this node (${error.message}): restart the process, and report this if it happens again`,
-      { cause: error })
+    const failure = poisoned ? error : groupFailure(this.namespace, error)
     this.failure = failure
     this.#host.log.error('%s failed: %s', this.namespace, error.stack ?? error.message)
     this.snapshots.installs.fail(failure)
@@ -480,4 +489,14 @@ export class Group {
     this.transfers.end(this.failure ?? refused)
     this.livenessChecks.end(this.failure ?? refused)
   }
+}
+
+function groupFailure (namespace: string, error: Error): GroupFailedError {
+  const cause = error instanceof LostEntriesError
+    ? corruptError(namespace, 'its log lacks entries that it has acknowledged, as an older copy of the data directory does', error)
+    : error
+  if (cause instanceof StoreCorruptError) return new GroupFailedError(cause.message, { cause })
+  return new GroupFailedError(cause instanceof ProtocolVersionError
+    ? `${namespace} stopped on this node: ${cause.message}`
+    : `${namespace} stopped on this node (${cause.message}): restart the process, and report this if it happens again`, { cause })
 }

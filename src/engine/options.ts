@@ -123,6 +123,11 @@ export interface GroupInit {
   readonly leaseReads?: boolean
   /** See {@link RaftOptions}. */
   readonly closes?: (policy: string | undefined) => boolean
+  /**
+   * Called when a mark is applied, and no later entry yet. If it returns a promise, later entries wait for that. It must not throw or
+   * reject.
+   */
+  readonly onMark?: (index: number) => Promise<void> | undefined
 }
 
 /** Fine enough to spread elections over time, and coarse enough to cost little. */

@@ -2,7 +2,7 @@ import { Fifo } from '../async/fifo.js'
 import { asError } from '../errors.js'
 import type { Clock } from '../async/clock.js'
 import type { MemberId } from '../raft/types.js'
-import type { GroupStorage, SnapshotManifest } from '../storage/types.js'
+import type { GroupStorage, SnapshotChunk, SnapshotManifest } from '../storage/types.js'
 import type { Network } from '../wire/link/types.js'
 import type { EngineLog } from './options.js'
 
@@ -21,6 +21,7 @@ export interface SendingGroup {
   snapshotToSend: () => Promise<SnapshotManifest>
   snapshotSent: (member: MemberId, index: number) => void
   snapshotFailed: (member: MemberId) => void
+  stopIfDamaged: (error: unknown) => void
 }
 
 interface Job<G> { readonly group: G, readonly member: MemberId, readonly term: number, readonly abort: AbortController }
@@ -83,7 +84,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
       const manifest = await group.snapshotToSend()
       signal.throwIfAborted()
       const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
-      await this.#network.sendSnapshot(offer, from => group.storage.chunks(manifest, from), { signal })
+      await this.#network.sendSnapshot(offer, from => storedChunks(group, manifest, from), { signal })
       this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
     } catch (thrown) {
       if (signal.aborted) return
@@ -100,5 +101,15 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     jobs.delete(member)
     if (jobs.size === 0) this.#jobs.delete(group)
     if (group.leadsIn(term)) report()
+  }
+}
+
+/** Damage is told apart here, because the error of a transfer may also be one that the receiver has sent about its own disk. */
+async function * storedChunks (group: SendingGroup, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
+  try {
+    yield * group.storage.chunks(manifest, from)
+  } catch (error) {
+    group.stopIfDamaged(error)
+    throw error
   }
 }

@@ -1,4 +1,5 @@
 import type { LatencyStats } from './apply-latency.js'
+import type { StoreCorruptError } from '../errors.js'
 import type { Configuration, MemberChange, MemberId, RaftStatus, Role } from '../raft/types.js'
 
 /** Counters and gauges of one group on this node, for status, metrics and benchmarks. Counters start at 0 when the group is opened. */
@@ -39,12 +40,22 @@ export interface GroupEvents {
    * reported in a turn, each once.
    */
   'stranger': GroupEvent<MemberId>
-  /** The group stopped for good on this node: the store failed, an invariant broke, or the state machine threw. */
+  /**
+   * The group stopped for good on this node: the store failed, an invariant broke, or the state machine threw. If its data is damaged, the
+   * `cause` of the error is a StoreCorruptError.
+   */
   'failed': GroupEvent<Error>
   'closed': GroupEvent<void>
 }
 
 export interface WaitOptions { readonly signal?: AbortSignal }
+
+/** See `Core.changeMembers`. */
+export interface ConfigurationOptions extends WaitOptions {
+  readonly expectedIndex?: number
+  readonly policy?: string
+  readonly commandSet?: number
+}
 
 /**
  * One group on this node, as the service and formation layers use it.
@@ -67,8 +78,12 @@ export interface GroupHandle {
    * if it holds one.
    */
   readIndex: (options?: WaitOptions & { lease?: boolean }) => Promise<number>
-  /** Changes the members, the group's policy, or both. Resolves with the index of the change once it is committed. Leader only. */
-  changeMembers: (changes: readonly MemberChange[], options?: WaitOptions & { expectedIndex?: number, policy?: string }) => Promise<number>
+  /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
+  changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
+  /** Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. */
+  mark: (options?: WaitOptions) => Promise<number>
+  /** Stops the group on this node at once, because its data is damaged. It votes, leads and responds no more. Close it afterwards. */
+  stopDamaged: (damage: StoreCorruptError) => void
   /**
    * Whether Raft messages from `member` are processed. It must be in the committed configuration or a later one in the log, or
    * be named by {@link vouch}.

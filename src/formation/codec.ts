@@ -1,3 +1,4 @@
+import { commandSetField, commandSetOf } from '../command-set.js'
 import { FormationError, MalformedFrameError, ProtocolVersionError, StoreCorruptError } from '../errors.js'
 import { decoding } from '../wire/stream/checks.js'
 import { checkedIncarnation, isIncarnation } from '../wire/link/member-id.js'
@@ -30,6 +31,7 @@ export function encodeView (view: View): Uint8Array {
     policy: view.policy,
     contacts: view.contacts.map(c => ({ ...c, ageMs: duration(c.ageMs) })),
     readyMs: view.readyMs === undefined ? undefined : duration(view.readyMs),
+    commandSet: view.commandSet,
     floor: view.record.floor,
     promise: toPb(view.record.promise),
     vote: view.record.vote === undefined ? undefined : VOTES[view.record.vote],
@@ -63,6 +65,7 @@ export function decodeView (bytes: Uint8Array): View {
     policy: pb.policy,
     contacts: pb.contacts,
     readyMs: pb.readyMs,
+    ...commandSetField(commandSetOf(pb)),
     // Copied, because the message may be a view of a socket's buffer.
     clusterId: pb.clusterId.length === 0 ? undefined : pb.clusterId.slice()
   }
@@ -105,6 +108,7 @@ function checkPromise ({ floor, promise, vote }: Pick<RecordPb, 'floor' | 'promi
   }
   check(promise.attempt >= 1 && promise.attempt <= floor, `a promise to attempt ${promise.attempt} under a floor of ${floor}`)
   check(promise.founders.length > 0, 'a promise without founders')
+  check(promise.commandSet === undefined || promise.commandSet > 1, `a promise of command set ${promise.commandSet}`)
   checkPolicy(promise.policy)
   checkMembers(promise.founders)
   return { floor, promise, ...(vote === undefined ? {} : { vote: voteOf(vote) }) }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { defer } from '../async/deferred.js'
 import { Stopping } from '../async/stopping.js'
+import { COMMAND_SET } from '../command-set.js'
 import {
   asError, BusyError, ClosedError, EncryptionKeyError, FormationError, InvalidArgumentError, ProtocolVersionError, UnknownNamespaceError
 } from '../errors.js'
@@ -195,6 +196,7 @@ export class Formation implements AsyncDisposable {
       expect: mode === 'expect' ? expect : undefined,
       founders: mode === 'founders' ? founders : undefined,
       maxFounders,
+      commandSet: COMMAND_SET,
       entries: this.ports.entryPoints,
       load: this.ports.load
     }, clock.now())
@@ -360,7 +362,7 @@ export class Formation implements AsyncDisposable {
     const { clusterId, founders, policy } = outcome
     // Only `auto` founds a group without knowing the number of nodes, so another group may exist that this node cannot reach.
     const provisional = policy === AUTO
-    const genesis = genesisEntry(founders, provisional ? this.options.provisionalPolicy : undefined)
+    const genesis = genesisEntry(founders, provisional ? this.options.provisionalPolicy : undefined, outcome.commandSet)
     return { kind: 'founded', clusterId, incarnation, founders, provisional, genesis }
   }
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey, peerIdFromPublicKey } from '@libp2p/peer-id'
+import { COMMAND_SET } from '../command-set.js'
 import { ForeignClusterError, InvalidArgumentError, MalformedFrameError, NotAuthorizedError } from '../errors.js'
 import { checkedInteger, decoding } from '../wire/stream/checks.js'
 import { checkedIncarnation, isIncarnation } from '../wire/link/member-id.js'
@@ -24,7 +25,7 @@ const PURPOSE = new TextEncoder().encode('raftmesh join v1\0')
  * valid only for the configuration with the given index, so it cannot be replayed after that has changed. Each call uses a new nonce.
  */
 export async function signJoin (
-  privateKey: PrivateKey, claim: Omit<JoinClaim, 'peer' | 'nonce' | 'byHand'> & Partial<Pick<JoinClaim, 'byHand'>>
+  privateKey: PrivateKey, claim: Omit<JoinClaim, 'peer' | 'nonce' | 'byHand' | 'commandSet'> & Partial<Pick<JoinClaim, 'byHand'>>
 ): Promise<SignedJoin> {
   if (!isIncarnation(claim.incarnation)) throw new InvalidArgumentError(`"${claim.incarnation}" is not a valid incarnation`)
   if (claim.clusterId.length !== 32) throw new InvalidArgumentError(`clusterId must have 32 bytes, got ${claim.clusterId.length}`)
@@ -38,7 +39,8 @@ export async function signJoin (
     addresses: claim.addresses.filter(address => address.length <= MAX_ADDRESS_LENGTH).slice(0, MAX_ADDRESSES),
     nonce: new Uint8Array(randomBytes(NONCE_BYTES)),
     configurationIndex: claim.configurationIndex,
-    byHand: claim.byHand === true
+    byHand: claim.byHand === true,
+    commandSet: COMMAND_SET
   })
   return { body, publicKey: publicKeyToProtobuf(privateKey.publicKey), signature: await privateKey.sign(signed(body)) }
 }

@@ -1,4 +1,5 @@
-import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, RemovedError } from '../errors.js'
+import { commandSetOf } from '../command-set.js'
+import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, ProtocolVersionError, RemovedError } from '../errors.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
@@ -115,7 +116,8 @@ export class Steward implements AsyncDisposable {
   /**
    * Handles a verified join request (see `verifyJoin`). Resolves once a committed configuration contains the node, as a voter or a learner.
    * Rejects with NotLeaderError (which names the leader), RemovedError (an operator removed the node), MembershipError (not possible now:
-   * retry), NotAuthorizedError, BusyError or ClosedError. Retries are safe. A learner also uses them to say that it still wants a vote.
+   * retry), ProtocolVersionError (the node is too old), NotAuthorizedError, BusyError or ClosedError. Retries are safe. A learner also uses
+   * them to say that it still wants a vote.
    *
    * A request is valid only while the configuration that it names is in force. Otherwise somebody could replay an old request of a node
    * that was removed since, and bring back an incarnation that must never return.
@@ -129,6 +131,11 @@ export class Steward implements AsyncDisposable {
     const term = this.#checkTimely(claim)
     const member = memberId(claim.peer, claim.incarnation)
     const status = this.ports.group.status()
+    const commandSet = commandSetOf(claim)
+    if (commandSet < commandSetOf(status.configuration)) {
+      throw new ProtocolVersionError(`peer ${claim.peer} runs a version of raftmesh that is too old for this group: it knows command set ` +
+        `${commandSet}, and the group requires ${commandSetOf(status.configuration)}. Upgrade that node, and it joins`)
+    }
     if (isCommittedMember(status, member)) {
       this.#noteCandidate(member, claim.voter)
       // A quiet leader sends nothing to a member that it takes for dead. A new member would never get the log then.
@@ -157,7 +164,7 @@ export class Steward implements AsyncDisposable {
       throw new BusyError(`${MAX_WAITING} nodes are already waiting to join: try again later`)
     }
     this.#noteCandidate(member, claim.voter)
-    await this.#wait({ member, byHand: claim.byHand, replaces }, signal)
+    await this.#wait({ member, byHand: claim.byHand, replaces, commandSet }, signal)
   }
 
   /** Returns this leader's current view of the group. Throws NotLeaderError or ClosedError. */

@@ -98,6 +98,8 @@ export interface JoinClaim {
   readonly configurationIndex: number
   /** A person made this request. It lets a peer return that an operator removed. */
   readonly byHand: boolean
+  /** Number of the newest command set that the node knows. Absent: 1. */
+  readonly commandSet?: number
 }
 
 /** A signed {@link JoinClaim} as it is sent (`Join` in command.proto). */

@@ -28,7 +28,7 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *
  * Lengths and numbers are LEB128. Every member must always read a command the same way, so these encodings never change their meaning. An
  * unknown tag or bytes after the end make every member refuse the command. None may throw instead. Tag 12 is a bundle of commands: see
- * bundle.ts.
+ * bundle.ts. A new command, operation or comparison needs a new command set (see `COMMAND_SET`).
  */
 const PUT = 1
 const DELETE = 2
@@ -45,12 +45,6 @@ const OWNED = 11
 export const BUNDLE = 12
 const RAISE = 13
 const REQUIRE = 14
-
-/**
- * Version of the command set. Increase it for every new command, operation or comparison. The leader may use them only after it has written
- * `require` with that version, and that only once all members know it.
- */
-export const COMMAND_SET = 1
 
 const NO_SECRET = new Uint8Array(0)
 

@@ -1,5 +1,5 @@
-import { ProtocolVersionError } from '../errors.js'
-import { COMMAND_SET, decodeKvCommand, KvCommandError } from './kv-command.js'
+import { checkCommandSet } from '../command-set.js'
+import { decodeKvCommand, KvCommandError } from './kv-command.js'
 import { decodeKvResult, encodeKvRefused, encodeKvResult } from './kv-result.js'
 import { grant, revoke } from './leases.js'
 import { runQueueCommand } from './queues.js'
@@ -51,7 +51,7 @@ export function runCommand (view: View, command: KvCommand, context: CommandCont
       view.revision = Math.max(view.revision, command.revision)
       return compact(view, command.revision, context)
     case 'require':
-      requireVersion(command.version)
+      checkCommandSet(command.version)
       return written(undefined, context)
     case 'revoke': return revoke(view, command.leases, context)
     default: return view.attempt(() => runMany(view, command, context))
@@ -84,13 +84,6 @@ function runImport (view: View, { txn, pushes }: Extract<KvCommand, { type: 'imp
 
 function written (refusal: RefusalReason | undefined, { revision }: CommandContext): KvResult {
   return refusal === undefined ? { ok: true, type: 'written', revision } : { ok: false, reason: refusal }
-}
-
-/** @throws ProtocolVersionError if this version of raftmesh is too old for the commands that follow */
-function requireVersion (version: number): void {
-  if (version <= COMMAND_SET) return
-  throw new ProtocolVersionError(`its log has commands of a newer version of raftmesh (command set ${version}, and this version knows ` +
-    `${COMMAND_SET}). Nothing is lost: start this node with the newer version, as the other members`)
 }
 
 /** Compacts the history up to `revision`. An earlier compaction is never undone. */

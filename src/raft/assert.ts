@@ -3,7 +3,12 @@
  * used any more. The engine stops the group before it sends another message.
  */
 export class InvariantError extends Error {
-  override readonly name = 'InvariantError'
+  override readonly name: string = 'InvariantError'
+}
+
+/** The leader has shown that entries which this member acknowledged are gone from its log. Its disk has lost them, or is an older copy. */
+export class LostEntriesError extends InvariantError {
+  override readonly name = 'LostEntriesError'
 }
 
 /**

@@ -38,7 +38,8 @@ export function votersOf (c: Configuration): MemberId[] {
 }
 
 export function equalConfigurations (a: Configuration, b: Configuration): boolean {
-  return a.policy === b.policy && LISTS.every(list => a[list].length === b[list].length && a[list].every((id, i) => id === b[list][i]))
+  return a.policy === b.policy && a.commandSet === b.commandSet &&
+    LISTS.every(list => a[list].length === b[list].length && a[list].every((id, i) => id === b[list][i]))
 }
 
 /** Throws {@link ConfigurationError} unless the lists are sorted, within their limits, and no member has two roles. */
@@ -59,6 +60,9 @@ export function validateConfiguration (c: Configuration): void {
   if (c.policy !== undefined && c.policy.length > MAX_POLICY_LENGTH) {
     throw new ConfigurationError(`a policy of ${c.policy.length} characters is over the bound of ${MAX_POLICY_LENGTH}`)
   }
+  if (c.commandSet !== undefined && !(Number.isSafeInteger(c.commandSet) && c.commandSet > 1)) {
+    throw new ConfigurationError('the command set of a configuration is not a whole number above 1')
+  }
   const others = c.outgoing.length + c.learners.length
   if (c.voters.length === 0 && others > 0) throw new ConfigurationError('no voter is left: a group needs at least one')
   for (const id of c.learners) {
@@ -77,9 +81,12 @@ export function validateConfiguration (c: Configuration): void {
  *
  * @throws ConfigurationError
  */
-export function changeConfiguration (from: Configuration, changes: readonly MemberChange[], policy = from.policy): Configuration {
+export function changeConfiguration (
+  from: Configuration, changes: readonly MemberChange[], policy = from.policy, commandSet = from.commandSet
+): Configuration {
   if (isJoint(from)) throw new ConfigurationError('the configuration is joint: it must be left before the next change')
-  if (changes.length === 0 && policy === from.policy) throw new ConfigurationError('no change was given')
+  if (changes.length === 0 && policy === from.policy && commandSet === from.commandSet) throw new ConfigurationError('no change was given')
+  if ((commandSet ?? 1) < (from.commandSet ?? 1)) throw new ConfigurationError('the command set of a group never falls')
   const voters = new Set(from.voters)
   const learners = new Set(from.learners)
   const named = new Set<MemberId>()
@@ -92,7 +99,9 @@ export function changeConfiguration (from: Configuration, changes: readonly Memb
     else if (!known) throw new ConfigurationError(`'${member}' is no member, so it can't be removed`, 'unknown-member')
   }
   if (voters.size === 0) throw new ConfigurationError('the change would leave no voter: a group needs at least one')
-  const target: Configuration = { voters: sorted(voters), outgoing: [], learners: sorted(learners), learnersNext: [], ...policed(policy) }
+  const target: Configuration = {
+    voters: sorted(voters), outgoing: [], learners: sorted(learners), learnersNext: [], ...settingsOf({ policy, commandSet })
+  }
   validateConfiguration(target)
   if (equalConfigurations(from, target)) throw new ConfigurationError('the configuration already is as the change would make it')
   const joined = target.voters.filter(id => !from.voters.includes(id)).length
@@ -107,7 +116,7 @@ function enterJoint (from: Configuration, target: Configuration): Configuration 
     outgoing: from.voters,
     learners: target.learners.filter(id => !from.voters.includes(id)),
     learnersNext: target.learners.filter(id => from.voters.includes(id)),
-    ...policed(target.policy)
+    ...settingsOf(target)
   }
   validateConfiguration(joint)
   return joint
@@ -117,15 +126,15 @@ export function leaveJoint (joint: Configuration): Configuration {
   if (!isJoint(joint)) throw new ConfigurationError('the configuration is not joint: there is nothing to leave')
   return {
     voters: joint.voters, outgoing: [], learners: sorted([...joint.learners, ...joint.learnersNext]), learnersNext: [],
-    ...policed(joint.policy)
+    ...settingsOf(joint)
   }
 }
 
 /** Returns the data of a log entry of kind `config`. */
 export function encodeConfiguration (configuration: Configuration): Uint8Array {
   validateConfiguration(configuration)
-  const { voters, outgoing, learners, learnersNext, policy } = configuration
-  return new TextEncoder().encode(JSON.stringify({ voters, outgoing, learners, learnersNext, ...policed(policy) }))
+  const { voters, outgoing, learners, learnersNext } = configuration
+  return new TextEncoder().encode(JSON.stringify({ voters, outgoing, learners, learnersNext, ...settingsOf(configuration) }))
 }
 
 /**
@@ -148,17 +157,21 @@ export function decodeConfiguration (bytes: Uint8Array): Configuration {
   // Configurations of older versions have no policy.
   const policy: unknown = fields.get('policy')
   if (fields.has('policy') && typeof policy !== 'string') throw new ConfigurationError('the policy of a configuration is not text')
-  if (fields.size !== LISTS.length + (fields.has('policy') ? 1 : 0)) {
-    throw new ConfigurationError(`a configuration has the fields ${LISTS.join(', ')}, maybe policy, and no others`)
+  // Versions that know only the first command set refuse the field `commandSet` here, and so stop before any entry that they could misread.
+  const settings = settingsOf({ policy, commandSet: fields.get('commandSet') } as Settings)
+  if (fields.size !== LISTS.length + Object.keys(settings).length) {
+    throw new ConfigurationError(`a configuration has the fields ${LISTS.join(', ')}, maybe policy and commandSet, and no others`)
   }
-  const configuration: Configuration = { voters, outgoing, learners, learnersNext, ...policed(policy as string | undefined) }
+  const configuration: Configuration = { voters, outgoing, learners, learnersNext, ...settings }
   validateConfiguration(configuration)
   return configuration
 }
 
-/** Returns an object without the field if there is no policy. A field that is undefined would make two equal configurations differ. */
-function policed (policy: string | undefined): { policy?: string } {
-  return policy === undefined ? {} : { policy }
+type Settings = Pick<Configuration, 'policy' | 'commandSet'>
+
+/** Returns only the settings that are set. A field that is undefined would make two equal configurations differ. */
+function settingsOf ({ policy, commandSet }: Settings): Settings {
+  return { ...(policy === undefined ? {} : { policy }), ...(commandSet === undefined ? {} : { commandSet }) }
 }
 
 function idList (value: unknown, list: string): MemberId[] {

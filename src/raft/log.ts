@@ -1,4 +1,4 @@
-import { assert, assertIndex, fail } from './assert.js'
+import { assert, assertIndex, fail, LostEntriesError } from './assert.js'
 import { TermRuns } from './term-runs.js'
 import { EntryWindow, entryBytes } from './window.js'
 import type { Entry, InitialState, RestingMember, SnapshotMeta } from './types.js'
@@ -135,7 +135,7 @@ export class RaftLog {
   commitTo (index: number): void {
     if (index <= this.commit) return
     if (index > this.lastIndex) {
-      fail(`commit ${index} is past the last index ${this.lastIndex}: acknowledged entries are gone from this log`)
+      throw new LostEntriesError(`commit ${index} is past the last index ${this.lastIndex}: acknowledged entries are gone from this log`)
     }
     for (let i = this.commit + 1; i <= index; i++) this.uncommittedBytes -= entryBytes(this.#entry(i))
     this.commit = index

@@ -8,7 +8,7 @@ import type { Configuration, MemberChange, Proposed } from './types.js'
 /** Membership changes (Raft §6, Ongaro §4). Only one can run at a time, and only after the leader has committed an entry of its term. */
 
 export function changeMembers (
-  s: RaftState, changes: readonly MemberChange[], time: number, expectedIndex: number | undefined, policy?: string
+  s: RaftState, changes: readonly MemberChange[], time: number, expectedIndex: number | undefined, policy?: string, commandSet?: number
 ): Proposed {
   const { effective } = s.configurations
   if (!s.isLeader) return { ok: false, reason: 'not-leader', detail: 'this member does not lead the group' }
@@ -26,7 +26,7 @@ export function changeMembers (
   }
   let next: Configuration
   try {
-    next = changeConfiguration(s.configuration, changes, policy)
+    next = changeConfiguration(s.configuration, changes, policy, commandSet)
   } catch (error) {
     if (error instanceof ConfigurationError) return { ok: false, reason: error.reason, detail: error.message }
     throw error

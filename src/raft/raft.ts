@@ -2,6 +2,7 @@ import { assert, assertIndex } from './assert.js'
 import { membersOf } from './configuration.js'
 import { callLeader, campaign, onPreVote, onPreVoteReply, onVote, onVoteReply, refuseVote, tally, tickElection } from './election.js'
 import { answerStaleLeader, onAppend, onCommit, onHeartbeat, onInstallSnapshot } from './follower.js'
+import { MARK } from './mark.js'
 import { afterCommit, changeMembers } from './membership.js'
 import { canQuiesce, greet, hearMember, isFarewell, loseMember, onQuiesce, quiesce, wake, wakeFor, wakeToWork } from './quiesce.js'
 import {
@@ -18,7 +19,7 @@ import { RaftState } from './state.js'
 import { continueTransfer, loseTarget, onTimeoutNow, startTransfer, tickTransfer } from './transfer.js'
 import { dataBytes } from './window.js'
 import type {
-  Core, Entry, HardState, InitialState, LinkCheck, MemberChange, MemberId, Message, Proposed, RaftOptions, RaftStatus, Ready,
+  Core, Entry, EntryKind, HardState, InitialState, LinkCheck, MemberChange, MemberId, Message, Proposed, RaftOptions, RaftStatus, Ready,
   RestingMember, Role, SnapshotMeta, SoftState, StorageAck, StorageWrite
 } from './types.js'
 
@@ -214,8 +215,14 @@ export class Raft implements Core {
   }
 
   propose (data: readonly Uint8Array[], time: number): Proposed {
-    const s = this.#s
     assert(data.length > 0, 'a proposal needs at least one command')
+    return this.#append('command', data, time)
+  }
+
+  mark (time: number): Proposed { return this.#append('noop', [MARK], time) }
+
+  #append (kind: EntryKind, data: readonly Uint8Array[], time: number): Proposed {
+    const s = this.#s
     if (!s.isLeader) return { ok: false, reason: 'not-leader', detail: 'this member does not lead the group' }
     if (this.closed) return { ok: false, reason: 'closed', detail: 'the configuration in force closes the log' }
     if (s.transfer !== undefined) {
@@ -231,13 +238,13 @@ export class Raft implements Core {
     }
     // Many groups are quiet again before a heartbeat is due.
     wakeToWork(s)
-    for (let i = 0; i < data.length; i++) appendOwn(s, 'command', data[i], time)
+    for (let i = 0; i < data.length; i++) appendOwn(s, kind, data[i], time)
     return { ok: true, index: s.log.lastIndex, term: s.term }
   }
 
-  changeMembers (changes: readonly MemberChange[], time: number, expectedIndex?: number, policy?: string): Proposed {
+  changeMembers (changes: readonly MemberChange[], time: number, expectedIndex?: number, policy?: string, commandSet?: number): Proposed {
     wake(this.#s)
-    const proposed = changeMembers(this.#s, changes, time, expectedIndex, policy)
+    const proposed = changeMembers(this.#s, changes, time, expectedIndex, policy, commandSet)
     this.#settle()
     return proposed
   }

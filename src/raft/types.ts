@@ -13,7 +13,10 @@
  */
 export type MemberId = string
 
-/** The kind of an entry. `noop`: the first entry of a term. `config`: a {@link Configuration}. `command`: bytes for the state machine. */
+/**
+ * The kind of an entry. `noop`: the first entry of a term, or a mark (see `Core.mark`). `config`: a {@link Configuration}. `command`: bytes
+ * for the state machine.
+ */
 export type EntryKind = 'command' | 'noop' | 'config'
 
 export interface Entry {
@@ -41,7 +44,7 @@ export interface HardState {
  * sorted, without duplicates, and disjoint as in etcd's tracker.
  *
  * `policy` says who may do what with the group. The core does not interpret it. It is part of the configuration so that a truncated entry
- * also takes back its policy, and so that snapshots contain it for any state machine.
+ * also takes back its policy, and so that snapshots contain it for any state machine. The same holds for `commandSet`.
  */
 export interface Configuration {
   readonly voters: readonly MemberId[]
@@ -49,6 +52,8 @@ export interface Configuration {
   readonly learners: readonly MemberId[]
   readonly learnersNext: readonly MemberId[]
   readonly policy?: string | undefined
+  /** Number of the command set that every member must know. It never falls. Absent for the first one. */
+  readonly commandSet?: number | undefined
 }
 
 export type MemberChange =
@@ -329,9 +334,11 @@ export interface Core {
   propose: (data: readonly Uint8Array[], time: number) => Proposed
   /**
    * Appends a new configuration. It is a joint one if more than one voter changes. `expectedIndex`: refuse the change unless the present
-   * configuration is the one at this index. `policy`: replaces the group's policy. `changes` may then be empty.
+   * configuration is the one at this index. `policy` and `commandSet` replace those of the group. `changes` may then be empty.
    */
-  changeMembers: (changes: readonly MemberChange[], time: number, expectedIndex?: number, policy?: string) => Proposed
+  changeMembers: (changes: readonly MemberChange[], time: number, expectedIndex?: number, policy?: string, commandSet?: number) => Proposed
+  /** Appends a mark: an entry that changes no state, and lets all members do something at the same index. See `isMark`. */
+  mark: (time: number) => Proposed
   /**
    * Returns everyone whose messages must be processed: the members of the committed configuration, which is at `index`, and of all later
    * ones in the log. Any of these may turn out to be the group's configuration, and the leader may be a member of only one of them.

@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { hex, keyAfter } from '../bytes.js'
+import { checkCommandSet, commandSetOf } from '../command-set.js'
+import { StoreCorruptError } from '../errors.js'
 import { corruptError, decodeStored } from './damage.js'
 import { deleteRange } from './delete-range.js'
 import { FrameLog, termAt } from './frame-log.js'
@@ -18,7 +20,7 @@ import type { AtRest, Vault } from './vault.js'
 import type {
   GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp
 } from './types.js'
-import type { Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/types.js'
+import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/types.js'
 
 export interface GroupStorageOptions {
   /** Number of snapshots to keep when one arrives from a peer. Default 3. */
@@ -40,11 +42,27 @@ export interface GroupStorageOptions {
  * Damaged frames are never cut off here. A crash can only tear a batch that was not acknowledged yet, and LevelDB drops that batch as a
  * whole. So a frame in the store was once written completely, and its entries may have been acknowledged.
  *
- * @throws StoreCorruptError with the namespace, the damage and the way out
+ * @throws StoreCorruptError with the namespace and the damage
  * @throws EncryptionKeyError if the data needs a key that the ring does not have
  */
 export async function openGroupStorage (store: OrderedStore, namespace: string, options: GroupStorageOptions = {}): Promise<GroupStorage> {
   return await LevelGroupStorage.open(store, namespace, options)
+}
+
+/** The part of a group's storage that works although its data is damaged. It is enough to set that data aside. */
+export interface DamagedStorage extends Pick<GroupStorage,
+  'atRest' | 'close' | 'dropSetAside' | 'getStable' | 'identity' | 'namespace' | 'putStable' | 'setAside' | 'setAsideData'> {
+  /** The last configuration that can be read, if any can. */
+  readonly storedConfiguration: Configuration | undefined
+}
+
+/**
+ * Opens a group's storage without checking it, and without starting any work on it.
+ *
+ * @throws StoreCorruptError if not even the identity can be read
+ */
+export async function openDamagedStorage (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DamagedStorage> {
+  return await LevelGroupStorage.openDamaged(store, namespace, options)
 }
 
 /**
@@ -58,7 +76,9 @@ export async function preloadGroup (store: OrderedStore, namespace: string): Pro
 
 const silent: VaultLog = Object.assign(() => {}, { error: () => {} })
 
-class LevelGroupStorage implements GroupStorage {
+class LevelGroupStorage implements GroupStorage, DamagedStorage {
+  /** Set only by `openDamaged`. */
+  storedConfiguration: Configuration | undefined
   readonly #store: OrderedStore
   readonly #keys: GroupKeys
   readonly #snapshotOptions: { retain: number, randomId: () => string }
@@ -87,8 +107,21 @@ class LevelGroupStorage implements GroupStorage {
     await storage.#load()
     const { randomId } = storage.#snapshotOptions
     if (storage.#identity === undefined && rejoin !== undefined) await storage.create({ clusterId: rejoin, incarnation: randomId() })
-    storage.#setAside = await SetAsideData.open({ store, namespace, slots, ring: options.keys, randomId, log: options.log ?? silent }, slot)
+    await storage.#openSetAside(slots, options)
     storage.#sealed?.start()
+    return storage
+  }
+
+  static async openDamaged (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DamagedStorage> {
+    const slots = new Slots(store, namespace)
+    const storage = new LevelGroupStorage(store, namespace, (await slots.current()).slot, options)
+    await storage.#openVault(options)
+    await storage.#loadIdentity()
+    const parts = [store, storage.#keys, namespace, storage.vault] as const
+    const inLog = (await unlessDamaged(FrameLog.load(...parts)))?.contents.configurations.at(-1)
+    const inSnapshot = (await unlessDamaged(Snapshots.load(...parts, storage.#snapshotOptions)))?.base
+    storage.storedConfiguration = (inLog ?? inSnapshot)?.configuration
+    await storage.#openSetAside(slots, options)
     return storage
   }
 
@@ -236,6 +269,11 @@ class LevelGroupStorage implements GroupStorage {
       { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log: log ?? silent })
   }
 
+  async #openSetAside (slots: Slots, { keys: ring, log = silent }: GroupStorageOptions): Promise<void> {
+    const { randomId } = this.#snapshotOptions
+    this.#setAside = await SetAsideData.open({ store: this.#store, namespace: this.namespace, slots, ring, randomId, log }, this.slot)
+  }
+
   /** Finishes a deletion that a crash interrupted. Earlier versions wrote a mark, and then deleted a removed member's data in place. */
   async #finishDestroy (): Promise<void> {
     const { all: { gte, lt }, destroying } = this.#keys
@@ -248,15 +286,21 @@ class LevelGroupStorage implements GroupStorage {
 
   async #load (): Promise<void> {
     const { log, contents } = await FrameLog.load(this.#store, this.#keys, this.namespace, this.vault)
-    const [identity, hard] = await Promise.all([this.#store.get(this.#keys.identity), this.#store.get(this.#keys.hardState)])
+    const [hard] = await Promise.all([this.#store.get(this.#keys.hardState), this.#loadIdentity()])
     this.#log = log
     this.#contents = contents
-    this.#identity = identity === undefined ? undefined : decodeStored(this.namespace, 'its identity',
-      () => decodeIdentity(this.#keys.identity, this.vault.open(this.#keys.identity, identity)))
     this.#hard = hard === undefined ? undefined : decodeStored(this.namespace, 'its vote',
       () => decodeHardState(this.#keys.hardState, this.vault.open(this.#keys.hardState, hard)))
     this.#snapshots = await Snapshots.load(this.#store, this.#keys, this.namespace, this.vault, this.#snapshotOptions)
     this.#check(contents)
+    const { configuration } = contents.configurations.at(-1) ?? this.base ?? {}
+    if (configuration !== undefined) checkCommandSet(commandSetOf(configuration))
+  }
+
+  async #loadIdentity (): Promise<void> {
+    const key = this.#keys.identity
+    const stored = await this.#store.get(key)
+    this.#identity = stored && decodeStored(this.namespace, 'its identity', () => decodeIdentity(key, this.vault.open(key, stored)))
   }
 
   #check (contents: LogContents): void {
@@ -292,4 +336,13 @@ class LevelGroupStorage implements GroupStorage {
   }
 
   #corrupt (what: string): Error { return corruptError(this.namespace, what) }
+}
+
+async function unlessDamaged<T> (loading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await loading
+  } catch (error) {
+    if (error instanceof StoreCorruptError) return undefined
+    throw error
+  }
 }

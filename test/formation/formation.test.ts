@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
+import { COMMAND_SET } from '../../src/command-set.js'
 import { FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError } from '../../src/errors.js'
 import { decodeView, encodeView } from '../../src/formation/codec.js'
 import { Formation } from '../../src/formation/formation.js'
@@ -102,7 +103,7 @@ describe('Formation', () => {
     expect(first.clusterId).toHaveLength(32)
     expect(first.incarnation).toBe('ofA')
     expect(first.genesis).toMatchObject({ index: 1, term: 1, kind: 'config', time: 0 })
-    expect(decodeConfiguration(first.genesis.data)).toEqual({ voters: ['A.ofA', 'B.ofB', 'C.ofC'], outgoing: [], learners: [], learnersNext: [] })
+    expect(decodeConfiguration(first.genesis.data)).toEqual({ voters: ['A.ofA', 'B.ofB', 'C.ofC'], outgoing: [], learners: [], learnersNext: [], commandSet: COMMAND_SET })
     for (const other of rest) {
       expect(other.clusterId).toEqual(first.clusterId)
       expect(other.genesis).toEqual(first.genesis)

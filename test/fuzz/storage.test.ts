@@ -103,7 +103,7 @@ describe('storage', () => {
     const written = await history(on, HERE, 1, [append, append, { kind: 'replace', back: 1, count: 1 }, append, { kind: 'vote' }])
     expect(written.entries.get(5)?.term).toBe(2)
     await on.batch([{ type: 'del', key: new GroupKeys(HERE).frame(5) }], { sync: true })
-    await expect(openGroupStorage(on, HERE)).rejects.toThrow(/the log at index 6 cannot be read .*join again/)
+    await expect(openGroupStorage(on, HERE)).rejects.toThrow(/the log at index 6 cannot be read/)
   })
 
   it.each(['hardState', 'identity', 'logStart'] as const)('refuses the %s of another group under its own key', async record => {
@@ -113,6 +113,6 @@ describe('storage', () => {
     await history(on, OTHER, 2, steps)
     const theirs = await on.get(new GroupKeys(OTHER)[record]) as Uint8Array
     await on.batch([{ type: 'put', key: new GroupKeys(HERE)[record], value: theirs }], { sync: true })
-    await expect(openGroupStorage(on, HERE)).rejects.toThrow(/cannot be read \(checksum mismatch\).*join again/)
+    await expect(openGroupStorage(on, HERE)).rejects.toThrow(/cannot be read \(checksum mismatch\)/)
   })
 })

@@ -41,7 +41,7 @@ async function refused (on: OrderedStore, words: string | RegExp): Promise<void>
   const error = await opening(on)
   expect(error).toBeInstanceOf(StoreCorruptError)
   expect(error.message).toContain(NAMESPACE)
-  expect(error.message).toContain('join again')
+  expect(error.message).toContain('on this node is damaged')
   expect(error.message).toMatch(words)
 }
 

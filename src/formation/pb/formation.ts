@@ -15,6 +15,7 @@ export interface FormationView {
   clusterId: Uint8Array
   readyMs?: number
   vote?: Vote
+  commandSet?: number
 }
 
 export namespace FormationView {
@@ -72,6 +73,11 @@ export namespace FormationView {
         if (obj.vote != null) {
           w.uint32(88)
           Vote.codec().encode(obj.vote, w)
+        }
+
+        if (obj.commandSet != null) {
+          w.uint32(96)
+          w.uint32(obj.commandSet)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -135,6 +141,10 @@ export namespace FormationView {
             }
             case 11: {
               obj.vote = Vote.codec().decode(reader)
+              break
+            }
+            case 12: {
+              obj.commandSet = reader.uint32()
               break
             }
             default: {
@@ -263,6 +273,7 @@ export interface Proposal {
   attempt: number
   policy: string
   founders: string[]
+  commandSet?: number
 }
 
 export namespace Proposal {
@@ -290,6 +301,11 @@ export namespace Proposal {
             w.uint32(26)
             w.string(value)
           }
+        }
+
+        if (obj.commandSet != null) {
+          w.uint32(32)
+          w.uint32(obj.commandSet)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -322,6 +338,10 @@ export namespace Proposal {
               }
 
               obj.founders.push(reader.string())
+              break
+            }
+            case 4: {
+              obj.commandSet = reader.uint32()
               break
             }
             default: {

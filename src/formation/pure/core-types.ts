@@ -1,7 +1,6 @@
 import type { EntryPoint } from './entries.js'
-import type { FormationRecord } from './proposal.js'
+import type { FormationRecord, Proposal } from './proposal.js'
 import type { FormationTimings } from './timings.js'
-import type { MemberId } from '../../raft/types.js'
 import type { FormationPhase } from '../types.js'
 
 export interface CoreOptions extends FormationTimings {
@@ -10,6 +9,8 @@ export interface CoreOptions extends FormationTimings {
   /** The record on disk. A new node's record only has an incarnation. */
   readonly record: FormationRecord
   readonly policy: string
+  /** Number of the newest command set that this node knows. Default 1. */
+  readonly commandSet?: number
   /** `expect:n` only: the number of founders. */
   readonly expect?: number
   /** `founders:…` only: peer ids of the founders, sorted. */
@@ -29,7 +30,7 @@ export interface CoreOptions extends FormationTimings {
 
 /** How formation ends. */
 export type CoreOutcome =
-  | { readonly kind: 'founded', readonly clusterId: Uint8Array, readonly founders: readonly MemberId[], readonly policy: string }
+  | { readonly kind: 'founded', readonly clusterId: Uint8Array } & Omit<Proposal, 'attempt'>
   | { readonly kind: 'join', readonly clusterId: Uint8Array, readonly via: readonly string[] }
   /** Every reached peer that hosts the namespace refuses this node. */
   | { readonly kind: 'refused', readonly by: readonly string[] }

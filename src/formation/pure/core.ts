@@ -1,4 +1,5 @@
 import { backoffMs } from '../../async/backoff.js'
+import { commandSetField, commandSetOf } from '../../command-set.js'
 import { memberId, peerOf } from '../../wire/link/member-id.js'
 import { AwakeClock } from './awake-clock.js'
 import { Ballot } from './ballot.js'
@@ -86,6 +87,7 @@ export class FormationCore {
       policy: joining !== undefined || !this.#active ? JOIN : this.options.policy,
       contacts: reported.map(c => ({ peer: c.peer, incarnation: c.view.record.incarnation, ageMs: at - c.heardAt })),
       readyMs: this.#readyAt === undefined ? undefined : at - this.#readyAt,
+      ...commandSetField(commandSetOf(this.options)),
       clusterId: this.#formed
     }
   }
@@ -210,6 +212,7 @@ export class FormationCore {
   #isAcceptable (at: number, proposal: Proposal): boolean {
     const { policy, expect, founders } = this.options
     if (this.#readyAt === undefined || this.#contacts.alive(at).some(({ view }) => view.clusterId !== undefined)) return false
+    if (commandSetOf(proposal) > commandSetOf(this.options)) return false
     // Two sets may be proposed at the same time. The set whose first founder has the higher id always yields.
     if (rivalSets(this.#member, this.#contacts.alive(at)).some(rival => rival.founders[0] < proposal.founders[0])) return false
     // A node in `auto` accepts every policy, because a node with a fixed policy knows how many founders there should be.
@@ -246,7 +249,8 @@ export class FormationCore {
     }
     const isOnDisk = promise.founders.some(founder => sameBytes(this.#founder(founder)?.view.clusterId, clusterId))
     if (this.#ballot.isFounded || isOnDisk) {
-      this.#outcome = { kind: 'founded', clusterId, founders: promise.founders, policy: promise.policy }
+      const { founders, policy } = promise
+      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...commandSetField(commandSetOf(promise)) }
       // The view contains the cluster id only once storage has it (setFormed). Otherwise joining nodes could wait for a group that was lost
       // in a crash. A founder that crashes before then finds its promise on disk, and the responses of the others lead it to this point
       // again.
@@ -352,7 +356,8 @@ export class FormationCore {
     }
     // Back off after a refusal: the node that refused needs time to found or drop the set that it has promised.
     this.#proposeAfter = at + backoffMs(this.#failedProposals, { minMs: interval, maxMs: timeout / 4 })
-    const proposal = { attempt, policy, founders }
+    const known = founders.map(member => commandSetOf(member === this.#member ? this.options : this.#founder(member)?.view ?? {}))
+    const proposal = { attempt, policy, founders, ...commandSetField(Math.min(...known)) }
     this.#promise(at, proposal)
     this.#pursue(at, proposal, this.#contacts.alive(at)) // Needed for a single founder, whose set is complete now.
   }

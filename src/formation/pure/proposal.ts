@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import type { MemberId } from '../../raft/types.js'
 
 /**
- * A founder set that each founder may promise to found. Proposals with the same attempt, policy and founders are equal, whoever made them.
- * So two founders that make the same proposal at the same time support each other.
+ * A founder set that each founder may promise to found. Proposals with the same fields are equal, whoever made them. So two founders that
+ * make the same proposal at the same time support each other.
  */
 export interface Proposal {
   /** Number of the attempt, from 1. A refused set may be proposed again with a higher number. */
@@ -11,6 +11,8 @@ export interface Proposal {
   readonly policy: string
   /** Sorted, without duplicates, with one incarnation of each peer. */
   readonly founders: readonly MemberId[]
+  /** The command set that the group begins with. It is part of the proposal, because all founders must write the same first entry. */
+  readonly commandSet?: number
 }
 
 /** Vote of a founder on the set that it has promised: found the group, or abandon the set. Each founder votes once. */
@@ -43,7 +45,8 @@ export const MAX_FOUNDERS = 64
 export const MAX_ATTEMPT = 1_000_000
 
 export function sameProposal (a: Proposal | undefined, b: Proposal | undefined): boolean {
-  return a !== undefined && b !== undefined && a.attempt === b.attempt && a.policy === b.policy && sameList(a.founders, b.founders)
+  if (a === undefined || b === undefined) return false
+  return a.attempt === b.attempt && a.policy === b.policy && a.commandSet === b.commandSet && sameList(a.founders, b.founders)
 }
 
 export function sameList (a: readonly string[], b: readonly string[]): boolean {

@@ -1,3 +1,4 @@
+import { commandSetOf } from '../../command-set.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { recordAbsent, recordReturn } from './group-record.js'
 import { faultTolerance, voterCount, votersAfter } from './voters.js'
@@ -25,6 +26,8 @@ export interface Applicant {
   readonly byHand: boolean
   /** Members of the same peer that did not respond when the request arrived. The new member replaces them. */
   readonly replaces: readonly MemberId[]
+  /** Number of the newest command set that the node knows. Absent: 1. */
+  readonly commandSet?: number
 }
 
 /** The facts from which the leader plans changes. */
@@ -154,7 +157,9 @@ function admit ({ status, health, applicants, record, options }: StewardView): P
   let size = voters.length + learners.length
   let noted = record
   const peers = new Set<string>()
-  for (const { member, byHand, replaces } of [...applicants].sort((a, b) => a.member < b.member ? -1 : 1)) {
+  // The group may have required a newer command set while a request waited.
+  const newEnough = applicants.filter(applicant => commandSetOf(applicant) >= commandSetOf(status.configuration))
+  for (const { member, byHand, replaces } of newEnough.sort((a, b) => a.member < b.member ? -1 : 1)) {
     const peer = peerOf(member)
     if (voters.includes(member) || learners.includes(member) || peers.has(peer) || peer === peerOf(status.id)) continue
     const former = formerMembers(status, member)

@@ -18,6 +18,8 @@ export interface View {
   readonly contacts: readonly SeenPeer[]
   /** Time since the node reached enough of its entry peers to found a group, in ms. Undefined if it has not yet. */
   readonly readyMs?: number
+  /** Number of the newest command set that the node knows. Absent: 1. */
+  readonly commandSet?: number
   /** Set once the node is a member of a group. */
   readonly clusterId?: Uint8Array
 }

@@ -10,7 +10,7 @@ import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 0
+export const COMMAND_MINOR = 1
 
 /** The protocol of the command service, for all namespaces of a node. */
 export const COMMAND_PROTOCOL = '/raft/v1'

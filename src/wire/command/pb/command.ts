@@ -527,6 +527,9 @@ export interface Request {
   leaderLoad?: LeaderLoad
   getMany?: GetMany
   readSnapshot?: ReadSnapshot
+  knownCommands?: KnownCommands
+  readDigest?: ReadDigest
+  verify?: Verify
 }
 
 export namespace Request {
@@ -717,6 +720,21 @@ export namespace Request {
         if (obj.readSnapshot != null) {
           w.uint32(362)
           ReadSnapshot.codec().encode(obj.readSnapshot, w)
+        }
+
+        if (obj.knownCommands != null) {
+          w.uint32(370)
+          KnownCommands.codec().encode(obj.knownCommands, w)
+        }
+
+        if (obj.readDigest != null) {
+          w.uint32(378)
+          ReadDigest.codec().encode(obj.readDigest, w)
+        }
+
+        if (obj.verify != null) {
+          w.uint32(386)
+          Verify.codec().encode(obj.verify, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -936,6 +954,24 @@ export namespace Request {
               })
               break
             }
+            case 46: {
+              obj.knownCommands = KnownCommands.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.knownCommands
+              })
+              break
+            }
+            case 47: {
+              obj.readDigest = ReadDigest.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.readDigest
+              })
+              break
+            }
+            case 48: {
+              obj.verify = Verify.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.verify
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -985,6 +1021,8 @@ export interface Response {
   leaderLoad?: LeaderLoad
   gotMany?: GotMany
   snapshotPart?: SnapshotPart
+  stateDigest?: StateDigest
+  verified?: Verified
 }
 
 export namespace Response {
@@ -1120,6 +1158,16 @@ export namespace Response {
         if (obj.snapshotPart != null) {
           w.uint32(362)
           SnapshotPart.codec().encode(obj.snapshotPart, w)
+        }
+
+        if (obj.stateDigest != null) {
+          w.uint32(378)
+          StateDigest.codec().encode(obj.stateDigest, w)
+        }
+
+        if (obj.verified != null) {
+          w.uint32(386)
+          Verified.codec().encode(obj.verified, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1279,6 +1327,18 @@ export namespace Response {
             case 45: {
               obj.snapshotPart = SnapshotPart.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.snapshotPart
+              })
+              break
+            }
+            case 47: {
+              obj.stateDigest = StateDigest.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.stateDigest
+              })
+              break
+            }
+            case 48: {
+              obj.verified = Verified.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.verified
               })
               break
             }
@@ -4719,6 +4779,7 @@ export interface JoinBody {
   nonce: Uint8Array
   configurationIndex: number
   byHand: boolean
+  commandSet?: number
 }
 
 export namespace JoinBody {
@@ -4776,6 +4837,11 @@ export namespace JoinBody {
         if ((obj.byHand != null && obj.byHand !== false)) {
           w.uint32(72)
           w.bool(obj.byHand)
+        }
+
+        if (obj.commandSet != null) {
+          w.uint32(80)
+          w.uint32(obj.commandSet)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -4838,6 +4904,10 @@ export namespace JoinBody {
             }
             case 9: {
               obj.byHand = reader.bool()
+              break
+            }
+            case 10: {
+              obj.commandSet = reader.uint32()
               break
             }
             default: {
@@ -5720,6 +5790,315 @@ export namespace GroupHealth {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupHealth>): GroupHealth {
     return decodeMessage(buf, GroupHealth.codec(), opts)
+  }
+}
+
+export interface KnownCommands {
+  incarnation: string
+  commandSet: number
+}
+
+export namespace KnownCommands {
+  let _codec: Codec<KnownCommands>
+
+  export const codec = (): Codec<KnownCommands> => {
+    if (_codec == null) {
+      _codec = message<KnownCommands>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.incarnation != null && obj.incarnation !== '')) {
+          w.uint32(10)
+          w.string(obj.incarnation)
+        }
+
+        if ((obj.commandSet != null && obj.commandSet !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.commandSet)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          incarnation: '',
+          commandSet: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.incarnation = reader.string()
+              break
+            }
+            case 2: {
+              obj.commandSet = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<KnownCommands>): Uint8Array {
+    return encodeMessage(obj, KnownCommands.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KnownCommands>): KnownCommands {
+    return decodeMessage(buf, KnownCommands.codec(), opts)
+  }
+}
+
+export interface ReadDigest {
+  index: number
+}
+
+export namespace ReadDigest {
+  let _codec: Codec<ReadDigest>
+
+  export const codec = (): Codec<ReadDigest> => {
+    if (_codec == null) {
+      _codec = message<ReadDigest>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.index != null && obj.index !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.index)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          index: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.index = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ReadDigest>): Uint8Array {
+    return encodeMessage(obj, ReadDigest.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadDigest>): ReadDigest {
+    return decodeMessage(buf, ReadDigest.codec(), opts)
+  }
+}
+
+export interface StateDigest {
+  incarnation: string
+  digest: string
+}
+
+export namespace StateDigest {
+  let _codec: Codec<StateDigest>
+
+  export const codec = (): Codec<StateDigest> => {
+    if (_codec == null) {
+      _codec = message<StateDigest>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.incarnation != null && obj.incarnation !== '')) {
+          w.uint32(10)
+          w.string(obj.incarnation)
+        }
+
+        if ((obj.digest != null && obj.digest !== '')) {
+          w.uint32(18)
+          w.string(obj.digest)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          incarnation: '',
+          digest: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.incarnation = reader.string()
+              break
+            }
+            case 2: {
+              obj.digest = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<StateDigest>): Uint8Array {
+    return encodeMessage(obj, StateDigest.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StateDigest>): StateDigest {
+    return decodeMessage(buf, StateDigest.codec(), opts)
+  }
+}
+
+export interface Verify {}
+
+export namespace Verify {
+  let _codec: Codec<Verify>
+
+  export const codec = (): Codec<Verify> => {
+    if (_codec == null) {
+      _codec = message<Verify>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Verify>): Uint8Array {
+    return encodeMessage(obj, Verify.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Verify>): Verify {
+    return decodeMessage(buf, Verify.codec(), opts)
+  }
+}
+
+export interface Verified {
+  json: string
+}
+
+export namespace Verified {
+  let _codec: Codec<Verified>
+
+  export const codec = (): Codec<Verified> => {
+    if (_codec == null) {
+      _codec = message<Verified>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.json != null && obj.json !== '')) {
+          w.uint32(10)
+          w.string(obj.json)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          json: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.json = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Verified>): Uint8Array {
+    return encodeMessage(obj, Verified.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Verified>): Verified {
+    return decodeMessage(buf, Verified.codec(), opts)
   }
 }
 
