@@ -8,7 +8,7 @@ import { encodeKvRefused } from './kv-result.js'
 import { cellName } from './overlay.js'
 import { runAndEncode } from './run-command.js'
 import type { BaseState, RangeRequest } from './command-view.js'
-import type { MetadataState } from './direct-view.js'
+import type { MetadataState, SetCell } from './direct-view.js'
 import type { Cell, NamedCell } from './overlay.js'
 import type { CommandContext, KvChange, KvCommand, KvRow } from './kv-types.js'
 import type { Clock } from '../async/clock.js'
@@ -30,8 +30,7 @@ export interface ApplyState {
   begin: (index: number) => void
   /** Marks the entry that has begun as applied. */
   end: () => void
-  /** Replaces a cell. */
-  setCell: (name: string, cell: Cell) => void
+  setCell: SetCell
   /** Adds changes of an entry to the history. There are none if it has changed only leases or sessions. */
   addChanges: (changes: readonly KvChange[], entry: Entry) => void
 }
@@ -77,7 +76,7 @@ export class ApplyRun implements MetadataState {
   constructor (state: ApplyState, entries: readonly Entry[]) {
     this.#state = state
     this.#entries = entries
-    this.#direct = new DirectView(this, (name, cell) => { state.setCell(name, cell) })
+    this.#direct = new DirectView(this, (name, cell, before) => { state.setCell(name, cell, before) })
     this.#since = state.clock.now()
   }
 
@@ -166,6 +165,7 @@ export class ApplyRun implements MetadataState {
 
   #runOnKey (command: KvCommand, context: CommandContext): Uint8Array {
     const view = this.#direct
+    view.forget()
     const result = runAndEncode(view, command, context)
     if (view.event === undefined) return result
     this.#state.revision = context.revision
@@ -178,7 +178,7 @@ export class ApplyRun implements MetadataState {
     const view = new CommandView(this)
     const result = runAndEncode(view, command, context)
     const { cells, change, compacted, revision } = view.changed(context.revision)
-    for (const [name, cell] of cells) this.#state.setCell(name, cell)
+    for (const [name, cell] of cells) this.#state.setCell(name, cell, view.before(name, cell))
     this.#state.compacted = compacted
     this.#state.revision = revision
     if (cells.size > 0) this.#changed(change)

@@ -1,3 +1,4 @@
+import { corruptError, decodeStored } from '../storage/damage.js'
 import { deleteRange, firstKey, prefixEnd } from '../storage/index.js'
 import type { KvKeys } from './kv-rows.js'
 import type { Stopping } from '../async/stopping.js'
@@ -26,14 +27,20 @@ export class BackgroundDeletion {
   async done (): Promise<void> { await this.#running }
 }
 
-/** Returns the generations that have rows in the store. It jumps from the first key of each to the next generation. */
-export async function findGenerations (store: OrderedStore, keys: KvKeys): Promise<number[]> {
+/**
+ * Returns the generations that have rows in the store. It jumps from the first key of each to the next generation.
+ *
+ * @throws StoreCorruptError
+ */
+export async function findGenerations (store: OrderedStore, keys: KvKeys, namespace: string): Promise<number[]> {
   const found: number[] = []
   const { lt } = keys.all
   for (let gte = keys.all.gte; ;) {
     const key = await firstKey(store, { gte, lt })
     if (key === undefined) return found
-    const generation = keys.generationOf(key)
+    const generation = decodeStored(namespace, 'a key of its rows', () => keys.generationOf(key))
+    // A damaged file can return a key before the range, and this loop would never end.
+    if (generation <= (found.at(-1) ?? -1)) throw corruptError(namespace, 'its rows are out of order')
     found.push(generation)
     gte = prefixEnd(keys.generation(generation))
   }

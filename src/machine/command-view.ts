@@ -37,8 +37,8 @@ export class CommandView implements View {
   writes = 0
   readonly #base: BaseState
   #cells = new Map<string, Cell>()
-  /** Names of rows that a range of the state before the command had. */
-  readonly #knownRows = new Set<string>()
+  /** Cells of the state before the command that were read. A row of a range may lack its value. */
+  readonly #read = new Map<string, Cell | undefined>()
   #leases: number
 
   constructor (base: BaseState) {
@@ -95,11 +95,14 @@ export class CommandView implements View {
   /** Returns the command's changes, in the order in which it last wrote each key. */
   changed (revision: number): CommandEffects {
     const events: KvEvent[] = []
-    for (const [name, { table, key, row }] of this.#cells) {
+    for (const [name, cell] of this.#cells) {
+      const { table, key, row } = cell
+      // For every cell, so that `before` reads nothing from the store while the changes take effect.
+      const before = this.before(name, cell)
       if (table !== 'row') continue
       if (row !== undefined) events.push({ type: 'put', row })
       // A row that the same command has created and deleted never existed for anybody else.
-      else if (this.#knownRows.has(name) || this.#base.cell(name, table, key)?.row !== undefined) events.push({ type: 'delete', key })
+      else if (before?.row !== undefined) events.push({ type: 'delete', key })
     }
     return {
       cells: this.#cells,
@@ -109,9 +112,20 @@ export class CommandView implements View {
     }
   }
 
+  /** Returns a cell as it was before the command. A row may lack its value. */
+  before (name: string, { table, key }: Pick<Cell, 'table' | 'key'>): Cell | undefined {
+    return this.#read.has(name) ? this.#read.get(name) : this.#readBase(name, table, key)
+  }
+
+  #readBase (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
+    const cell = this.#base.cell(name, table, key)
+    this.#read.set(name, cell)
+    return cell
+  }
+
   #cell (table: Cell['table'], key: Uint8Array): Cell | undefined {
     const name = cellName(table, key)
-    return this.#cells.get(name) ?? this.#base.cell(name, table, key)
+    return this.#cells.get(name) ?? this.#readBase(name, table, key)
   }
 
   #set (cell: Cell): void {
@@ -127,7 +141,7 @@ export class CommandView implements View {
     const request = { ...span, atLeast: limit + deletedWithin(this.#cells, span), withoutValues }
     const found = this.#base.range(request)
     if (found === undefined) throw new RangeNotLoaded(request)
-    for (const { name } of found) this.#knownRows.add(name)
+    for (const { name, cell } of found) this.#read.set(name, cell)
     return overlay(found, this.#cells, span).slice(0, limit)
   }
 }

@@ -15,13 +15,16 @@ export interface EncodedFrame { readonly frame: Frame, readonly body: Uint8Array
 /** A frame, and where its body is in the arena. */
 interface Draft {
   readonly offset: number
+  readonly after: number | undefined
   length: number
   last: number
   bytes: number
   logged: { readonly first: number, last: number } | undefined
 }
 
-const frameOf = ({ last, bytes, logged }: Draft): Frame => logged === undefined ? { last, bytes } : { last, bytes, logged: { ...logged } }
+function frameOf ({ last, bytes, after, logged }: Draft): Frame {
+  return logged === undefined ? { last, bytes, after } : { last, bytes, after, logged: { ...logged } }
+}
 
 /** Gathers changes into frames of history. It keeps only their encoded form, and no log entries. */
 export class FrameBuilder {
@@ -31,9 +34,10 @@ export class FrameBuilder {
   /** Size of all frames, without the log entries that they refer to. */
   get encodedBytes (): number { return this.#arena.used }
 
-  add ({ encoded, last, bytes, logged }: ChangeList): void {
+  /** `after`: revision of the change before these, see {@link Frame}. It counts only for the first call. */
+  add ({ encoded, last, bytes, logged }: ChangeList, after?: number): void {
     const arena = this.#arena
-    const draft = this.#openDraft()
+    const draft = this.#openDraft(after)
     const changes = encoded.subarray(COUNT_BYTES)
     const at = arena.reserve(changes.length)
     arena.bytes.set(changes, at)
@@ -62,10 +66,11 @@ export class FrameBuilder {
   }
 
   /** Returns the last frame, or begins another one if that is full. */
-  #openDraft (): Draft {
+  #openDraft (after: number | undefined): Draft {
     const newest = this.#drafts.at(-1)
     if (newest !== undefined && newest.length < FRAME_BYTES && newest.bytes < FRAME_BYTES_WITH_LOG) return newest
-    const draft = { offset: this.#arena.reserve(COUNT_BYTES), length: COUNT_BYTES, last: 0, bytes: 0, logged: undefined }
+    const offset = this.#arena.reserve(COUNT_BYTES)
+    const draft = { offset, after: newest?.last ?? after, length: COUNT_BYTES, last: 0, bytes: 0, logged: undefined }
     writeU32(this.#arena.bytes, draft.offset, 0)
     this.#drafts.push(draft)
     return draft

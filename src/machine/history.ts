@@ -18,6 +18,8 @@ export interface Changes { readonly changes: KvChange[], readonly next: number }
 export interface Frame {
   readonly last: number
   readonly bytes: number
+  /** Last revision of the frame before, or a compacted revision. It shows when a frame is missing. Undefined in frames of format 5. */
+  readonly after?: number | undefined
   /** The first and last entry of the log that have values of the frame. Undefined if the frame has all values itself. */
   readonly logged?: { readonly first: number, readonly last: number }
 }
@@ -29,6 +31,8 @@ export interface Frame {
 export class History {
   /** The last compacted revision. */
   compacted = 0
+  /** Revision of the newest change. 0, or any compacted revision, if there is none. */
+  lastChange = 0
   readonly #namespace: string
   #frames: Frame[] = []
   #bytes = 0
@@ -82,6 +86,7 @@ export class History {
     this.clearWindow()
     this.#windowFrom = revision + 1
     this.compacted = compacted
+    this.lastChange = frames.at(-1)?.last ?? 0
   }
 
   /** Notes that a watch reads the history, so that the next changes are kept in the window. */
@@ -89,6 +94,7 @@ export class History {
 
   /** Adds changes that were just applied. */
   add (list: ChangeList): void {
+    this.lastChange = list.last
     this.#unreadBytes += list.size
     if (this.#unreadBytes > WINDOW_BYTES) {
       this.clearWindow()

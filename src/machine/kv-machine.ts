@@ -1,7 +1,7 @@
 import { pipe } from 'it-pipe'
 import { systemClock } from '../async/clock.js'
 import { Stopping } from '../async/stopping.js'
-import { ClosedError } from '../errors.js'
+import { ClosedError, StoreCorruptError } from '../errors.js'
 import { plainVault, prefixRange } from '../storage/index.js'
 import { ApplyRun } from './apply-run.js'
 import { BackgroundDeletion, findGenerations } from './background-deletion.js'
@@ -17,6 +17,9 @@ import { LeaseTable } from './lease-table.js'
 import { LogUse } from './log-use.js'
 import { decodeLease, leaseIdOf } from './leases.js'
 import { restoreInto } from './kv-restore.js'
+import { ROW_OVERHEAD_BYTES, scrubState } from './kv-scrub.js'
+import { StateCheck } from './state-check.js'
+import { Tally } from './tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './kv-snapshot.js'
 import { WriteBehind } from './write-behind.js'
 import { writeOverlay } from './write-overlay.js'
@@ -25,12 +28,15 @@ import type { ApplyState } from './apply-run.js'
 import type { FlushOptions } from './flush-plan.js'
 import type { Changes, ChangesOptions, Frame } from './history.js'
 import type { KvBudgets } from './kv-budgets.js'
+import type { KvMeta } from './kv-rows.js'
+import type { ScrubPace, StateView } from './kv-scrub.js'
+import type { Tallied } from './tally.js'
 import type { ReadableLog } from './logged-values.js'
 import type { KvChange, KvRow } from './kv-types.js'
 import type { Cell, NamedCell, Overlay } from './overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from './types.js'
 import type { Clock } from '../async/clock.js'
-import type { OrderedStore, Vault } from '../storage/index.js'
+import type { OrderedStore, StoreSnapshot, Vault } from '../storage/index.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 export interface KvMachineOptions extends FlushOptions {
@@ -45,6 +51,17 @@ export interface KvMachineOptions extends FlushOptions {
   readonly clock?: MachineClock
   /** Limits the memory of all machines of a node together. Default: only the limits of this machine apply. */
   readonly budgets?: KvBudgets | undefined
+  /** Limits the scrub in `open`, which is given up if it would read more. Default: no limit. */
+  readonly openingScrub?: ScrubAllowance | undefined
+  /** Called when a read or a scrub finds damage, before its caller gets the error. The machine writes nothing from then on. */
+  readonly onDamage?: (damage: StoreCorruptError) => void
+}
+
+/** Bytes that scrubs may read before their namespaces serve. */
+export interface ScrubAllowance {
+  readonly bytes: number
+  /** Uses up a part. Returns false if less was left. */
+  take: (bytes: number) => boolean
 }
 
 /** The parts of the clock that the machine uses: timers, and the duration of a run. */
@@ -71,10 +88,18 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   readonly #logUse: LogUse
   #madeReads: KvReads | undefined
   readonly #observers = new Set<KvObserver>()
+  readonly #openingScrub: ScrubAllowance | undefined
+  readonly #onDamage: KvMachineOptions['onDamage']
 
   #tables: KvTables
   #leases = new LeaseTable()
   #rows = new RowCache()
+  #tally = new Tally()
+  /** False for data of an older format until its first scrub. The tally has only the changes since the start then. */
+  #isTallied = true
+  #isScrubbed = false
+  /** Generations that were found without a record that names the valid one. They may be the last copy, until a write replaces them. */
+  #unclaimed: readonly number[] | undefined
   /** Whether nothing was applied since the caches were dropped. A late write must not fill them again then. */
   #isCold = false
   /** A generation that was never used, not even by an aborted restore, whose rows may not all be deleted yet. */
@@ -98,6 +123,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#namespace = options.namespace
     this.#vault = options.vault ?? plainVault
     this.#log = options.log
+    this.#openingScrub = options.openingScrub
+    this.#onDamage = options.onDamage
     const { store, namespace, slot = 0, log } = options
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
     this.#history = new History(options.namespace)
@@ -118,26 +145,45 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   set compacted (revision: number) { this.#history.compacted = revision }
   get history (): KvState['history'] { return this.#history }
 
-  /** Loads the state from the store. It needs no snapshot. */
+  /** Whether the state was checked since the machine was opened. */
+  get isScrubbed (): boolean { return this.#isScrubbed }
+
+  /**
+   * Loads the state from the store, and scrubs it unless it is too large for that. It needs no snapshot.
+   *
+   * @throws StoreCorruptError
+   */
   async open (): Promise<number> {
     const { keys } = this.#tables
     const meta = await this.#store.get(keys.meta)
-    const found = await findGenerations(this.#store, keys)
+    const found = await findGenerations(this.#store, keys, this.#namespace)
     if (meta !== undefined) {
-      const { generation, applied, revision, compacted } = decodeMeta(this.#namespace, meta, stored => this.#vault.open(keys.meta, stored))
-      this.#tables = this.#tables.of(generation)
-      this.#applied = applied
-      this.#writes.reset(applied)
-      this.#revision = revision
-      await this.#loadHistory(revision, compacted)
-      await this.#loadLeases()
+      await this.#load(decodeMeta(this.#namespace, meta, stored => this.#vault.open(keys.meta, stored)))
+      this.#deleteGenerations(found.filter(other => other !== this.#tables.generation))
     } else {
       this.#tables = this.#tables.of(Math.max(0, ...found) + 1)
+      this.#isScrubbed = true
+      if (found.length > 0) this.#unclaimed = found
     }
-    const { generation } = this.#tables
-    this.#nextGeneration = Math.max(generation, ...found) + 1
-    this.#deleteGenerations(found.filter(other => other !== generation))
+    this.#nextGeneration = Math.max(this.#tables.generation, ...found) + 1
     return this.#applied
+  }
+
+  async #load ({ generation, applied, revision, compacted, contents }: KvMeta): Promise<void> {
+    this.#tables = this.#tables.of(generation)
+    this.#applied = applied
+    this.#writes.reset(applied)
+    this.#revision = revision
+    this.#tally = new Tally(contents)
+    this.#isTallied = contents !== undefined
+    await this.#loadHistory(revision, compacted)
+    if (contents !== undefined) this.#history.lastChange = contents.lastChange
+    const allowance = this.#openingScrub
+    if (this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
+      // Without a snapshot, because nothing is written before the machine is open. A small namespace is in memory then.
+      await this.#scrub({ tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }, bytes => allowance?.take(bytes) ?? true)
+    }
+    await this.#loadLeases()
   }
 
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
@@ -252,7 +298,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#incomplete = undefined
   }
 
-  setCell (name: string, cell: Cell): void {
+  setCell (name: string, cell: Cell, before: Tallied | undefined): void {
+    this.#tally.replace(before, cell)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
     if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#writes.newest.forget(name)
     else this.#writes.newest.set(name, cell)
@@ -266,7 +313,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   addChanges (changes: readonly KvChange[], entry: Entry): void {
     const refersToLog = this.#log !== undefined && entry.data.length >= REFERRED_ENTRY_BYTES
     const list = changes.length === 0 ? undefined : new ChangeList(changes, refersToLog ? entry : undefined)
-    this.#writes.newest.change(list, entry.data.length)
+    this.#writes.newest.change(list, entry.data.length, this.#history.lastChange)
     if (list !== undefined) this.#history.add(list)
   }
 
@@ -284,29 +331,33 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   // Reads.
 
-  row (key: Uint8Array): Promise<KvRow | undefined> { return this.#reads.row(key) }
+  row (key: Uint8Array): Promise<KvRow | undefined> { return this.#reported(this.#reads.row(key)) }
 
   rowNow (key: Uint8Array): KvRow | undefined {
     const name = cellName('row', key)
     const known = this.#writes.get(name, key) ?? this.#rows.whole(name, key)
     if (known !== undefined) return known.row
-    const row = this.cell(name, 'row', key)?.row
-    this.#rows.read(name, row)
-    this.#reportCaches()
-    return row
+    try {
+      const row = this.cell(name, 'row', key)?.row
+      this.#rows.read(name, row)
+      this.#reportCaches()
+      return row
+    } catch (error) {
+      return this.#report(error)
+    }
   }
 
-  async get (key: Uint8Array): Promise<Uint8Array | undefined> { return (await this.#reads.row(key))?.value }
+  async get (key: Uint8Array): Promise<Uint8Array | undefined> { return (await this.row(key))?.value }
 
-  rows (options: RowsOptions): Promise<RowsPage> { return this.#reads.rows(options) }
+  rows (options: RowsOptions): Promise<RowsPage> { return this.#reported(this.#reads.rows(options)) }
 
   keys (prefix: Uint8Array, options: { limit: number, after?: Uint8Array }): Promise<Uint8Array[]> {
-    return this.#reads.keys(prefix, options)
+    return this.#reported(this.#reads.keys(prefix, options))
   }
 
-  changes (options: ChangesOptions): Promise<Changes> { return this.#reads.changes(options) }
+  changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#reads.changes(options)) }
 
-  leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> { return this.#reads.leaseKeys(lease, limit) }
+  leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> { return this.#reported(this.#reads.leaseKeys(lease, limit)) }
 
   leases (): ReadonlyMap<number, number> { return this.#leases.ttls }
 
@@ -315,18 +366,73 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     return () => { this.#observers.delete(observer) }
   }
 
+  // Damage.
+
+  /**
+   * Checks the state as it is at the call, while later commands are applied. Returns its digest, or undefined if `pace` has ended the scrub.
+   *
+   * @throws StoreCorruptError
+   */
+  async scrub (pace: ScrubPace): Promise<string | undefined> {
+    const view = this.#view()
+    try {
+      return await this.#reported(this.#scrub(view, pace))
+    } finally {
+      await view.snapshot.close()
+    }
+  }
+
+  async #scrub (view: StateView, pace: ScrubPace): Promise<string | undefined> {
+    const [tally, counted] = [this.#tally, this.#tally.value]
+    const digest = await scrubState(view, pace)
+    if (digest === undefined) return undefined
+    this.#isScrubbed = true
+    // A restore has a tally of its own, and another scrub may have finished first.
+    if (!this.#isTallied) tally.adjust(counted, view.check.found)
+    this.#isTallied = true
+    return digest
+  }
+
+  #makeCheck (): StateCheck {
+    const { compacted, lastChange } = this.#history
+    const tally = this.#isTallied ? this.#tally.value : undefined
+    return new StateCheck(this.#namespace, { revision: this.#revision, compacted, lastChange, tally })
+  }
+
+  /** Returns the present state. Close its snapshot. */
+  #view (): StateView & { readonly snapshot: StoreSnapshot } {
+    this.#assertUsable()
+    const { layers } = this.#writes
+    return {
+      tables: this.#tables,
+      snapshot: this.#store.snapshot(),
+      // The layers must be copied now, because later commands change them while the store is being read.
+      layers: layers.map(layer => layer.copyCells()),
+      recent: layers.flatMap(({ history }) => [...history.frames()]),
+      check: this.#makeCheck()
+    }
+  }
+
+  #reported<T> (reading: Promise<T>): Promise<T> { return reading.catch((error: unknown) => this.#report(error)) }
+
+  /** Throws the error of a read. Reports it first, if it is damage. */
+  #report (error: unknown): never {
+    if (error instanceof StoreCorruptError && !this.#closing.aborted) {
+      this.#writes.fail(error)
+      this.#onDamage?.(error)
+    }
+    throw error
+  }
+
   // Snapshots.
 
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
-    this.#assertUsable()
-    // The layers must be copied now, because later commands change them while the store is being read.
-    const moment = { snapshot: this.#store.snapshot(), layers: this.#writes.layers.map(layer => layer.copyCells()) }
-    const recent = this.#writes.layers.flatMap(({ history }) => [...history.frames()])
-    const items = this.#tables.items(moment, { compacted: this.compacted, revision: this.#revision }, recent)
+    const view = this.#view()
+    const items = view.tables.items(view, view.check, view.recent)
     const releaseLog = this.#logUse.hold(this.durableIndex)
     const close = async (): Promise<void> => {
       releaseLog()
-      await moment.snapshot.close()
+      await view.snapshot.close()
     }
     return { index: this.#applied, source: pipe(items, encodeKvSnapshot), close }
   }
@@ -353,8 +459,9 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       this.#deleteGenerations([generation])
       throw error
     }
+    const contents = { ...restored.tally.value, lastChange: restored.frames.at(-1)?.last ?? 0 }
     return {
-      ops: [tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted })],
+      ops: [tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted, contents })],
       commit: async () => {
         const old = this.#tables.generation
         this.#tables = tables
@@ -364,7 +471,10 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
         this.#writes.reset(meta.index)
         this.#history.reset(restored.frames, restored.revision, restored.compacted)
         this.#leases = restored.leases
+        this.#tally = restored.tally
+        this.#isTallied = true
         this.#deleteGenerations([old])
+        this.#deleteUnclaimed()
         for (const observer of this.#observers) observer.replaced?.()
       },
       abort: async () => {
@@ -412,7 +522,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   /** Writes changes with the applied index. */
   write (changes: Overlay): { durable: Promise<void>, landed: () => void } {
-    const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted }
+    const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
+    const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
     const compactedFrames = this.#history.compactedFrames()
     const target = { store: this.#store, tables: this.#tables, clock: this.clock, historyBatchBytes: this.#historyBatchBytes }
     const durable = writeOverlay({ changes, meta, compactedFrames, ...target })
@@ -420,11 +531,17 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   }
 
   #landed (changes: Overlay, compacted: number, deleted: readonly Frame[]): void {
+    this.#deleteUnclaimed()
     this.#history.forget(deleted)
     this.#history.landed(changes.history.list(), compacted)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
+  }
+
+  #deleteUnclaimed (): void {
+    if (this.#unclaimed !== undefined) this.#deleteGenerations(this.#unclaimed)
+    this.#unclaimed = undefined
   }
 
   #deleteGenerations (generations: readonly number[]): void {

@@ -1,10 +1,12 @@
 import { changeBytes } from './kv-change.js'
 import { LeaseTable } from './lease-table.js'
 import { decodeLease, leaseIdOf } from './leases.js'
+import { Tally } from './tally.js'
 import type { Frame } from './history.js'
 import type { KvTables } from './kv-tables.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange } from './kv-types.js'
+import type { Cell } from './overlay.js'
 import type { OrderedStore, StoreOp } from '../storage/index.js'
 
 /** Limits of one batch that is written. */
@@ -14,7 +16,13 @@ const BATCH_BYTES = 1024 * 1024
 const GATHERED_BYTES = 256 * 1024
 
 /** The facts about a restored generation that the machine needs. */
-export interface Restored { readonly compacted: number, readonly revision: number, readonly frames: Frame[], readonly leases: LeaseTable }
+export interface Restored {
+  readonly compacted: number
+  readonly revision: number
+  readonly frames: Frame[]
+  readonly leases: LeaseTable
+  readonly tally: Tally
+}
 
 /** Writes the items of a snapshot to the store as a new generation, beside the valid one. */
 export async function restoreInto (
@@ -22,6 +30,7 @@ export async function restoreInto (
 ): Promise<Restored> {
   const frames: Frame[] = []
   const leases = new LeaseTable()
+  const tally = new Tally()
   let [compacted, revision] = [0, 0]
   let ops: StoreOp[] = []
   let bytes = 0
@@ -29,12 +38,16 @@ export async function restoreInto (
   let changed = 0
   const endFrame = (): void => {
     if (changes.length === 0) return
-    const put = tables.putChanges(changes)
+    const put = tables.putChanges(changes, frames.at(-1)?.last ?? 0)
     ops.push(...put.ops)
     frames.push(...put.frames)
     bytes += changed
     changes = []
     changed = 0
+  }
+  const putCell = (cell: Cell): void => {
+    ops.push(tables.put(cell))
+    tally.add(cell)
   }
   const restore = (item: KvItem): void => {
     switch (item.type) {
@@ -43,11 +56,11 @@ export async function restoreInto (
         revision = item.revision
         break
       case 'row':
-        ops.push(tables.put({ table: 'row', key: item.row.key, row: item.row }))
+        putCell({ table: 'row', key: item.row.key, row: item.row })
         bytes += item.row.key.length + item.row.value.length
         break
       case 'record':
-        ops.push(tables.put({ table: item.table, key: item.key, value: item.value }))
+        putCell({ table: item.table, key: item.key, value: item.value })
         bytes += item.key.length + item.value.length
         if (item.table === 'lease') leases.add(leaseIdOf(item.key), decodeLease(item.value))
         break
@@ -69,5 +82,5 @@ export async function restoreInto (
   }
   endFrame()
   await store.batch(ops, { sync: true })
-  return { compacted, revision, frames, leases }
+  return { compacted, revision, frames, leases, tally }
 }

@@ -3,9 +3,10 @@ import {
   byteString, CodecError, concat, machinePrefix, prefixEnd, Reader, readU32, seal, unseal, Writer, writeU32, writeU64
 } from '../storage/index.js'
 import { allocateShared } from '../bytes.js'
-import { StoreCorruptError } from '../errors.js'
+import { decodeStored } from '../storage/damage.js'
 import type { ByteRange } from '../storage/index.js'
 import type { KvRow, RecordTable } from './kv-types.js'
+import type { TallyValue } from './tally.js'
 
 export type { KvRow } from './kv-types.js'
 
@@ -14,6 +15,7 @@ const RECORD = 3
 const FRAME = 4
 const TIMED_ROW = 5
 const META = 6
+const TALLIED_META = 7
 const HEADER = 37
 const TIMED_HEADER = 45
 
@@ -58,7 +60,7 @@ export const encodeRecord = (at: Uint8Array, value: Uint8Array): Uint8Array => s
 
 /** @throws StoreCorruptError */
 export function decodeRecord (namespace: string, at: Uint8Array, stored: Uint8Array, open = asStored): Uint8Array {
-  return decodeStored(namespace, () => 'a lease or session', () => unseal(RECORD, at, open(stored)))
+  return decodeStored(namespace, 'a lease or session', () => unseal(RECORD, at, open(stored)))
 }
 
 /** Encodes a frame of history. `at`: its whole key in the store. */
@@ -66,7 +68,7 @@ export const encodeFrame = (at: Uint8Array, body: Uint8Array): Uint8Array => sea
 
 /** @throws StoreCorruptError */
 export function decodeFrame<T> (namespace: string, at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array) => T, open = asStored): T {
-  return decodeStored(namespace, () => 'a part of its history', () => read(unseal(FRAME, at, open(stored))))
+  return decodeStored(namespace, 'a part of its history', () => read(unseal(FRAME, at, open(stored))))
 }
 
 /** State of the tables in the store. */
@@ -78,32 +80,30 @@ export interface KvMeta {
   /** The last revision, and the last one that is compacted. */
   readonly revision: number
   readonly compacted: number
+  /** Tally of the rows and records, and revision of the newest change in the history. Absent before format 6, until the first scrub. */
+  readonly contents?: TallyValue & { readonly lastChange: number }
 }
 
 const METADATA = new TextEncoder().encode('kv-meta')
 
-export function encodeMeta ({ generation, applied, revision, compacted }: KvMeta): Uint8Array {
-  return seal(META, METADATA, new Writer().u64(generation).u64(applied).u64(revision).u64(compacted).finish())
+export function encodeMeta ({ generation, applied, revision, compacted, contents }: KvMeta): Uint8Array {
+  const body = new Writer().u64(generation).u64(applied).u64(revision).u64(compacted)
+  if (contents === undefined) return seal(META, METADATA, body.finish())
+  // Damage can make a row appear and then be deleted, which the count has never included. The sum still shows that.
+  return seal(TALLIED_META, METADATA, body.u64(Math.max(0, contents.count)).u32(contents.sum).u64(contents.lastChange).finish())
 }
 
 /** @throws StoreCorruptError */
 export function decodeMeta (namespace: string, stored: Uint8Array, open = asStored): KvMeta {
-  return decodeStored(namespace, () => 'its applied index', () => {
-    const body = new Reader(unseal(META, METADATA, open(stored)))
+  return decodeStored(namespace, 'its applied index', () => {
+    const sealed = open(stored)
+    const isTallied = sealed[0] === TALLIED_META
+    const body = new Reader(unseal(isTallied ? TALLIED_META : META, METADATA, sealed))
     const meta = { generation: body.u64(), applied: body.u64(), revision: body.u64(), compacted: body.u64() }
+    const contents = isTallied ? { count: body.u64(), sum: body.u32(), lastChange: body.u64() } : undefined
     body.end()
-    return meta
+    return contents === undefined ? meta : { ...meta, contents }
   })
-}
-
-function decodeStored<T> (namespace: string, what: () => string, read: () => T): T {
-  try {
-    return read()
-  } catch (error) {
-    throw new StoreCorruptError(
-      `The key-value data of ${namespace} on this node is damaged: ${what()} cannot be read (${(error as Error).message}). ` +
-      'Remove this namespace\'s data on this node and join again', { cause: error })
-  }
 }
 
 /** Tables of a generation: rows, records, and frames of history by their last revision. */
@@ -112,6 +112,8 @@ export type Table = 'row' | RecordTable | 'history'
 /** Letters of the tables in the store's keys. They also determine the order of the tables there and in snapshots. */
 const LETTERS: Readonly<Record<Table, number>> = { history: 0x68, row: 0x6b, lease: 0x6c, attached: 0x6d, answer: 0x6e }
 export const RECORD_TABLES: readonly RecordTable[] = ['lease', 'attached', 'answer']
+/** All tables but the history, in their order. */
+export const CELL_TABLES: ReadonlyArray<'row' | RecordTable> = ['row', ...RECORD_TABLES]
 
 /**
  * The machine's keys under `<namespace>/data/`: one record with the generation and the applied index, and the tables of each generation. A

@@ -1,7 +1,8 @@
-import { allocateShared } from '../bytes.js'
+import { allocateShared, byteString, equalBytes } from '../bytes.js'
+import { corruptError, decodeStored } from '../storage/damage.js'
 import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
 import { changeSize, decodeChanges } from './kv-change.js'
-import { decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys, RECORD_TABLES } from './kv-rows.js'
+import { CELL_TABLES, decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys } from './kv-rows.js'
 import { cellName, isDeleted, pendingCells } from './overlay.js'
 import { RareMap } from '../rare-collections.js'
 import { ChangeList } from './change-list.js'
@@ -16,9 +17,15 @@ import type { KvMeta, Table } from './kv-rows.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange, KvRow } from './kv-types.js'
 import type { Cell, NamedCell, Overlay, SpanRead } from './overlay.js'
+import type { StateCheck } from './state-check.js'
 import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../storage/index.js'
 
-interface ScanOptions extends SpanRead { readonly keysOnly?: boolean, readonly withoutValues?: boolean }
+interface ScanOptions extends SpanRead {
+  readonly keysOnly?: boolean
+  readonly withoutValues?: boolean
+  /** Whether to look each cell up by its key, too. LevelDB uses other parts of its files for that than for a scan. */
+  readonly probe?: boolean
+}
 
 /** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
 export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: readonly Overlay[] }
@@ -81,10 +88,10 @@ export class KvTables {
     return this.#vault.put(this.keys.meta, encodeMeta({ generation: this.generation, ...meta }))
   }
 
-  /** Returns the operations that write changes as frames that have all values themselves, and these frames. */
-  putChanges (changes: readonly KvChange[]): { ops: StoreOp[], frames: Frame[] } {
+  /** Returns the operations that write changes as frames that have all values themselves, and these frames. `after`: see {@link Frame}. */
+  putChanges (changes: readonly KvChange[], after: number | undefined): { ops: StoreOp[], frames: Frame[] } {
     const builder = new FrameBuilder()
-    for (const list of completeLists(changes)) builder.add(list)
+    for (const list of completeLists(changes)) builder.add(list, after)
     const all = [...builder.frames()]
     return { ops: all.map(encoded => this.putFrame(encoded)), frames: all.map(({ frame }) => frame) }
   }
@@ -106,23 +113,42 @@ export class KvTables {
   #frameKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
 
   /** Returns the key of a frame. It has all that {@link Frame} tells, so that a list of the keys is enough to know the history. */
-  #frameAt ({ last, bytes, logged }: Frame): Uint8Array {
+  #frameAt ({ last, bytes, logged, after }: Frame): Uint8Array {
     const rest = new Writer().u32(bytes)
     if (logged !== undefined) rest.u64(logged.first).u64(logged.last)
+    if (after !== undefined) rest.u64(after)
     return concat(this.#frameKey(last), rest.finish())
   }
 
   #frameOf (at: Uint8Array): Frame {
-    const key = new Reader(at.subarray(this.#prefix('history').length))
-    const frame = { last: key.u64(), bytes: key.u32() }
-    return key.left === 0 ? frame : { ...frame, logged: { first: key.u64(), last: key.u64() } }
+    return decodeStored(this.#namespace, 'the key of a part of its history', () => {
+      const key = new Reader(at.subarray(this.#prefix('history').length))
+      const frame = { last: key.u64(), bytes: key.u32() }
+      const logged = key.left >= 16 ? { logged: { first: key.u64(), last: key.u64() } } : {}
+      return { ...frame, ...logged, after: key.left === 0 ? undefined : key.u64() }
+    })
+  }
+
+  /** Returns the stored frames that end at or after `revision`, in pages. */
+  #framePages (revision: number, snapshot?: StoreSnapshot): AsyncIterable<Array<[Uint8Array, Uint8Array]>> {
+    return this.#store.range({ gte: this.#frameKey(revision), lt: prefixEnd(this.#prefix('history')), snapshot })
   }
 
   /** Returns the changes of each frame that ends at or after `revision`. */
-  async * frames (revision: number, options: { snapshot?: StoreSnapshot } = {}): AsyncGenerator<KvChange[]> {
-    const range = { gte: this.#frameKey(revision), lt: prefixEnd(this.#prefix('history')) }
-    for await (const page of this.#store.range({ ...range, ...options })) {
+  async * frames (revision: number): AsyncGenerator<KvChange[]> {
+    for await (const page of this.#framePages(revision)) {
       for (const [at, stored] of page) yield await this.#readFrame(at, stored)
+    }
+  }
+
+  /** Checks the checksum of each frame that ends at or after `revision`. Returns the frames in lists, with the bytes that were read. */
+  async * checkedFrames (revision: number, { snapshot }: TableSnapshot): AsyncGenerator<{ frames: Frame[], bytes: number }> {
+    for await (const page of this.#framePages(revision, snapshot)) {
+      let bytes = 0
+      for (const [at, stored] of page) {
+        bytes += decodeFrame(this.#namespace, at, stored, body => body.length, sealed => this.#vault.open(at, sealed))
+      }
+      yield { frames: page.map(([at]) => this.#frameOf(at)), bytes }
     }
   }
 
@@ -136,8 +162,10 @@ export class KvTables {
   }
 
   async #readFrame (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
+    // The checksum first, because a damaged key may name any entries of the log.
+    const body = decodeFrame(this.#namespace, at, stored, checked => checked, bytes => this.#vault.open(at, bytes))
     const readValue = await this.#valuesOf(this.#frameOf(at))
-    return decodeFrame(this.#namespace, at, stored, body => decodeChanges(body, readValue), bytes => this.#vault.open(at, bytes))
+    return decodeStored(this.#namespace, 'a part of its history', () => decodeChanges(body, readValue))
   }
 
   /**
@@ -148,7 +176,7 @@ export class KvTables {
     const at = this.#frameAt(frame)
     const stored = await this.#store.get(at)
     if (stored === undefined) return undefined
-    const { ops, frames } = this.putChanges(await this.#readFrame(at, stored))
+    const { ops, frames } = this.putChanges(await this.#readFrame(at, stored), frame.after)
     return { ops: [{ type: 'del', key: at }, ...ops], frames }
   }
 
@@ -178,7 +206,7 @@ export class KvTables {
 
   /** Like {@link scan}, with the cells in lists. Use it for large parts, because each step of an asynchronous iteration takes time. */
   async * pages ({ snapshot, layers }: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell[]> {
-    const { table, from, to, reverse, limit, keysOnly, withoutValues } = options
+    const { table, from, to, reverse, limit, keysOnly, withoutValues, probe } = options
     const pending = pendingCells(layers, options)
     const prefix = this.#prefix(table)
     const range = { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
@@ -198,6 +226,7 @@ export class KvTables {
         else if (keysOnly === true) cells.push({ name, cell: keyOnlyCell(table, key) })
         else {
           const cell = this.decode(table, key, at, stored)
+          if (probe === true) this.#checkFound(key, at, stored, await this.#store.get(at, { snapshot }))
           cells.push({ name, cell: withoutValues === true ? cellWithoutValue(cell) : cell })
         }
       }
@@ -206,24 +235,40 @@ export class KvTables {
     yield pending.slice(next).filter(({ cell }) => !isDeleted(cell))
   }
 
-  /** Returns the whole state as items of a KV snapshot, in lists. `recent`: changes that may not be in the store yet. */
-  async * items (
-    moment: TableSnapshot, { compacted, revision }: Pick<KvMeta, 'compacted' | 'revision'>, recent: readonly EncodedFrame[]
-  ): AsyncGenerator<KvItem[]> {
+  #checkFound (key: Uint8Array, at: Uint8Array, scanned: Uint8Array, found: Uint8Array | undefined): void {
+    const open = (stored: Uint8Array): Uint8Array => decodeStored(this.#namespace, 'a row', () => this.#vault.open(at, stored))
+    // Without a snapshot, the row may have been encrypted with a new key in between.
+    if (found !== undefined && (equalBytes(found, scanned) || equalBytes(open(found), open(scanned)))) return
+    throw corruptError(this.#namespace, `the key ${JSON.stringify(byteString(key))} is found by a scan, but not by a read`)
+  }
+
+  /**
+   * Returns the whole state as items of a KV snapshot, in lists. `recent`: changes that may not be in the store yet.
+   *
+   * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
+   */
+  async * items (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedFrame[]): AsyncGenerator<KvItem[]> {
+    const { compacted, revision } = check.expected
     yield [{ type: 'head', compacted, revision }]
-    for (const table of ['row', ...RECORD_TABLES] as const) {
-      for await (const cells of this.pages(moment, { table, from: new Uint8Array(0) })) yield cells.map(({ cell }) => itemOf(cell))
+    for (const table of CELL_TABLES) {
+      for await (const cells of this.pages(moment, { table, from: NOTHING })) {
+        check.cells(cells)
+        yield cells.map(({ cell }) => itemOf(cell))
+      }
     }
     let last = compacted
-    const fresh = (changes: readonly KvChange[]): KvChange[] => changes.filter(({ revision }) => revision > last)
-    for await (const changes of this.frames(compacted + 1, moment)) {
-      yield fresh(changes).map(change => ({ type: 'change', change }))
-      last = Math.max(last, changes.at(-1)?.revision ?? 0)
+    const itemsOf = (frame: Frame, changes: readonly KvChange[]): KvItem[] => {
+      check.frame(frame)
+      const fresh = changes.filter(({ revision }) => revision > last)
+      last = frame.last
+      return fresh.map(change => ({ type: 'change', change }))
+    }
+    for await (const page of this.#framePages(compacted + 1, moment.snapshot)) {
+      for (const [at, stored] of page) yield itemsOf(this.#frameOf(at), await this.#readFrame(at, stored))
     }
     // The snapshot of the store may already have some of the recent changes.
-    for (const encoded of recent) {
-      if (encoded.frame.last > last) yield fresh(await this.decodePending(encoded)).map(change => ({ type: 'change', change }))
-    }
+    for (const encoded of recent) if (encoded.frame.last > last) yield itemsOf(encoded.frame, await this.decodePending(encoded))
+    check.end()
   }
 
   #prefix (table: Table): Uint8Array {

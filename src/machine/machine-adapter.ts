@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { copyOf } from '../bytes.js'
 import { startReading } from './start-reading.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
@@ -55,6 +56,15 @@ export class MachineAdapter implements HostedMachine {
     await this.#busy
     const own = await this.#ownIndex()
     if (own !== undefined) this.#durable = own
+  }
+
+  /** Returns 64 hex digits that stand for the machine's digest, or undefined if it has none. Apply nothing meanwhile. */
+  async digest (): Promise<string | undefined> {
+    const computing = this.#busy.then(async () => await this.#machine.digest?.())
+    // This copy is only for waiting. The caller gets the error.
+    this.#busy = computing.catch(() => {})
+    const digest = await computing
+    return digest === undefined ? undefined : createHash('sha256').update(digest).digest('hex')
   }
 
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {

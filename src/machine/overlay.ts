@@ -112,11 +112,11 @@ export class Overlay {
 
   /**
    * Adds the changes of a log entry. `bytes`: size of the entry. It counts, because a restart must replay the entry, and because cells that
-   * are not packed are views of it.
+   * are not packed are views of it. `after`: revision of the change before these.
    */
-  change (changes: ChangeList | undefined, bytes: number): void {
+  change (changes: ChangeList | undefined, bytes: number, after?: number): void {
     if (changes !== undefined) {
-      this.history.add(changes)
+      this.history.add(changes, after)
       this.#changeBytes += changes.encoded.length
     }
     this.#changeBytes += bytes

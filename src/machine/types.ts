@@ -33,10 +33,16 @@ export interface StateMachine {
   /** Returns the index of the last command in the machine's durable state. Only for a machine that has durable state of its own. */
   appliedIndex?: (() => Promise<number>) | undefined
   /**
-   * Returns to the state before the first command. This is for a node that was removed from the group and returns as a new member. Without
-   * this method, such a node stays out until it joins again with a new machine.
+   * Returns to the state before the first command. This is for a node that returns as a new member, after a removal or after damage.
+   * Without this method, such a node stays out until it joins again with a new machine.
    */
   reset?: (() => Promise<void>) | undefined
+  /**
+   * Returns a digest of the state after the last applied command, of any length. Members compare it regularly, and one that differs from a
+   * majority of the voters is repaired. Equal states must have equal digests, in every version of your program. No command is applied until
+   * it is returned. Without this method, the members are not compared.
+   */
+  digest?: (() => Uint8Array | string | Promise<Uint8Array | string>) | undefined
   close?: (() => Promise<void>) | undefined
 }
 

@@ -219,7 +219,8 @@ describe('applying', () => {
       expect(machine.leases().size).toBe(0)
       return store.reads
     }
-    expect(await reads(40)).toBeLessThan(60 * await reads(1))
+    // Each lease has 20 keys.
+    expect(await reads(40)).toBeLessThan(40 * 50)
   })
 
   it('needs few reads for a transaction with many ranges', async () => {

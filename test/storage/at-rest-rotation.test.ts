@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
 import { byteString } from '../../src/bytes.js'
+import { openGroupStorage } from '../../src/storage/group-storage.js'
 import { GroupKeys } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
 import { entry, kvDelete, kvPut } from '../machine/support.js'
@@ -49,15 +50,15 @@ describe('a new key', () => {
     const ranges: ByteRange[] = []
     const needed: Array<readonly string[]> = []
     const { store } = gated(on)
-    const opened: Opened = await open({
+    const group: Opened['group'] = await openGroupStorage({
       ...store,
       compact: async range => {
         ranges.push(range)
-        needed.push(opened.group.atRest.needs)
+        needed.push(group.atRest.needs)
       }
-    }, ring(NEW, OLD))
-    await rewritten(opened)
-    await opened.group.close()
+    }, NAMESPACE, { keys: ring(NEW, OLD) })
+    await rewritten({ group })
+    await group.close()
     expect(ranges[0].gte).toEqual(keys.all.gte)
     expect(ranges.slice(1).map(({ gte }) => gte)).toEqual(ranges.slice(0, -1).map(({ lt }) => lt))
     expect(ranges.at(-1)?.lt).toEqual(keys.all.lt)
@@ -150,13 +151,13 @@ describe('a new key', () => {
     const [[key, value]] = (await dumpRows(on)).filter(([key]) => byteString(key).includes('k7'))
     await on.batch([{ type: 'put', key, value: value.map((byte, i) => i === 30 ? byte ^ 1 : byte) }], { sync: true })
     const { all, log } = new Lines()
-    const opened = await open(on, ring(NEW, OLD), log)
-    await rewritten(opened)
+    const group = await openGroupStorage(on, NAMESPACE, { keys: ring(NEW, OLD), log })
+    await rewritten({ group })
     expect(all[0]).toMatch(/1 records on this node could not be opened/)
-    expect(opened.group.atRest.needs).toEqual([idOf(NEW)])
-    expect(text(await opened.kv.get(bytes('k6')))).toBe('secret 6')
-    await expect(opened.kv.get(bytes('k7'))).rejects.toThrow(/"k7" cannot be read/)
-    await opened.group.close()
+    expect(group.atRest.needs).toEqual([idOf(NEW)])
+    await group.close()
+    // The scrub has read the rows before it with the new key.
+    await expect(open(on, ring(NEW))).rejects.toThrow(/"k7" cannot be read/)
   })
 })
 

@@ -26,19 +26,21 @@ export class Lines {
   #add (format: string, values: unknown[]): void { this.all.push(values.reduce<string>((line, value) => line.replace(/%[sd]/, String(value)), format)) }
 }
 
-export interface Opened { readonly group: GroupStorage, readonly kv: KvMachine }
+/** `atStart`: the state of the encryption before any work in the background. */
+export interface Opened { readonly group: GroupStorage, readonly kv: KvMachine, readonly atStart: GroupStorage['atRest'] }
 
 let seeds = 0
 
 export async function open (on: OrderedStore, keys?: KeyRing, log?: VaultLog): Promise<Opened> {
   const group = await openGroupStorage(on, NAMESPACE, { randomId: ids(++seeds), log, ...(keys !== undefined ? { keys } : {}) })
   const kv = new KvMachine({ store: on, namespace: NAMESPACE, vault: group.vault, slot: group.slot, clock: new ManualTimers() })
+  const atStart = group.atRest
   await kv.open()
-  return { group, kv }
+  return { group, kv, atStart }
 }
 
 /** Waits until all records are sealed again in the background. */
-export async function rewritten ({ group }: Opened): Promise<void> {
+export async function rewritten ({ group }: Pick<Opened, 'group'>): Promise<void> {
   await (group.vault as unknown as { settled: () => Promise<void> }).settled()
 }
 

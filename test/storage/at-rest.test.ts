@@ -82,7 +82,7 @@ describe('encryption at rest', () => {
     await put(on, key, value)
     const error = await refusal(on, ring(OLD))
     expect(error).toBeInstanceOf(StoreCorruptError)
-    expect(error.message).toMatch(/\/raft\/test on this node is damaged: .*join again/)
+    expect(error.message).toMatch(/\/raft\/test on this node is damaged: /)
   })
 
   it('detects a change of any byte of any record', async () => {
@@ -246,7 +246,7 @@ describe('data from before encryption', () => {
     const before = await held(on)
     const { all, log } = new Lines()
     const opened = await open(on, ring(OLD), log)
-    expect(opened.group.atRest).toMatchObject({ key: idOf(OLD), plain: true })
+    expect(opened.atStart).toMatchObject({ key: idOf(OLD), plain: true })
     expect(await held(on, ring(OLD))).toEqual(before)
     await rewritten(opened)
     expect(opened.group.atRest).toMatchObject({ key: idOf(OLD), needs: [idOf(OLD)], plain: false })
