@@ -59,6 +59,7 @@ describe('resolveJoinOptions', () => {
       replaceMs: 10_000,
       removeMs: 86_400_000,
       leaseReads: false,
+      repair: true,
       admission: 'open', encryptAtRest: false
     })
   })

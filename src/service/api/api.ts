@@ -7,6 +7,7 @@ export type * from './membership.js'
 export type * from './node.js'
 export type * from './policy.js'
 export type * from './stats.js'
+export type * from './verification.js'
 // All of its types except those that only recipes need.
 export type {
   BatchOperation, Changes, Comparison, Complete, Condition, Consistency, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeyRange,

@@ -3,6 +3,7 @@ import type { LeaveOptions, MemberOperations, ReadyOptions } from './membership.
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterStats } from './stats.js'
 import type { KeyRing, KeyRingInit, Secret } from '../../keys/index.js'
+import type { VerifyOperations } from './verification.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { KeyValue, Session, SessionOptions } from '../../recipes/types.js'
 import type { AbortOptions } from '../../async/signals.js'
@@ -41,7 +42,7 @@ export interface ClientOptions {
  *
  * When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
  */
-export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, AsyncDisposable {
+export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable {
   /** Name of the namespace, such as `/raft/orders`. */
   readonly namespace: string
   /**

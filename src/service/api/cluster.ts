@@ -2,6 +2,7 @@ import type { BackupOperations } from './backup.js'
 import type { LeaveOptions, Member, MemberOperations, ReadyOptions } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterState, ClusterStats, OtherGroup } from './stats.js'
+import type { VerifyOperations } from './verification.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { KeyValue, Session, SessionOptions, WriteOptions } from '../../recipes/types.js'
 import type { AbortOptions } from '../../async/signals.js'
@@ -18,7 +19,7 @@ export interface ClusterEvents {
   'members': CustomEvent<{ members: Member[], index: number }>
   /** The result of `state()` changed. */
   'state': CustomEvent<{ state: ClusterState, previous: ClusterState }>
-  /** A step of forming, joining or merging groups. Meant for people; `detail` says in words what happens or what is missing. */
+  /** A step of forming, joining, merging or repairing. Meant for people; `detail` says in words what happens or what is missing. */
   'formation': CustomEvent<{ phase: string, detail: string, elapsedMs: number }>
   /** This node noticed another group under the same namespace, or that one is gone. `otherGroups` lists those that are there now. */
   'split': CustomEvent<{ clusterId: string, otherGroups: readonly OtherGroup[] }>
@@ -33,7 +34,8 @@ export interface ClusterEvents {
  * `join`. When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
  */
 export interface Cluster
-  extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, AsyncDisposable, TypedEventTarget<ClusterEvents> {
+  extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable,
+  TypedEventTarget<ClusterEvents> {
   /** Name of the namespace, such as `/raft/orders`. */
   readonly namespace: string
   /** Identifies the group: 64 hex digits. Undefined while the group is forming. */

@@ -135,6 +135,11 @@ export interface JoinOptions extends AbortOptions {
    */
   leaseReads?: boolean | undefined
   /**
+   * Whether a member whose data is damaged sets it aside and gets it again from the others, once they can do without it. If this is false,
+   * it fails with StoreCorruptError. Default true.
+   */
+  repair?: boolean | undefined
+  /**
    * Secret of at least 32 bytes that all members and clients of the namespace share. It encrypts everything that this node sends for the
    * namespace (AES-256-GCM), and messages without it are refused. Pass a `KeyRing` to change the key while the group runs. Default: none.
    */

@@ -42,6 +42,7 @@ export interface ResolvedJoinOptions {
   readonly replaceMs: number
   readonly removeMs: number
   readonly leaseReads: boolean
+  readonly repair: boolean
   readonly keys?: KeyRing
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
@@ -65,7 +66,7 @@ export const defaultLimits: Readonly<Required<LimitOptions>> = {
 
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'replaceAfter',
-  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId'
+  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair'
 ]
 
 /**
@@ -102,6 +103,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
       ? Infinity
       : checkNumber(options.removeAfter, DAY, 'removeAfter', { min: 1_000, max: 365 * DAY }),
     leaseReads,
+    repair: checkBoolean(options.repair, true, 'repair'),
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),

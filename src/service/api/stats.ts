@@ -7,7 +7,8 @@ import type { CommandServerStats, LinkStats } from '../../wire/index.js'
  * The present role of this node in the namespace:
  *
  * - `forming`: there is no group yet.
- * - `joining`: there is a group, and this node is not a member yet. It may also be coming back as a new member.
+ * - `joining`: there is a group, and this node is not a member yet. It may also be coming back as a new member, or waiting for the
+ *   repair of damaged data.
  * - `follower`: a member that is not the leader, with or without a vote.
  * - `candidate`: a member that stands for election, because it hears no leader.
  * - `leader`: the leader.
@@ -82,6 +83,16 @@ export interface ClusterStats {
   readonly unreachable?: readonly string[] | undefined
   /** A decision that a person must make before this node can continue, and how to make it. Absent if there is none. */
   readonly needsDecision?: string | undefined
+  /** The damage that has stopped this member, until it is repaired. Absent if there is none. */
+  readonly damage?: string | undefined
+  /** Says that the members' states differed at their last comparison, and that no majority of the voters agreed. Mostly absent. */
+  readonly dispute?: string | undefined
+  /** Number of times that this node has repaired damaged data of the namespace since `join`. Absent if it never has. */
+  readonly repairs?: number | undefined
+  /** Number of the command set that the group uses. It rises by itself once all members run a newer version. Absent without a group. */
+  readonly commandSet?: number | undefined
+  /** On the leader: peer ids of the members that keep the group from a newer command set. Absent if there are none. */
+  readonly outdated?: readonly string[] | undefined
   /** Whether the group is idle. Its members then send no heartbeats until there is something to do. */
   readonly quiesced: boolean
   /** Size of this member's log on disk, in bytes. */

@@ -8,6 +8,7 @@ import { GatheredReads } from '../kv/gathered-reads.js'
 import { GatheredWrites } from '../kv/gathered-writes.js'
 import { KvHandle } from '../kv/handle.js'
 import { checkLeave, checkReady, encodeChanges, memberChanges } from '../member/member-changes.js'
+import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/when-ready.js'
 import { checkPeer } from '../api/options.js'
 import { readRecord } from '../peers/peer-record.js'
@@ -20,7 +21,7 @@ import { checkExpectedIndex } from '../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
-  SessionOptions
+  SessionOptions, Verification, VerifyOptions
 } from '../api/api.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../kv/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -221,6 +222,13 @@ export class Client extends KvHandle implements ClientApi {
   readonly demote = this.#changes.demote
   readonly replace = this.#changes.replace
   readonly removeServer = this.#changes.removeServer
+
+  async verify (options?: VerifyOptions): Promise<Verification> {
+    const { timeoutMs, signal } = checkVerify(options)
+    // Nearly all of the time is a wait, because an attempt that is given up would start another check.
+    const limits = { signal, timeoutMs: Math.min(timeoutMs, this.init.options.requestMs) }
+    return await this.#administer('verify', { verify: {} }, verificationOf, { ...limits, waitMs: timeoutMs - limits.timeoutMs })
+  }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
     const transfer = to === undefined ? {} : { peer: checkPeer(to, 'to').toString() }

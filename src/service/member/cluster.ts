@@ -18,14 +18,18 @@ import { openSession } from '../kv/session.js'
 import { connectionsTo, emptyStats, viewMembers, viewStats } from '../protocol/group-view.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { NotMemberError } from '../protocol/retry.js'
+import { checkVerify } from '../protocol/verification.js'
+import { COMMAND_SET } from '../../command-set.js'
+import { damageIn } from '../../storage/index.js'
 import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
 import type { MemberState } from './member-state.js'
+import type { Scrubber } from './scrubber.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
-  RoleOptions, Session, SessionOptions, WriteOptions
+  RoleOptions, Session, SessionOptions, Verification, VerifyOptions, WriteOptions
 } from '../api/api.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../kv/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -43,6 +47,9 @@ import type { EventHandler } from 'main-event'
 export interface ClusterHost extends MemberParts {
   readonly atRest: AtRest | undefined
   readonly setAside: readonly SetAside[] | undefined
+  readonly scrubber: Scrubber | undefined
+  /** Number of repairs since `join`. */
+  readonly repairs: number
   dropSetAside: (incarnation?: string) => Promise<void>
   leave: (options: CheckedLeaveOptions) => Promise<void>
   close: (options?: AbortOptions) => Promise<void>
@@ -126,8 +133,9 @@ export class Cluster extends KvHandle implements ClusterApi {
     try {
       return ownAnswer(query.type, await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: true }))
     } catch (error) {
-      // This node was removed while the query waited.
-      if (error instanceof NotMemberError) return await this.host.guest.ask(withoutStaleness(query), options)
+      // This node was removed while the query waited, or the query has found damage.
+      const isOut = error instanceof NotMemberError || (this.#member.isGuest && damageIn(error) !== undefined)
+      if (isOut) return await this.host.guest.ask(withoutStaleness(query), options)
       throw error
     }
   }
@@ -199,6 +207,12 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
 
+  async verify (options?: VerifyOptions): Promise<Verification> {
+    const limits = checkVerify(options)
+    if (this.#member.isForming) await this.#member.whenFormed(limits.signal)
+    return await this.host.operations.verify(limits)
+  }
+
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
     await this.host.operations.transfer(to === undefined ? undefined : checkPeer(to, 'to').toString(), this.#requestOptions(options))
   }
@@ -240,7 +254,7 @@ export class Cluster extends KvHandle implements ClusterApi {
       })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
-    return { ...stats, ...pendingMerges, atRest, setAside, servedThrough: contact.servedThrough?.toString() }
+    return { ...stats, ...pendingMerges, ...this.#soundness(), atRest, setAside, servedThrough: contact.servedThrough?.toString() }
   }
 
   async dropSetAside (incarnation?: string): Promise<void> {
@@ -272,6 +286,18 @@ export class Cluster extends KvHandle implements ClusterApi {
   dispatchEvent (event: Event): boolean { return this.#events?.dispatchEvent(event) ?? true }
   safeDispatchEvent<Detail> (type: keyof ClusterEvents, detail?: { detail?: Detail }): boolean {
     return this.#events?.safeDispatchEvent(type, detail) ?? true
+  }
+
+  /** Returns the statistics about damage and versions that there are. */
+  #soundness (): Pick<ClusterStats, 'damage' | 'dispute' | 'outdated' | 'repairs'> {
+    const { member: { damage, leading }, membership, repairs, scrubber } = this.host
+    const outdated = leading ? membership.commandSets?.lacking(COMMAND_SET) ?? [] : []
+    return {
+      ...(damage === undefined ? {} : { damage }),
+      ...(scrubber?.dispute === undefined ? {} : { dispute: scrubber.dispute }),
+      ...(repairs === 0 ? {} : { repairs }),
+      ...(outdated.length === 0 ? {} : { outdated })
+    }
   }
 
   get #changes (): ReturnType<typeof memberChanges> {

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, NoLeaderError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { InvalidArgumentError, NoLeaderError, NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { checkIncarnation, decodeChanges } from './member-changes.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../access/kv-rights.js'
@@ -10,10 +10,13 @@ import { memberList } from '../protocol/group-view.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { decodeQuery, encodeResponse } from '../protocol/query-codec.js'
 import { bothRefused, siftInTurns } from '../protocol/refused-items.js'
+import { MAX_TIMEOUT_MS } from '../protocol/requests.js'
 import { encodeBundle } from '../../machine/index.js'
+import { memberId } from '../../wire/index.js'
 import { checkWrite, fitResults } from './write-checks.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
+import type { Scrubber } from './scrubber.js'
 import type { ClusterStats } from '../api/api.js'
 import type { QuerySender } from '../kv/member-queries.js'
 import type { NodeContext } from '../peers/node-context.js'
@@ -25,6 +28,8 @@ import type { Request, Response } from '../../wire/index.js'
 /** The member that serves the requests of peers for one namespace. */
 export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
+  /** Undefined while no group is open. */
+  readonly scrubber: Scrubber | undefined
   leave: (options: LeaveOptions) => Promise<void>
 }
 
@@ -35,9 +40,6 @@ type Answer = Omit<Response, 'id'>
 /** `by`: the peer whose rights decide. It is not the sender if a member forwarded the request. */
 interface Judged extends RequestSender { readonly by: string }
 type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Judged) => Promise<Answer>
-
-/** Longest timeout that a peer can ask for, in ms. */
-const MAX_TIMEOUT_MS = 10 * 60_000
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer'>
@@ -105,6 +107,9 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
   if (request.transfer !== undefined) return await transfer(host, request.transfer, options, sender)
   if (request.join !== undefined) return await join(host, request.join, options, sender)
   if (request.ready !== undefined) return await ready(host, request.ready, options, sender)
+  if (request.verify !== undefined) return await verify(host, request.verify, options, sender)
+  if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
+  if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
   if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
   throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
 }
@@ -242,6 +247,23 @@ function groupHealth ({ member, membership }: RequestHost, faultTolerance: numbe
   }
   access.checkAnyRead(peer, 'see how the group stands')
   return { groupHealth: member.leading && health.faultTolerance !== undefined ? { faultTolerance: health.faultTolerance } : {} }
+}
+
+const verify: Handler<unknown> = async (host, _body, options, { by }) => {
+  host.membership.access.checkAdmin(by, 'have the members check their data')
+  return { verified: { json: JSON.stringify(await host.operations.verify(options)) } }
+}
+
+function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Judged): Answer {
+  checkIncarnation(known.incarnation)
+  membership.commandSets?.heard(memberId(peer, known.incarnation), known.commandSet)
+  return {}
+}
+
+function readDigest ({ member, membership, scrubber }: RequestHost, { index }: { index: number }, { peer }: Judged): Answer {
+  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their states`)
+  if (scrubber === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
+  return { stateDigest: scrubber.digestAt(index) }
 }
 
 const changePolicy: Handler<NonNullable<Request['changePolicy']>> = async (host, { expectedIndex, ...edit }, options, { by }) => {

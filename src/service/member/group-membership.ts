@@ -1,6 +1,8 @@
 import { changeByHand, Joiner, signJoin, Steward, Strangers } from '../../formation/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { pause } from '../../async/signals.js'
+import { COMMAND_SET, commandSetOf } from '../../command-set.js'
+import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
 import { memberPeers } from './namespace-peers.js'
 import { membershipRecords } from '../access/membership-records.js'
@@ -49,6 +51,8 @@ export class GroupMembership implements Visited {
   /** Created when they are needed first. Most members never lead, and meet no strangers. */
   #madeSteward: Steward | undefined
   #madeStrangers: Strangers | undefined
+  /** Undefined if the group had the newest command set when it was opened. */
+  readonly commandSets: CommandSets | undefined
   readonly #probation: Probation
   readonly #departures = new Departures()
   #isEnforcing = false
@@ -56,7 +60,7 @@ export class GroupMembership implements Visited {
   #wasSettled = false
 
   constructor (private readonly init: GroupMembershipInit) {
-    const { group, node: { clock, policyTurns }, options: { bootstrap }, access, peers, editPolicy } = init
+    const { group, member, node: { clock, policyTurns, random }, options: { bootstrap }, access, peers, editPolicy, log } = init
     this.#probation = new Probation({
       clock, editPolicy,
       phaseMs: bootstrap.timeout,
@@ -64,6 +68,13 @@ export class GroupMembership implements Visited {
       isProvisional: () => access.policy?.provisional === true,
       hasRival: () => peers.otherGroups.list.length > 0
     })
+    if (commandSetOf(group.status().committedConfiguration) < COMMAND_SET) {
+      this.commandSets = new CommandSets({
+        group, member, clock, random, log,
+        tell: async (leader, knownCommands) => await peers.request(leader, { knownCommands }),
+        takeTurn: () => policyTurns.take()
+      })
+    }
     group.addEventListener('liveness', () => { this.#madeSteward?.changed() })
     group.addEventListener('stranger', ({ detail }) => { this.#strangers.met(detail) })
     this.onConfiguration()
@@ -87,6 +98,7 @@ export class GroupMembership implements Visited {
     this.#isStarted = false
     await this.#madeJoiner?.stop()
     this.#probation.stop()
+    this.commandSets?.close()
     // Both are made here if there are none yet, so that later events find closed ones.
     this.#strangers.close()
     await this.#steward.close()
@@ -97,6 +109,7 @@ export class GroupMembership implements Visited {
     const { configuration, configurationIndex, configurationPending } = group.status()
     access.update(configuration)
     peers.setMembers(group)
+    this.commandSets?.changed()
     this.#joiner.changed()
     // The event may be of an earlier configuration than the status.
     const gone = this.#departures.note(allMembers(configuration), configurationPending)
@@ -110,6 +123,7 @@ export class GroupMembership implements Visited {
     health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (leading) void this.#enforceAllowList()
     this.#probation.lead(group, leading)
+    this.commandSets?.changed()
     if (leading) this.#steward.setLeading(true)
     else this.#madeSteward?.setLeading(false)
     this.#joiner.changed()

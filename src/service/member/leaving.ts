@@ -21,6 +21,7 @@ type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'node' | 'operations'>
 export async function requestRemoval (parts: RemovalParts, removed: Promise<void>, { timeoutMs, signal }: LeaveOptions): Promise<void> {
   const { member, node, operations, log } = parts
   const { group, namespace } = member
+  if (member.damage !== undefined) throw new MembershipError(`This node cannot leave ${namespace} before its repair. ${member.damage}`)
   if (group === undefined) {
     throw new MembershipError(`${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`)
   }

@@ -1,9 +1,11 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
 import { unsafeReason, verifyJoin, votersAfter } from '../../formation/index.js'
 import { peerOf, PolicyOp } from '../../wire/index.js'
 import { bounded } from '../../async/deadlines.js'
 import { timeLimit } from '../../async/signals.js'
+import { NEEDED_SETS } from '../../command-set.js'
+import { outdatedError } from './command-sets.js'
 import { encodeChanges } from './member-changes.js'
 import { withOwner } from '../access/kv-rights.js'
 import { applyEdit } from '../access/policy-edits.js'
@@ -12,10 +14,13 @@ import { allMembers, isVoter, memberList } from '../protocol/group-view.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { part, peerTimeout } from '../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retry } from '../protocol/retry.js'
+import { verificationOf } from '../protocol/verification.js'
 import type { LeaderContact } from './leader-contact.js'
 import type { ChangeRequestOptions } from './member-changes.js'
 import type { MemberState } from './member-state.js'
 import type { Membership } from './membership.js'
+import type { Scrubber } from './scrubber.js'
+import type { Verification } from '../api/api.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
@@ -30,11 +35,13 @@ import type { PeerId } from '@libp2p/interface'
 export interface MemberOperationsInit {
   readonly member: MemberState
   readonly contact: LeaderContact
-  readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
+  readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
   readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'port' | 'random'>
   readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'timings'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
+  /** Returns the scrubber of the open group. */
+  readonly scrubber: () => Scrubber | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
 }
@@ -198,6 +205,27 @@ export class MemberOperations {
     }, options)
   }
 
+  /** Has all members check their data and compare their states. */
+  async verify (options: RequestOptions): Promise<Verification> {
+    const { member, membership, scrubber } = this.init
+    return await this.callLeader({
+      what: 'a check of all members',
+      write: false,
+      here: async () => {
+        await membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
+        const verifying = scrubber()?.verify()
+        if (verifying === undefined) throw new NotLeaderError(`This member does not lead ${member.namespace} any more`)
+        return await verifying
+      },
+      action: { verify: {} },
+      read: verificationOf
+    }, options).catch((error: unknown) => {
+      // The leader does not know this request.
+      const { leader } = member
+      throw error instanceof InvalidArgumentError && leader !== undefined ? outdatedError('verify', member.namespace, [String(leader)]) : error
+    })
+  }
+
   async changePolicy (edit: PolicyEdit, expectedIndex: number | undefined, options: RequestOptions): Promise<number> {
     return await this.callLeader({
       what: 'a change of the policy',
@@ -334,8 +362,8 @@ export class MemberOperations {
       ...(origin === undefined ? {} : { origin }),
       ...action
     }, { timeoutMs, signal, connectMs: timings.electionMs })
-    // A wait for live messages is a long poll, so its response is never overdue.
-    if (!relayed && action.listen === undefined) contact.expect(sent)
+    // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
+    if (!relayed && action.listen === undefined && action.verify === undefined) contact.expect(sent)
     try {
       // A write must not be sent twice, so it waits for its response to the end.
       const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)

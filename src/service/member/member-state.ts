@@ -51,6 +51,8 @@ export class MemberState {
   upToDateAt = -Infinity
   /** Message of the last peer whose key differs from this node's. It is the most likely reason why there is no group or leader here. */
   keyTrouble: string | undefined
+  /** Says what is damaged and what the repair waits for, from the moment when damage is found until the data is set aside. */
+  damage: string | undefined
   #groupId: Uint8Array | undefined
   #state: ClusterState = 'forming'
   #failure: Error | undefined
@@ -145,7 +147,7 @@ export class MemberState {
     if (own === undefined) throw new NoLeaderError(`${this.namespace} has not formed yet on this node: ask a member`)
     if (Buffer.compare(own, clusterId) === 0) return
     // A node that joins follows a leader before it has the configuration, which says whether this group has replaced the caller's.
-    if (this.isGuest || this.#state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
+    if (this.isGuest || this.state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
     throw new ForeignClusterError(`This node is in cluster ${hex(own)} of ${this.namespace}, ` +
       `and the request is for cluster ${hex(clusterId.subarray(0, own.byteLength))}: ` +
       'two groups have this name. To use this group, make a new client; to make one group of the two, see docs/guide/two-groups.md')

@@ -9,6 +9,7 @@ import { Merger } from '../leader/merger.js'
 import { part } from '../protocol/requests.js'
 import { peerIdOf } from '../../wire/index.js'
 import type { Log } from '../protocol/log.js'
+import type { CommandSets } from './command-sets.js'
 import type { FormationProgress } from './formation-events.js'
 import type { ChangeRequestOptions } from './member-changes.js'
 import type { MemberState } from './member-state.js'
@@ -22,6 +23,8 @@ import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 const FORMATION_RECORD = 'formation'
+
+type MembershipStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'putStable'>
 
 export interface MembershipInit {
   readonly member: MemberState
@@ -48,7 +51,7 @@ export class Membership {
   #formation: Formation | undefined
   /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
   #clusterId: Uint8Array | undefined
-  #storage!: GroupStorage
+  #storage!: MembershipStorage
   #current: GroupMembership | undefined
   #startedAt = 0
   #phase = 'discovering'
@@ -95,9 +98,13 @@ export class Membership {
 
   readonly addressesOf = (peer: string): Multiaddr[] => this.peers.addressesOf(peer)
 
+  /** See {@link GroupMembership.commandSets}. */
+  get commandSets (): CommandSets | undefined { return this.#current?.commandSets }
+
   /** Call this with the storage loaded, before the group is opened. Peers get answers from here on. */
-  async start (storage: GroupStorage): Promise<void> {
+  async start (storage: MembershipStorage): Promise<void> {
     this.#storage = storage
+    if (this.#isReady) return
     this.#clusterId = storage.identity?.clusterId
     this.#startedAt = this.init.node.clock.now()
     this.#isReady = true
@@ -114,6 +121,14 @@ export class Membership {
     this.peers.close()
   }
 
+  /** Ends all work for the group, because its data on this node is damaged. Peers still learn that the group exists. */
+  async suspend (): Promise<void> {
+    this.#leaveSlot()
+    this.health.follow(undefined)
+    this.peers.setSettled(false)
+    await this.#current?.close()
+  }
+
   /** Goes on with an empty storage, after the data of the old membership was set aside. */
   async restart (storage: GroupStorage): Promise<void> {
     await this.#current?.close()
@@ -128,6 +143,7 @@ export class Membership {
 
   /** Says, for errors, why there is no group yet: the phase of formation, and what it waits for. */
   get notFormed (): string {
+    if (this.init.member.damage !== undefined) return this.init.member.damage
     const waitingFor = this.#formation?.waitingFor ?? 'it looks for other nodes of the namespace'
     return `${this.init.member.namespace} has not formed yet on this node (${this.#phase}): ${waitingFor}`
   }

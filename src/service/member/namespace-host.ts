@@ -1,26 +1,30 @@
 import { setMaxListeners } from 'node:events'
-import { ClosedError, InvalidArgumentError, MembershipError } from '../../errors.js'
+import { ClosedError, InvalidArgumentError, MembershipError, StoreCorruptError } from '../../errors.js'
 import { hex } from '../../bytes.js'
 import { GREETING_MS } from '../../formation/index.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
-import { openGroupStorage, preloadGroup } from '../../storage/index.js'
+import { damageIn, openDamagedStorage, openGroupStorage, preloadGroup } from '../../storage/index.js'
 import { incarnationOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../async/deadlines.js'
 import { timeLimit } from '../../async/signals.js'
 import { storageOfChosenGroup } from './chosen-group.js'
 import { Cluster } from './cluster.js'
+import { readDamageMark, writeDamageMark } from './damage-mark.js'
 import { FormationEvents } from './formation-events.js'
 import { LeaderContact } from './leader-contact.js'
 import { requestRemoval } from './leaving.js'
 import { MemberOperations } from './member-operations.js'
 import { MemberState } from './member-state.js'
 import { Membership } from './membership.js'
+import { DAMAGE_REASON, hasOtherVoters, irreparable, whenDispensable } from './repair.js'
+import { Scrubber } from './scrubber.js'
 import { SnapshotReads } from './snapshot-reads.js'
 import { splitWarning } from './split-warning.js'
 import { closesLog } from '../access/policy.js'
 import { LocalKv } from '../kv/local-kv.js'
 import { MemberQueries } from '../kv/member-queries.js'
 import { WorkerSight } from '../leader/worker-sight.js'
+import { Scrubs } from '../peers/scrubs.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import { rareLog } from '../protocol/log.js'
 import type { Log } from '../protocol/log.js'
@@ -32,9 +36,8 @@ import type { ResolvedJoinOptions } from '../api/options.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
 import type { Timer } from '../../async/clock.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
-import type { HostedMachine, KvState } from '../../machine/index.js'
-import type { MemberId } from '../../raft/types.js'
-import type { AtRest, GroupStorage, OrderedStore, SetAside } from '../../storage/index.js'
+import type { Configuration, MemberId } from '../../raft/types.js'
+import type { AtRest, DamagedStorage, GroupIdentity, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -44,9 +47,17 @@ const HURRY_TIMEOUTS = 5
 /** Longest wait for a read of this member's own state, in ms, while it imports the state of another group. */
 const OWN_ROW_MS = 3_000
 
+/** A member whose data is damaged, and that can repair itself. */
+interface Repairable {
+  readonly damage: StoreCorruptError
+  readonly storage: DamagedStorage
+  readonly identity: GroupIdentity
+  readonly configuration: Configuration
+}
+
 /**
  * One namespace on this node, from `join` to the end: opens its storage, forms or joins its group, opens that, and comes back as a new
- * member after a removal. It also makes the parts that serve callers, and connects them.
+ * member after a removal or after damage. It also makes the parts that serve callers, and connects them.
  */
 export class NamespaceHost implements ClusterHost, RequestHost {
   readonly log: Log
@@ -59,7 +70,13 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   readonly snapshots: SnapshotReads
   readonly formationEvents: FormationEvents
   readonly cluster: Cluster
+  scrubber: Scrubber | undefined
+  repairs = 0
   #storage: GroupStorage | undefined
+  /** Takes the place of `#storage` from the moment when damage is found until the repair. */
+  #damagedStorage: DamagedStorage | undefined
+  /** Whether a state machine of the program's own may have got state. */
+  #isMachineUsed = false
   #guest: GuestClient | undefined
   #queries: MemberQueries | undefined
   /** Ends formation, while it runs. */
@@ -99,7 +116,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       onOtherGroups: () => { this.#onOtherGroups() }
     })
     this.operations = new MemberOperations({
-      member, node, options, contact, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision
+      member, node, options, contact, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
+      scrubber: () => this.scrubber
     })
     this.kv = new LocalKv({
       member, clock, options, log,
@@ -125,8 +143,9 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get state (): ClusterState { return this.member.state }
   get clusterId (): string | undefined { return this.member.clusterId }
   get incarnation (): string | undefined { return this.group === undefined ? undefined : incarnationOf(this.group.self) }
-  get atRest (): AtRest | undefined { return this.#storage?.atRest }
-  get setAside (): readonly SetAside[] | undefined { return this.#storage?.setAsideData }
+  get atRest (): AtRest | undefined { return this.#anyStorage?.atRest }
+  get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
+  get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#damagedStorage }
 
   get queries (): MemberQueries {
     const { member, node, options, membership: { access }, kv, workers, operations: { callLeader }, contact } = this
@@ -143,7 +162,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   /**
    * Loads the storage. Forming or joining a group goes on in the background, and reports by events.
    *
-   * @throws also the reason why all peers refuse this node, such as a wrong key, if that is known soon
+   * @throws StoreCorruptError if the data is damaged and cannot be repaired; also the reason why all peers refuse this node, such as a
+   * wrong key, if that is known soon
    */
   async open (options: AbortOptions = {}): Promise<void> {
     const { store } = this.node
@@ -153,17 +173,21 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const loading = this.node.openings.run(async () => {
       // The node may have stopped while this namespace waited for its turn.
       this.member.checkOpen()
-      const forget = await preloadGroup(store, this.namespace)
       try {
         return await this.#load(store, options)
-      } finally {
-        forget()
+      } catch (error) {
+        if (!(error instanceof StoreCorruptError)) throw error
+        return await this.#examine(error)
       }
     }, options.signal)
     // A close waits for this, and then closes what was opened.
     this.#running = loading.then(() => {}, () => {})
     const storage = await loading
     this.member.checkOpen()
+    if ('damage' in storage) {
+      this.#run(async () => { await this.#repair(storage) })
+      return
+    }
     const isNew = this.group === undefined
     this.#run(async () => {
       if (isNew) await this.#form(storage)
@@ -176,6 +200,15 @@ export class NamespaceHost implements ClusterHost, RequestHost {
 
   /** Loads the storage, and the group if this node has one. */
   async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
+    const forget = await preloadGroup(store, this.namespace)
+    try {
+      return await this.#loadPreloaded(store, options)
+    } finally {
+      forget()
+    }
+  }
+
+  async #loadPreloaded (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
     const { clock, newId } = this.node
     const stored = await this.#openStorage(store)
     this.#storage = stored
@@ -186,9 +219,12 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     await this.membership.start(storage)
     // A node with an identity never forms again, or it could found a second group beside its own.
     if (storage.identity !== undefined) {
+      const mark = await readDamageMark(storage)
+      if (mark?.isFinal === true) throw mark.damage
       const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} with the data on this disk`
       this.formationEvents.report({ phase: 'restored', detail, elapsedMs: 0 })
-      await this.#openGroup(storage)
+      await this.#openGroup(storage, { scrubsAll: mark !== undefined })
+      if (mark !== undefined) await writeDamageMark(store, storage, undefined)
       const { voters, outgoing } = this.group?.status().configuration ?? { voters: [], outgoing: [] }
       // The only voter need not wait for another leader.
       if (voters.length === 1 && outgoing.length === 0) this.#hurryElection(voters[0])
@@ -221,8 +257,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
 
   /** Keeps this node a member from now on. Afterwards, it comes back as a new member, unless it is leaving or closing. */
   #keep (): void {
-    if (this.member.isStopping) return
-    this.membership.keep(successor => { if (!this.member.isStopping) this.#run(async () => { await this.#ended(successor) }) })
+    // Without a group, a repair has taken over.
+    const isOver = (): boolean => this.member.isStopping || this.group === undefined
+    if (isOver()) return
+    this.membership.keep(successor => { if (!isOver()) this.#run(async () => { await this.#ended(successor) }) })
   }
 
   async #ended (successor: Uint8Array | undefined): Promise<void> {
@@ -234,10 +272,78 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     // A state machine of the program's own still holds the state of the old membership, and only the program can clear it.
     const comesBack = machine === undefined || machine.reset !== undefined
     await this.#retire(comesBack ? 'joining' : 'removed', successor)
-    if (!comesBack || this.member.isStopping) return
-    await machine?.reset?.()
+    if (comesBack) await this.#comeBack()
+  }
+
+  /** The group has stopped because of damage. From now on, the other members serve this node's callers. */
+  #onDamage (damage: StoreCorruptError): void {
+    const before = this.#running
+    this.member.damage = damage.message
+    const closing = this.#closeGroup('joining')
+    this.#run(async () => {
+      await Promise.all([before, closing, this.membership.suspend()])
+      await this.#repair(await this.#examine(damage))
+    })
+  }
+
+  /**
+   * Notes the damage on the disk, and finds out whether this member can repair itself. No group may be open.
+   *
+   * @throws StoreCorruptError with advice, if it cannot
+   */
+  async #examine (damage: StoreCorruptError): Promise<Repairable> {
+    const { member, membership, node, options } = this
+    const [store, self] = [node.store as OrderedStore, node.self.toString()]
+    member.damage = damage.message
+    await this.#storage?.close()
+    this.#storage = undefined
+    const storage = this.#damagedStorage = await openDamagedStorage(store, this.namespace, this.#storageOptions).catch((error: unknown) => {
+      if (error instanceof StoreCorruptError) return undefined
+      throw error
+    })
+    const configuration = storage?.identity && storage.storedConfiguration
+    if (storage !== undefined && configuration !== undefined) {
+      await writeDamageMark(store, storage, { damage, isFinal: hasOtherVoters(configuration, self) })
+    }
+    const failure = irreparable(damage, {
+      self, configuration, options, isMachineUsed: this.#isMachineUsed, setAside: storage?.setAsideData ?? [], now: node.clock.wall()
+    })
+    if (failure !== undefined) {
+      member.damage = failure.message
+      throw failure
+    }
+    const repairable = { damage, storage, identity: storage?.identity, configuration } as Repairable
+    member.groupId = repairable.identity.clusterId
+    membership.access.update(repairable.configuration)
+    await membership.start(repairable.storage)
+    member.setState('joining')
+    return repairable
+  }
+
+  /** Waits until the group can do without the damaged data. Then sets it aside, and comes back as a new member. */
+  async #repair ({ damage, storage, identity, configuration }: Repairable): Promise<void> {
+    const { member, membership, node } = this
+    const startedAt = node.clock.now()
+    const report = (detail: string): void => {
+      this.formationEvents.report({ phase: 'repairing', detail, elapsedMs: node.clock.now() - startedAt })
+    }
+    const stopped = `${damage.message}. This member has stopped, and repairs itself once the other voters have a majority without it`
+    member.damage = stopped
+    this.log.error('%s', stopped)
+    node.warn?.(stopped)
+    report(stopped)
+    const onWaiting = (why: string): void => {
+      const detail = `${stopped} (${why}). Start them, or, if they are lost for good, run "raftmesh recover" on a node that is not damaged`
+      if (member.damage === stopped) report(detail)
+      member.damage = detail
+    }
+    const rejoin = await whenDispensable({ node, membership, identity, configuration, onWaiting }, member.signal)
+    await storage.setAside({ reason: DAMAGE_REASON, at: node.clock.wall(), rejoin })
+    member.damage = undefined
+    member.groupId = rejoin
+    this.repairs++
+    report('the damaged data is set aside, and this node gets the state from the other members')
     await this.#comeBack()
-    this.#keep()
   }
 
   /**
@@ -298,9 +404,17 @@ export class NamespaceHost implements ClusterHost, RequestHost {
    * `successor`: cluster id of the group that has taken over the state.
    */
   async #retire (next: ClusterState, successor?: Uint8Array): Promise<void> {
-    const { member, node } = this
+    const { clusterId } = this.group as GroupHandle
+    await this.#closeGroup(next, successor)
+    const reason = successor === undefined ? 'removed from the group' : `merged into cluster ${hex(successor)}`
+    await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: successor ?? clusterId })
+  }
+
+  /** Stops serving from the group at once, and resolves when it is closed. */
+  async #closeGroup (next: ClusterState, successor?: Uint8Array): Promise<void> {
+    const { member, node, scrubber } = this
     const old = this.group as GroupHandle
-    member.group = undefined
+    member.group = this.scrubber = undefined
     this.snapshots.close()
     this.kv.close()
     member.follow(undefined, false)
@@ -308,65 +422,85 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     // Set before the state changes, because from then on members of that group serve this node's callers.
     if (successor !== undefined) member.groupId = successor
     member.setState(next)
-    await old.close({ handOver: false })
+    await Promise.all([scrubber?.close(), old.close({ handOver: false })])
     node.groupKeys?.close(old.clusterId)
-    const reason = successor === undefined ? 'removed from the group' : `merged into cluster ${hex(successor)}`
-    await this.#storage?.setAside({ reason, at: node.clock.wall(), rejoin: successor ?? old.clusterId })
   }
 
+  /** Joins as a new member, after the data of the old one was set aside. */
   async #comeBack (): Promise<void> {
+    if (this.member.isStopping) return
+    await this.options.machine?.reset?.()
     const store = this.node.store as OrderedStore
-    await this.#storage?.close()
+    await this.#anyStorage?.close()
+    this.#damagedStorage = undefined
     const storage = await this.#openStorage(store)
     this.#storage = storage
     await this.membership.restart(storage)
     this.log('joins again as a new incarnation')
     await this.#openGroup(storage)
+    this.#keep()
   }
 
-  async dropSetAside (incarnation?: string): Promise<void> { await this.#storage?.dropSetAside(incarnation) }
+  async dropSetAside (incarnation?: string): Promise<void> { await this.#anyStorage?.dropSetAside(incarnation) }
 
   async #openStorage (store: OrderedStore): Promise<GroupStorage> {
-    const { snapshots, keys, encryptAtRest } = this.options
-    return await openGroupStorage(store, this.namespace, {
-      retain: snapshots.retain, randomId: this.node.newId, log: this.log, ...(encryptAtRest ? { keys } : {})
-    })
+    return await openGroupStorage(store, this.namespace, this.#storageOptions)
   }
 
-  async #openGroup (storage: GroupStorage): Promise<void> {
+  get #storageOptions (): GroupStorageOptions {
+    const { snapshots, keys, encryptAtRest } = this.options
+    return { retain: snapshots.retain, randomId: this.node.newId, log: this.log, ...(encryptAtRest ? { keys } : {}) }
+  }
+
+  /** `scrubsAll`: check the whole state before the group opens, however large it is. */
+  async #openGroup (storage: GroupStorage, { scrubsAll = false } = {}): Promise<void> {
     const { member, namespace, node } = this
     const engine = node.engine as Engine
     const { keys, timings, snapshots, limits, leaseReads } = this.options
-    const machine = this.#makeMachine(storage)
+    const scrubs = node.scrubs ?? new Scrubs(node.clock)
+    const machine = this.#makeMachine(storage, scrubsAll ? undefined : scrubs)
+    this.#isMachineUsed = true
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
     if (storage.identity !== undefined) node.groupKeys?.open(storage.identity.clusterId, { namespace, keys })
     const group = await engine.openGroup({
       namespace, storage, machine, timings, snapshots, leaseReads,
       peerId: node.self.toString(),
       closes: closesLog,
+      onMark: index => this.scrubber?.onMark(index),
       limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
     })
     member.group = group
     member.upToDateAt = -Infinity
-    if ('leaseKeys' in machine) this.kv.open(group, machine)
+    if (machine instanceof KvMachine) this.kv.open(group, machine)
+    this.scrubber = new Scrubber({ group, machine, storage, member, node, scrubs, peers: this.membership.peers, log: this.log })
     let announced: LeaderChange | undefined
     group.addEventListener('leader', ({ detail }) => {
       announced = detail
       if (this.group === group) this.#onLeader(group, detail)
     })
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.group === group) this.#onConfiguration(group, index) })
-    group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#fail(detail) })
+    group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#onGroupFailure(detail) })
     this.membership.opened(group)
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
     this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
   }
 
-  #makeMachine (storage: GroupStorage): HostedMachine | (HostedMachine & KvState) {
+  #makeMachine (storage: GroupStorage, openingScrub: Scrubs | undefined): KvMachine | MachineAdapter {
     const { namespace, node: { clock, random, kvBudgets: budgets }, options: { machine } } = this
     if (machine !== undefined) return new MachineAdapter(machine)
     const { vault, slot } = storage
-    return new KvMachine({ store: this.node.store as OrderedStore, namespace, vault, slot, log: storage, clock, random, budgets })
+    return new KvMachine({
+      store: this.node.store as OrderedStore, namespace, vault, slot, log: storage, clock, random, budgets, openingScrub,
+      onDamage: damage => { if (this.#storage === storage) this.group?.stopDamaged(damage) }
+    })
+  }
+
+  #onGroupFailure (error: Error): void {
+    const damage = damageIn(error)
+    // A node that leaves or closes must not come back.
+    if (damage === undefined || this.#onLeft !== undefined || this.member.isStopping) this.#fail(error)
+    else this.#onDamage(damage)
   }
 
   #onLeader (group: GroupHandle, { leader, role, term }: LeaderChange): void {
@@ -401,6 +535,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (member.state === 'failed' || member.state === 'closed') return
     member.setFailure(error)
     this.kv.close()
+    void this.scrubber?.close()
     this.log.error('failed: %e', error)
     member.setState('failed')
     this.#emit('failed', error)
@@ -431,12 +566,12 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.snapshots.close()
     this.kv.close()
     await this.#running
-    await this.membership.stop()
+    await Promise.all([this.membership.stop(), this.scrubber?.close()])
     try {
       const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
       await (this.group ?? group)?.close({ handOver: true, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
     } finally {
-      await this.#storage?.close()
+      await this.#anyStorage?.close()
       await this.#guest?.close()
       member.leading = false
       member.setState('closed')

@@ -7,6 +7,11 @@ type Read = (stats: ClusterStats) => number | undefined
 const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>> = {
   raft_has_leader: ['1 if this node knows a leader of the group, otherwise 0', ({ leader }) => leader === undefined ? 0 : 1],
   raft_failed: ['1 if the group has stopped on this node after an error, otherwise 0', ({ state }) => state === 'failed' ? 1 : 0],
+  raft_damaged: [
+    '1 if the data of the group on this node is damaged, or if the members differ without a majority, otherwise 0',
+    ({ damage, dispute }) => damage === undefined && dispute === undefined ? 0 : 1
+  ],
+  raft_repairs_total: ['Number of times that this node has set damaged data aside and joined again', stats => stats.repairs ?? 0],
   raft_is_leader: ['1 if this node leads the group, otherwise 0', ({ state }) => state === 'leader' ? 1 : 0],
   raft_voters: ['Number of members that vote', ({ configuration }) => configuration.voters.length],
   raft_fault_tolerance: [

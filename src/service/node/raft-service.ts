@@ -33,6 +33,7 @@ import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
 import { PollLimit, SCANS } from '../peers/poll-limit.js'
+import { Scrubs } from '../peers/scrubs.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { isTokenName } from '../access/policy.js'
@@ -181,6 +182,8 @@ class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startab
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),
         memberChecks: new Rounds(clock, MEMBER_CHECK_MS),
+        scrubs: new Scrubs(clock),
+        warn: message => { process.emitWarning(message, { type: 'RaftMeshWarning', code: 'RAFTMESH_DAMAGE' }) },
         rendezvous,
         addresses,
         addressBook,

@@ -5,6 +5,7 @@ import type { Deadlines } from '../../async/deadlines.js'
 import type { JoinLimit } from './join-limit.js'
 import type { PeerExchange } from './peer-exchange.js'
 import type { PollLimit } from './poll-limit.js'
+import type { Scrubs } from './scrubs.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandPort } from '../protocol/requests.js'
@@ -95,6 +96,10 @@ export interface NodeContext {
   readonly inquiries: TaskLimit
   /** Has each membership check now and then whether this node was removed. */
   readonly memberChecks: Rounds<Visited>
+  /** Decides when and how fast the namespaces look for damage. */
+  readonly scrubs?: Scrubs
+  /** Reports trouble that an operator must know of, also if no logging is turned on. */
+  readonly warn?: (message: string) => void
   /** Announces the namespaces of this node in the DHT, and finds others there. */
   readonly rendezvous: Pick<Rendezvous, 'enter'>
   /** Adds addresses of peers to the peer store. */

@@ -1,4 +1,5 @@
 import { hex } from '../../bytes.js'
+import { commandSetOf } from '../../command-set.js'
 import { LATENCY_BOUNDS } from '../../engine/apply-latency.js'
 import { incarnationOf, peerIdOf, peerOf } from '../../wire/index.js'
 import type { ClusterState, ClusterStats, Member } from '../api/api.js'
@@ -91,6 +92,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     ...(faultTolerance === undefined ? {} : { faultTolerance }),
     ...(unreachable === undefined ? {} : { unreachable }),
     ...(needsDecision === undefined ? {} : { needsDecision }),
+    commandSet: commandSetOf(status.configuration),
     quiesced: status.quiesced,
     logBytes: stats.logBytes,
     proposals: stats.proposals,

@@ -14,6 +14,9 @@ export interface CommandPort {
   request: (peer: PeerId, body: RequestBody, options: SendOptions) => Promise<Response>
 }
 
+/** Longest timeout that a peer can ask for, in ms. */
+export const MAX_TIMEOUT_MS = 10 * 60_000
+
 export interface SendOptions {
   readonly timeoutMs: number
   /**
