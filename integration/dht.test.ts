@@ -45,7 +45,8 @@ it('a group that is founded by force is announced at once', async () => {
 
 it('a provider that died seven hours ago does not hide the living ones', async () => {
   const hub = await start()
-  const dead = await start(hub)
+  // A node that does not listen stays out of the routing table. The hub would otherwise dial it again, which renews its peer record.
+  const dead = await start(hub, { listen: [], announce: [hub.addresses()[0].decapsulate('/p2p/' + hub.peerId.toString())] })
   await dead.libp2p.contentRouting.provide(cid, soon())
   const asker = await start(hub, { listen: [] })
   await expect.poll(async () => await providersAt(hub, asker), { timeout: 60_000 }).toEqual([dead.peerId.toString()])

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { DhtRecords } from '../../src/service/node/dht-records.js'
 
 it('keeps a limited number of the newest DHT records, and refuses records that are too long', async () => {
-  const records = new DhtRecords()
+  const records = new DhtRecords({ peerStore: { has: async () => true } })
   const value = Uint8Array.of(1)
   const key = (i: number): Key => new Key(`/dht/provider/place/${i}`)
   for (let i = 0; i < 20_000; i++) {

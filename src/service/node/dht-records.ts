@@ -20,7 +20,7 @@ export class DhtRecords extends MemoryDatastore {
   /** Keys of all records, the oldest first. */
   readonly #keys = new Set<string>()
 
-  constructor (private readonly components?: { readonly peerStore: Pick<PeerStore, 'has'> }) { super() }
+  constructor (private readonly components: { readonly peerStore: Pick<PeerStore, 'has'> }) { super() }
 
   /**
    * Leaves out the providers that the peer store has forgotten, because kad-dht resets its whole response if it meets one. A shorter
@@ -36,7 +36,7 @@ export class DhtRecords extends MemoryDatastore {
 
   async #isKnown (name: string, options?: AbortOptions): Promise<boolean> {
     const peer = peerIdOrNone(name)
-    return peer !== undefined && await this.components?.peerStore.has(peer, options) !== false
+    return peer !== undefined && await this.components.peerStore.has(peer, options)
   }
 
   override put (key: Key, value: Uint8Array, options?: AbortOptions): Key {
