@@ -40,6 +40,7 @@ const CHANGES: readonly Change[] = [
   ['a removed kind of operation', "type: 'delete'", "type: 'remove'", ['Operation no longer includes { type: "delete"; key: string; }']],
   ['a narrowed parameter', 'key: string | Uint8Array', 'key: Uint8Array', ['Cluster.set(key) no longer includes string', 'serve(part).set(key) no longer includes string']],
   ['a parameter narrowed to some strings', 'namespace: string', 'namespace: `/${string}`', ['join(namespace) changed from string to `/${string}`']],
+  ['a named type replaced by a narrower one', 'readonly Operation[]', "ReadonlyArray<{ type: 'put', key: string }>", ['Cluster.batch(operations) no longer includes { type: "delete"; key: string; }']],
   ['a narrowed option', "'auto' | 'join'", "'auto'", ['Options.mode no longer includes "join"']],
   ['a list that must now be mutable', 'readonly Operation[]', 'Operation[]', ['Cluster.batch(operations) changed from readonly Operation[] to Operation[]']],
   ['an option that became required', 'ttl?:', 'ttl:', ['Options.ttl is now required']],

@@ -86,15 +86,17 @@ class TypeComparison {
     if (old === next || (old.flags & ts.TypeFlags.Any) !== 0) return []
     const name = ownName(old)
     // Only a type with a name can contain itself. Its changes are reported under that name, and so only once.
-    if (name === undefined || (next.isUnion() && !old.isUnion())) return this.#compareUnions(old, next, direction, path)
+    if (name === undefined) return this.#compareUnions(old, next, direction, path)
     const ofOld = this.#results.get(old) ?? new Map<ts.Type, Partial<Record<Direction, string[]>>>()
     const known = ofOld.get(next) ?? {}
     this.#results.set(old, ofOld.set(next, known))
-    if (known[direction] === undefined) {
-      known[direction] = []
-      known[direction] = [...new Set(this.#compareUnions(old, next, direction, name))]
-    }
-    return known[direction]
+    if (known[direction] !== undefined) return known[direction]
+    known[direction] = []
+    // If another type has taken its place, the change belongs to that place.
+    const isReplaced = ownName(next) !== name && (old.isUnion() || !isStructure(next))
+    const breaks = [...new Set(this.#compareUnions(old, next, direction, isReplaced ? path : name))]
+    known[direction] = isReplaced ? undefined : breaks
+    return breaks
   }
 
   #compareUnions (old: ts.Type, next: ts.Type, direction: Direction, path: string): string[] {
