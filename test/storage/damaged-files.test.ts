@@ -10,6 +10,7 @@ import { Journal } from '../../src/storage/journal/journal.js'
 import { encodeOps } from '../../src/storage/journal/record.js'
 import { checkLevelFiles } from '../../src/storage/level-files/check.js'
 import { readLogFile } from '../../src/storage/level-files/log-file.js'
+import { loadNodeKey } from '../../src/storage/node-key.js'
 import { openNodeStore } from '../../src/storage/node-store.js'
 import { bytes, closeAfterTest, collect, filesOf, filesWith, put, temporaryDirectory, text } from './support.js'
 import type { NodeStore } from '../../src/storage/node-store.js'
@@ -128,6 +129,10 @@ describe('damage to the files of a node', () => {
       await checkLevelFiles(path).catch((error: Error) => { found.add(/the (Bloom filter|index|footer)/.exec(error.message)?.[1] ?? 'other') })
     }
     expect([...found]).toEqual(expect.arrayContaining(['Bloom filter', 'index', 'footer']))
+  })
+
+  it('is reported for a private key that cannot be decoded, although its block has a valid checksum', async () => {
+    await expect(loadNodeKey(await filledStore())).rejects.toMatchObject({ name: 'StoreCorruptError', message: expect.stringContaining('private key') })
   })
 
   it('is not seen in the files of a killed process, or in a changed mark of the last stop', async () => {
