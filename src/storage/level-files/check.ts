@@ -11,7 +11,7 @@ import { checkTable } from './table-file.js'
 import type { Manifest, Table } from './manifest.js'
 import type { DamagedBlock } from './table-file.js'
 
-/** If the tables are larger than this, a start leaves the rows of the namespaces to their scrub. It keeps the check below a second. */
+/** If the tables are larger than this, a start leaves the rows of the namespaces to their scrub. 100 MB take about half a second. */
 const MAX_CHECKED_BYTES = 256 * 1024 * 1024
 
 const CURRENT = /^(MANIFEST-\d+)\n$/
