@@ -58,6 +58,7 @@ export class Image {
   readonly configurations = new Map<number, Entry>()
   private readonly frames = new Set<number>()
   private readonly currentSlot: string
+  slot = 0
   places: GroupPlaces
 
   constructor (private readonly namespace: string) {
@@ -110,6 +111,7 @@ export class Image {
 
   /** Switches to another slot, which has no known data yet. */
   private use (slot: number): void {
+    this.slot = slot
     this.places = new GroupPlaces(this.namespace, slot)
     this.clear()
     this.identity = undefined

@@ -1,4 +1,4 @@
-import { drain } from './drain.js'
+import { Damage } from './damage.js'
 import { Foreigner } from './foreigner.js'
 import { faultKinds } from './plan.js'
 import { StoreCorruptError } from '../../../src/errors.js'
@@ -16,6 +16,7 @@ const LOOK_MS = 0.2
 /** Causes each kind of fault at its own rate. It also acts as the operator who repairs what the software cannot. */
 export class Nemesis {
   readonly foreigner: Foreigner
+  readonly damage: Damage
   readonly counts = new Map<string, number>()
   /** Set after the clock of a process has stood still. The process then cannot tell how old its data is. */
   clocksStoodStill = false
@@ -29,6 +30,11 @@ export class Nemesis {
   constructor (private readonly world: World) {
     this.random = world.random.fork()
     this.foreigner = new Foreigner(world, this.random.fork())
+    this.damage = new Damage(world, this.random, {
+      mayLose: () => this.active && this.mayLose(),
+      lost: () => { this.losses++ },
+      startLater: node => { this.startLater(node) }
+    })
   }
 
   private get members (): SimNode[] { return this.world.nodes.filter(node => !node.isClient) }
@@ -137,12 +143,7 @@ export class Nemesis {
       case 'stall': node.disk.stall(outage); break
       case 'diskError': node.disk.failNextWrite(); break
       case 'wipe': this.lose(node, () => { node.disk.wipe() }); break
-      case 'bitFlip': this.lose(node, () => {
-        let flipped = false
-        void node.disk.flipBit().then(done => { flipped = done })
-        drain()
-        node.damaged = flipped
-      }); break
+      case 'bitFlip': this.lose(node, () => { node.damaged = node.disk.flipBit() }); break
       case 'lostBlock': this.lose(node, () => {
         const loss = node.disk.loseBlock(world.watch.namespaces)
         if (loss === undefined) return
@@ -150,6 +151,10 @@ export class Nemesis {
         node.damaged = loss.forgets.length + loss.lacks.length > 0
         world.trace(`${node.name} has lost a block of its disk: ${loss.forgets.join(', ')} cannot go on, ${loss.lacks.join(', ')} may lack a snapshot`)
       }); break
+      case 'stoppedRow': this.damage.ofStopped(node); break
+      case 'runningRow': this.damage.ofRunning(node); break
+      case 'olderCopy': this.damage.olderCopy(node); break
+      case 'verify': this.damage.verify(node); break
       case 'remove': this.remove(node); break
       case 'removeUnheard': this.removeUnheard(); break
       case 'foreign': this.foreigner.speak(); break
@@ -200,12 +205,17 @@ export class Nemesis {
    * even before it is in the log.
    */
   private lose (node: SimNode, how: () => void): void {
-    if (this.losses > 0 || this.isRemoving || this.members.length < 3 || !this.allSettled()) return
+    if (!this.mayLose()) return
     this.losses++
     node.crash()
     how()
     this.startLater(node)
   }
+
+  private mayLose (): boolean { return this.losses === 0 && !this.isRemoving && this.members.length >= 3 && this.allSettled() }
+
+  /** Returns whether a member may be removed. A member with damage looks healthy until it finds that. */
+  private mayRemove (): boolean { return this.losses === 0 || (!this.damage.isDone && this.allSettled()) }
 
   /** Returns whether all nodes are members of all their groups, are running and have a leader. No group then depends on a single disk. */
   private allSettled (): boolean {
@@ -226,7 +236,7 @@ export class Nemesis {
 
   /** Removes a member, but not while a disk is lost. With three voters, one without data and one removed, there would be no majority. */
   private remove (node: SimNode): void {
-    if (this.losses > 0 && !this.allSettled()) return
+    if (!this.mayRemove()) return
     for (const host of this.leader()?.hosts.values() ?? []) {
       if (!host.leading || host.cluster.members().length < 3) continue
       this.removeFrom(host, node)
@@ -236,7 +246,7 @@ export class Nemesis {
 
   /** Removes a member, and cuts it off as soon as its log has the removal. So the leader never tells it that the removal is committed. */
   private removeUnheard (): void {
-    if (this.losses > 0 && !this.allSettled()) return
+    if (!this.mayRemove()) return
     const { random, world } = this
     const leader = this.leader()
     const host = [...leader?.hosts.values() ?? []].find(({ leading }) => leading)

@@ -60,9 +60,12 @@ export interface Plan {
 }
 
 export const faultKinds = [
-  'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove', 'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign'
+  'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove', 'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign',
+  'stoppedRow', 'runningRow', 'olderCopy', 'verify'
 ] as const
 export type FaultKind = typeof faultKinds[number]
+
+const NO_DAMAGE = { stoppedRow: Infinity, runningRow: Infinity, olderCopy: Infinity, verify: Infinity }
 
 /** Draws a plan. Each seed has its own mix of faults (swarm testing, Groce et al. 2012), because a run with all faults tests none well. */
 export function drawPlan (random: Random): Plan {
@@ -116,10 +119,19 @@ export function drawPlan (random: Random): Plan {
       transfer: every(0.25, 200, 800),
       clockJump: every(0.2, 200, 800),
       snapshot: every(0.2, 200, 600),
-      foreign: every(0.2, 50, 300)
+      foreign: every(0.2, 50, 300),
+      ...NO_DAMAGE
     },
     programs: []
   }
+}
+
+/** Adds damage that needs a repair to a plan. It has its own random generator, so that the other seeds keep their runs. */
+export function withDamage (plan: Plan, random: Random): Plan {
+  // A repaired node could join either of two groups.
+  if (plan.meetAfterMs !== undefined || !random.chance(0.3)) return plan
+  const kind = random.pick(['stoppedRow', 'stoppedRow', 'runningRow', 'runningRow', 'olderCopy'] as const)
+  return { ...plan, every: { ...plan.every, [kind]: random.int(50, 200), verify: random.chance(0.6) ? random.int(100, 600) : Infinity } }
 }
 
 /** Draws the programs. They have their own random generator, so a new kind of program does not change the rest of a seed. */

@@ -1,11 +1,17 @@
 import { drain } from './drain.js'
 import { loseBlock } from './lost-block.js'
+import { byteString } from '../../../src/bytes.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import type { Life } from './life.js'
 import type { Loss } from './lost-block.js'
 import type { DiskPlan } from './plan.js'
 import type { Random } from '../random.js'
-import type { MemoryStoreOptions, OrderedStore, RecordedBatch } from '../../../src/storage/index.js'
+import type { ByteRange, MemoryStoreOptions, OrderedStore, RecordedBatch, StoreOp } from '../../../src/storage/index.js'
+
+export type StoredRow = [key: Uint8Array, value: Uint8Array]
+
+const EVERYTHING = { gte: Uint8Array.of(0), lt: Uint8Array.of(255) }
+const GROUPS = { gte: Buffer.from('g'), lt: Buffer.from('h') }
 
 export interface DiskWatcher {
   /** Called when a write has returned. A crash may still lose the batch if it was not synced. */
@@ -17,6 +23,8 @@ export class SimDisk {
   store: MemoryOrderedStore
   /** Until this time, writes are delayed. */
   stalledUntil = 0
+  /** Rows of state machines that were replaced or deleted. Only a disk that remembers has them. */
+  readonly overwritten: StoredRow[] = []
   private life: Life | undefined
   /** All batches that were written and not lost, in order. */
   private written: RecordedBatch[] = []
@@ -76,18 +84,38 @@ export class SimDisk {
   }
 
   /** Flips one bit in a value of a group. The store must not be open. */
-  async flipBit (): Promise<boolean> {
-    const rows: Array<[Uint8Array, Uint8Array]> = []
-    for await (const page of this.store.range({ gte: new TextEncoder().encode('g'), lt: new TextEncoder().encode('h') })) rows.push(...page)
-    const filled = rows.filter(([, value]) => value.length > 0)
+  flipBit (): boolean {
+    const filled = this.rows(GROUPS).filter(([, value]) => value.length > 0)
     if (filled.length === 0) return false
     const [key, value] = this.random.pick(filled)
     value[this.random.int(0, value.length - 1)] ^= 1 << this.random.int(0, 7)
-    const life = this.life
-    this.life = undefined
-    await this.store.batch([{ type: 'put', key, value }], { sync: true })
-    this.life = life
+    this.alter([{ type: 'put', key, value }])
     return true
+  }
+
+  /** Returns copies of the rows in a range. Do not call it from a promise reaction. */
+  rows (range: ByteRange = EVERYTHING): StoredRow[] {
+    const rows: StoredRow[] = []
+    void (async () => {
+      for await (const page of this.store.range(range)) rows.push(...page)
+    })()
+    drain()
+    return rows
+  }
+
+  /** Changes a store that is not open. */
+  alter (ops: readonly StoreOp[]): void {
+    const { life } = this
+    this.life = undefined
+    void this.store.batch(ops, { sync: true })
+    drain()
+    this.life = life
+  }
+
+  /** Replaces all rows of a store that is not open. */
+  replace (rows: readonly StoredRow[]): void {
+    this.wipe()
+    this.alter(rows.map(([key, value]) => ({ type: 'put', key, value })))
   }
 
   private get storeOptions (): MemoryStoreOptions {
@@ -95,11 +123,17 @@ export class SimDisk {
   }
 
   private land (batch: RecordedBatch): void {
-    if (this.remembers) this.written.push(batch)
+    if (!this.remembers) return
+    this.written.push(batch)
+    for (const { key } of batch.ops) {
+      const value = byteString(key).includes('\0data/') ? this.store.getNow(key) : undefined
+      if (value !== undefined) this.overwritten.push([key, value])
+    }
   }
 
   private fresh (): MemoryOrderedStore {
     this.written = []
+    this.overwritten.length = 0
     return new MemoryOrderedStore(this.storeOptions)
   }
 

@@ -51,7 +51,7 @@ export class SimNode {
   joinWith: JoinOptions | undefined
   /** Namespaces that the node joins at each start. */
   readonly wanted = new Map<string, NamespacePlan>()
-  /** Whether a bit of its disk was flipped or a block was lost. */
+  /** Whether a fault has damaged its disk. */
   damaged = false
   /** Namespaces whose log or vote was lost in a way that the node can detect. */
   forgets: ReadonlySet<string> = new Set()
@@ -64,7 +64,8 @@ export class SimNode {
     this.identity = identities[index]
     this.peer = this.identity.peerId.toString()
     this.machine = index
-    this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan.disk, world.plan.every.lostBlock !== Infinity, { landed: batch => { world.watch.landed(this, batch) } })
+    const remembers = (['lostBlock', 'stoppedRow', 'runningRow'] as const).some(kind => world.plan.every[kind] !== Infinity)
+    this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan.disk, remembers, { landed: batch => { world.watch.landed(this, batch) } })
     this.network = new SimNetwork(world, this)
     this.components = new SimComponents(world, this, this.identity)
   }

@@ -1,4 +1,3 @@
-import { drain } from './drain.js'
 import { Image, namespaceOf } from './image.js'
 import { CommittedLog, hex } from './oracle.js'
 import { LogReplay } from './replay.js'
@@ -44,11 +43,7 @@ export class Watch implements OracleWorld {
 
   /** Reloads the images of a node from its disk, because a crash may have lost data. Skips groups whose data cannot be read. */
   started (node: SimNode): void {
-    const rows: Array<[Uint8Array, Uint8Array]> = []
-    void (async () => {
-      for await (const page of node.disk.store.range({ gte: Uint8Array.of(0), lt: Uint8Array.of(255) })) rows.push(...page)
-    })()
-    drain()
+    const rows = node.disk.rows()
     for (const namespace of this.namespaces) {
       try {
         const image = this.imageOf(node, namespace)
@@ -104,6 +99,10 @@ export class Watch implements OracleWorld {
     }
     host.cluster.addEventListener('leader', look)
     host.cluster.addEventListener('state', look)
+    host.cluster.addEventListener('state', () => {
+      const { damage } = host.member
+      if (damage !== undefined && !node.damaged) this.fail('damage never spreads', `the disk of ${node.name} is intact, and it says: ${damage}`)
+    })
   }
 
   opened (node: SimNode, host: NamespaceHost): void {

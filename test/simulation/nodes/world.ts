@@ -2,7 +2,7 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms } from './plan.js'
+import { drawPlan, drawPrograms, withDamage } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
 import { judge } from './verdict.js'
@@ -44,6 +44,8 @@ const FORMATION_MS = 20_000
 /** How often a person looks for removed nodes, in ms. */
 const BRING_BACK_MS = 500
 const CLOSE_MS = 30_000
+/** Makes the seed of the damage differ from those of the plan and the programs. */
+const DAMAGE_SEED = 0x5bd1e995
 /** More events than this at one moment are treated as an endless loop. */
 const MAX_AT_ONCE = 100_000
 
@@ -68,7 +70,7 @@ export class World {
 
   constructor (readonly seed: number, protected readonly options: RunOptions = {}) {
     this.random = new Random(seed)
-    this.plan = { ...drawPlan(this.random), programs: drawPrograms(new Random(~seed)), ...options.plan }
+    this.plan = { ...withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), programs: drawPrograms(new Random(~seed)), ...options.plan }
     this.tracing = options.trace !== undefined
     const { nodes, clients, network, drift, namespaces } = this.plan
     this.mesh = new Mesh(this.scheduler, this.random.fork(), network, () => this.nodes)
@@ -205,6 +207,10 @@ export class World {
     }
     bring()
     this.until('all are members again after healing', RECOVERY_MS, () => this.formed())
+    if (this.nemesis.damage.isDone) {
+      this.await('the members are equal after damage', RECOVERY_MS, async () => { await this.nemesis.damage.whenEqual() })
+      this.until('a repaired node is a member again', RECOVERY_MS, () => this.formed())
+    }
     over = true
   }
 

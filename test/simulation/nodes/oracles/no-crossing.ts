@@ -12,7 +12,10 @@ import type { GroupFrame } from '../../../../src/wire/index.js'
 
 const text = new TextDecoder()
 
-/** Checks that a group accepts no entry, vote, term or member of another group, and that only its own removals make members leave. */
+/**
+ * Checks that a group accepts no entry, vote, term or member of another group. A member leaves only if its group removes it, or once to
+ * repair its damaged disk.
+ */
 export class NoCrossing extends NodeOracle {
   readonly name = 'nothing crosses between groups'
   /** The group in the plan for each cluster id. */
@@ -20,6 +23,8 @@ export class NoCrossing extends NodeOracle {
   /** The cluster id of the group in which each value was written. */
   private readonly values = new Map<string, string>()
   private readonly members = new Map<string, { readonly cluster: string, readonly member: string }>()
+  /** The nodes that have left for a repair, each with the namespace. */
+  private readonly repaired = new Set<string>()
   /** All configurations that any log of a group has contained, by index and term. */
   private readonly configurations = new Map<string, Map<string, { readonly index: number, readonly members: readonly string[] }>>()
 
@@ -28,7 +33,9 @@ export class NoCrossing extends NodeOracle {
     if (identity === undefined) {
       const left = this.members.get(key)
       this.members.delete(key)
-      if (left !== undefined && !this.wasRemoved(left)) this.fail(`${left.member} left ${namespace}, and nobody has removed it`)
+      if (left === undefined || this.wasRemoved(left)) return
+      if (!node.damaged || this.repaired.has(key)) this.fail(`${left.member} left ${namespace}, and nobody has removed it`)
+      this.repaired.add(key)
       return
     }
     const cluster = hex(identity.clusterId)

@@ -1,0 +1,163 @@
+import { damageRow, rowDamages } from './damaged-rows.js'
+import { RaftMeshError } from '../../../src/errors.js'
+import type { RowDamage } from './damaged-rows.js'
+import type { SimNode } from './sim-node.js'
+import type { World } from './world.js'
+import type { Random } from '../random.js'
+import type { KvMachine } from '../../../src/machine/index.js'
+import type { StoreOp } from '../../../src/storage/index.js'
+
+/** A key that no program reads. */
+const COLD_KEY = 'cold'
+/** Time limit for a moment in which an older copy of a disk is safe, and the interval of the checks. */
+const SAFE_WITHIN_MS = 400
+const LOOK_MS = 1
+const VERIFY_MS = 3_000
+
+/** The part of the nemesis that limits the loss of data. */
+export interface Losses {
+  /** Returns whether the groups survive the loss of one more disk now. */
+  readonly mayLose: () => boolean
+  /** Records the loss of a disk. */
+  readonly lost: () => void
+  readonly startLater: (node: SimNode) => void
+}
+
+/**
+ * Damage that no checksum of a single record shows: changed, missing and outdated rows, and an older copy of a whole disk. A member must
+ * find it and repair itself. Each fault strikes only where the product promises right answers, so all oracles stay in force.
+ */
+export class Damage {
+  /** Whether a disk has been damaged. Its member may find that at any later time. */
+  isDone = false
+
+  constructor (private readonly world: World, private readonly random: Random, private readonly losses: Losses) {}
+
+  /** Kills a node, and damages any row. The node must notice that before it answers anything. */
+  ofStopped (node: SimNode): void {
+    this.withRows(node, namespace => {
+      node.crash()
+      node.disk.alter(this.draw(node, namespace, this.random.pick(rowDamages)))
+      this.losses.startLater(node)
+    })
+  }
+
+  /**
+   * Damages a row below a running node. Until the next scrub, a read notices only a changed value. So other damage hits a row that only
+   * scrubs and snapshots read.
+   */
+  ofRunning (node: SimNode): void {
+    this.withRows(node, namespace => {
+      const damage = this.random.pick(rowDamages)
+      const ops = this.draw(node, namespace, damage, damage === 'value changed' ? this.random.pick(this.world.workload.keys) : COLD_KEY)
+      if (ops.length > 0) this.run(node.disk.store.batch(ops, { sync: true }))
+    })
+  }
+
+  /**
+   * Copies the disk of a node, and later starts the node from that copy. No member can know by itself that it has forgotten a vote or an
+   * entry. So the copy is used only if no term and no configuration has changed since, and all other members have the node's entries.
+   */
+  olderCopy (node: SimNode): void {
+    const { scheduler } = this.world
+    if (!this.losses.mayLose() || node.disk.store.failure !== undefined) return
+    const rows = node.disk.rows()
+    const epoch = epochOf(node)
+    const ageMs = this.random.int(20, 300)
+    const giveUpAt = scheduler.now + ageMs + SAFE_WITHIN_MS
+    const look = (): void => {
+      if (this.losses.mayLose() && epochOf(node) === epoch && this.othersHaveLogOf(node)) {
+        node.crash()
+        node.disk.replace(rows)
+        this.record(node, 'is an older copy')
+        this.losses.startLater(node)
+      } else if (scheduler.now < giveUpAt) scheduler.after(LOOK_MS, look)
+    }
+    scheduler.after(ageMs, look)
+  }
+
+  /** Has the members scrub their rows and compare them, as they do by themselves every few hours. */
+  verify (node: SimNode): void {
+    for (const { cluster } of node.hosts.values()) this.run(cluster.verify())
+  }
+
+  /** Resolves when all members of all groups have intact and equal states. */
+  async whenEqual (): Promise<void> {
+    const { nodes, plan } = this.world
+    for (const { name, founders } of plan.namespaces) {
+      for (;;) {
+        const node = nodes[this.random.pick(founders)]
+        const { life } = node
+        const verifying = node.hosts.get(name)?.cluster.verify({ timeout: VERIFY_MS })
+        // The node may still crash, because of an earlier write error.
+        const death = new Promise<undefined>(resolve => { life?.onDeath(() => { resolve(undefined) }) })
+        if (verifying !== undefined && (await Promise.race([unlessRefused(verifying), death]))?.ok === true) break
+        await this.world.sleep(50)
+      }
+    }
+  }
+
+  /** Brings rows to the disk, some in two versions, because a short run writes few by itself. Then calls `strike`, if a disk may be lost. */
+  private withRows (node: SimNode, strike: (namespace: string) => void): void {
+    if (node.hosts.size === 0 || !this.losses.mayLose()) return
+    const { life } = node
+    const { namespace, cluster, kv } = this.random.pick([...node.hosts.values()])
+    const machine = kv.state as KvMachine | undefined
+    const isRunning = (): boolean => node.life === life && kv.state === machine && node.disk.store.failure === undefined
+    const write = async (): Promise<boolean> => {
+      await cluster.set(COLD_KEY, this.world.workload.value())
+      await cluster.barrier()
+      // A flush is refused while a snapshot is installed.
+      return isRunning() && machine !== undefined && await machine.flush().then(() => true, () => false)
+    }
+    this.run((async () => {
+      if (!await write() || !await write()) return
+      // A crash must be an event of its own, because it drains the promise reactions.
+      this.world.scheduler.after(0, () => { if (isRunning() && this.losses.mayLose()) strike(namespace) })
+    })())
+  }
+
+  private run (call: Promise<unknown>): void {
+    unlessRefused(call).catch((error: Error) => { this.world.fail('a call ends as documented', String(error.stack)) })
+  }
+
+  private draw (node: SimNode, namespace: string, damage: RowDamage, key?: string): StoreOp[] {
+    const ops = damageRow(node.disk, { namespace, slot: this.world.watch.imageOf(node, namespace).slot, key }, damage, this.random)
+    if (ops.length > 0) this.record(node, `has a damaged row (${damage}): ${JSON.stringify(Buffer.from(ops[0].key).toString('latin1'))}`)
+    return ops
+  }
+
+  private record (node: SimNode, what: string): void {
+    this.world.trace(`the disk of ${node.name} ${what}`)
+    this.isDone = node.damaged = true
+    this.losses.lost()
+  }
+
+  private othersHaveLogOf (node: SimNode): boolean {
+    return [...node.hosts].every(([namespace, { group }]) => {
+      const own = group?.status()
+      return own !== undefined && this.world.nodes.every(other => {
+        const status = other.hosts.get(namespace)?.group?.status()
+        return status === undefined || (status.term === own.term && Math.min(status.commit, status.storedIndex) >= own.lastIndex)
+      })
+    })
+  }
+}
+
+/** Returns the incarnation, term, vote and configuration of a node in all its groups, as text. */
+function epochOf (node: SimNode): string {
+  return JSON.stringify([...node.hosts.values()].map(({ group }) => {
+    const status = group?.status()
+    return [status?.id, status?.term, status?.vote, status?.configurationIndex]
+  }))
+}
+
+/** Resolves with undefined if the call ends with a documented error, which is normal among faults. */
+async function unlessRefused<T> (call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if (error instanceof RaftMeshError) return undefined
+    throw error
+  }
+}
