@@ -1,3 +1,4 @@
+import { damage } from './damage.js'
 import { election } from './election.js'
 import { membership } from './membership.js'
 import type { Mutant } from './mutant.js'
@@ -16,6 +17,7 @@ export const areas: ReadonlyArray<{ readonly title: string, readonly mutants: re
   { title: 'Reads and quiet groups', mutants: reads },
   { title: 'Engine', mutants: engine },
   { title: 'Storage and state machine', mutants: storage },
+  { title: 'Damage', mutants: damage },
   { title: 'On top of the log', mutants: recipes },
   { title: 'Clients', mutants: clients },
   { title: 'Formation', mutants: formation }
