@@ -81,7 +81,7 @@ export class Nemesis {
       if (corrupt) {
         node.disk.wipe()
         node.damaged = false
-        node.forgets = new Set()
+        node.forgets = new Map()
       }
       this.startLater(node)
     })
@@ -147,7 +147,7 @@ export class Nemesis {
       case 'lostBlock': this.lose(node, () => {
         const loss = node.disk.loseBlock(world.watch.namespaces)
         if (loss === undefined) return
-        node.forgets = new Set(loss.forgets)
+        node.forgets = new Map(loss.forgets.map(namespace => [namespace, world.watch.imageOf(node, namespace).identity?.incarnation]))
         node.damaged = loss.forgets.length + loss.lacks.length > 0
         world.trace(`${node.name} has lost a block of its disk: ${loss.forgets.join(', ')} cannot go on, ${loss.lacks.join(', ')} may lack a snapshot`)
       }); break
@@ -215,7 +215,7 @@ export class Nemesis {
   private mayLose (): boolean { return this.losses === 0 && !this.isRemoving && this.members.length >= 3 && this.allSettled() }
 
   /** Returns whether a member may be removed. A member with damage looks healthy until it finds that. */
-  private mayRemove (): boolean { return this.losses === 0 || (!this.damage.isDone && this.allSettled()) }
+  private mayRemove (): boolean { return this.losses === 0 || (!this.members.some(node => node.damaged) && this.allSettled()) }
 
   /** Returns whether all nodes are members of all their groups, are running and have a leader. No group then depends on a single disk. */
   private allSettled (): boolean {

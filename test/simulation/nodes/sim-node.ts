@@ -10,6 +10,7 @@ import { TurnShare } from '../../../src/async/turn-share.js'
 import { JoinLimit } from '../../../src/service/peers/join-limit.js'
 import { PeerExchange } from '../../../src/service/peers/peer-exchange.js'
 import { PollLimit } from '../../../src/service/peers/poll-limit.js'
+import { Scrubs } from '../../../src/service/peers/scrubs.js'
 import { NamespaceHost } from '../../../src/service/member/namespace-host.js'
 import { encodePolicy, provisionalPolicy } from '../../../src/service/access/policy.js'
 import { resolveClientOptions, resolveJoinOptions } from '../../../src/service/api/options.js'
@@ -27,9 +28,10 @@ import { SimNetwork } from './sim-network.js'
 import { SimPort } from './sim-port.js'
 import type { Identity } from './sim-components.js'
 import type { EntryPoint } from '../../../src/formation/index.js'
-import type { NamespacePlan } from './plan.js'
+import type { NamespacePlan, Plan } from './plan.js'
 import type { World } from './world.js'
 import type { ClientOptions, JoinOptions } from '../../../src/service/api/api.js'
+import type { ScrubLimits } from '../../../src/service/peers/scrubs.js'
 import type { NodeContext } from '../../../src/service/peers/node-context.js'
 
 /** A computer with a disk and changing processes. Without namespaces, it is the computer of a client. */
@@ -53,8 +55,8 @@ export class SimNode {
   readonly wanted = new Map<string, NamespacePlan>()
   /** Whether a fault has damaged its disk. */
   damaged = false
-  /** Namespaces whose log or vote was lost in a way that the node can detect. */
-  forgets: ReadonlySet<string> = new Set()
+  /** The incarnations whose log or vote was lost in a way that the node can detect, by namespace. */
+  forgets: ReadonlyMap<string, string | undefined> = new Map()
   private context: NodeContext | undefined
   private engine: Engine | undefined
   private clients = new Set<Client>()
@@ -142,6 +144,7 @@ export class SimNode {
       openings: new TaskLimit(2),
       inquiries: new TaskLimit(2),
       memberChecks: new Rounds(clock, 9 * 60 * 60_000),
+      scrubs: new Scrubs(clock, scrubLimits(world.plan, isTight)),
       makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId)
     }
     engine?.start()
@@ -259,4 +262,11 @@ export class SimNode {
     this.context = undefined
     this.engine = undefined
   }
+}
+
+/** In runs that compare states, nodes also scrub often by themselves, and some serve before their first scrub as with a large store. */
+function scrubLimits ({ every }: Plan, isTight: boolean): ScrubLimits {
+  if (every.verify === Infinity) return {}
+  // Only a scrub before the start keeps a row that was damaged on a stopped node out of the answers.
+  return { intervalMs: 4 * every.verify, ...(isTight && every.stoppedRow === Infinity ? { openingBytes: 0 } : {}) }
 }
