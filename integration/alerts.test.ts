@@ -75,6 +75,11 @@ const machineWith = (onApply: () => Promise<void>) => (instance: string): JoinOp
   return { machine }
 }
 
+const machineWithDigest = (digestOf: (instance: string) => string) => (instance: string): JoinOptions => {
+  const machine = machineWith(async () => {})(instance).machine as StateMachine
+  return { machine: { ...machine, reset: async () => {}, digest: () => digestOf(instance) } }
+}
+
 const status = async (at: number, path: string): Promise<number> => (await fetch(`${targets[at].web.url}${path}`)).status
 
 /** The test of each rule, by its name. The last ones stop nodes. */
@@ -109,6 +114,18 @@ const situations: Record<string, () => Promise<void>> = {
     await healthy.set('key', 'value')
     await healthy.close()
     expect(await status(2, '/health')).toBe(503)
+  },
+
+  RaftDamage: async () => {
+    const [leader] = await form('/raft/disputed', machineWithDigest(instance => instance))
+    await leader.verify()
+    await expect.poll(alerts, wait).toEqual(['a', 'b', 'c'].map(instance => `RaftDamage /raft/disputed ${instance}`))
+  },
+
+  RaftRepaired: async () => {
+    const [leader] = await form('/raft/repaired', machineWithDigest(instance => instance === 'c' ? 'wrong' : 'right'))
+    await leader.verify()
+    await expect.poll(alerts, wait).toContain('RaftRepaired /raft/repaired c')
   },
 
   RaftTwoGroups: async () => {

@@ -25,6 +25,21 @@ groups:
           summary: '{{ $labels.namespace }} has failed on {{ $labels.instance }}'
           description: The log of the node has the cause. Remove the cause, and restart the node.
 
+      - alert: RaftDamage
+        expr: raft_damaged == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.namespace }} is damaged on {{ $labels.instance }}, and is not repaired'
+          description: '"raftmesh status" on that node says what the repair waits for. See docs/guide/damage.md.'
+
+      - alert: RaftRepaired
+        expr: increase(raft_repairs_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has repaired damaged data of {{ $labels.namespace }}'
+          description: Nothing is lost. Check the disk and the memory of that machine.
+
       - alert: RaftTwoGroups
         expr: max by (namespace) (raft_other_groups) > 0
         for: 1m

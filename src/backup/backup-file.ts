@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto'
+import { COMMAND_SET, commandSetOf } from '../command-set.js'
 import { BackupError, EncryptionKeyError } from '../errors.js'
 import { concat, copyOf, equalBytes, hex } from '../bytes.js'
 import { openAt, sealAt, SealError } from '../keys/index.js'
@@ -41,6 +42,8 @@ export interface BackupManifest {
   readonly time: number
   /** Rules about who may join, read and write. Absent if the group has none. */
   readonly policy?: string
+  /** The command set of the group, which decides what the snapshot may contain. Absent: 1. */
+  readonly commandSet?: number
 }
 
 export interface OpenedBackup {
@@ -153,6 +156,10 @@ function parseHeader (line: Uint8Array): BackupHeader {
 function parseManifest (bytes: Uint8Array): BackupManifest {
   const manifest = JSON.parse(new TextDecoder().decode(bytes)) as BackupManifest
   if (!Number.isSafeInteger(manifest.chunks) || manifest.chunks < 0 || manifest.chunks > MAX_CHUNKS) throw damaged('its manifest')
+  if (commandSetOf(manifest) > COMMAND_SET) {
+    throw new BackupError(`The backup is of a group with command set ${commandSetOf(manifest)}, and this version of raftmesh knows ` +
+      `${COMMAND_SET}: restore it with the version that made it`)
+  }
   return manifest
 }
 

@@ -141,6 +141,13 @@ export const commands = {
     summary: 'wait until the node of --data has caught up and the group can lose a voter, so that the next node may be redeployed',
     options: { ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000)' } }
   },
+  verify: {
+    positionals: ['NS'],
+    summary: 'have all members check their data and compare their states now; ends with 1 unless all agree',
+    options: {
+      ...rights, ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 600000)' }
+    }
+  },
   'cancel-merge': {
     positionals: ['NS', 'CLUSTER'],
     summary: 'stop waiting for another group of the same name to give way, once all of its nodes are lost',

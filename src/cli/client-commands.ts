@@ -38,7 +38,7 @@ export async function runClientCommand (parsed: Parsed, { signal, output }: { si
   }
 }
 
-const patient: ReadonlySet<string> = new Set(['lock', 'ready', 'leave'])
+const patient: ReadonlySet<string> = new Set(['lock', 'ready', 'leave', 'verify'])
 
 const handlers: Readonly<Record<ClientCommand, Handler>> = {
   set: setKey,
@@ -93,6 +93,7 @@ const handlers: Readonly<Record<ClientCommand, Handler>> = {
   'cancel-merge': async (client, parsed, context) => await (await import('./membership.js')).cancelMerge(client, parsed, context),
   ready: async (client, parsed, context) => await (await import('./membership.js')).waitUntilReady(client, parsed, context),
 
+  verify: async (client, parsed, context) => await (await import('./membership.js')).verifyMembers(client, parsed, context),
   status: async (client, _parsed, { signal, output, json }) => {
     const stats = await client.stats({ signal })
     output.out(json ? toJson(stats) : statusText(stats))
@@ -145,7 +146,7 @@ function membersText (
 function statusText (stats: ClusterStats): string {
   const {
     namespace, clusterId, state, term, leader, commitIndex, appliedIndex, firstIndex, lastIndex, logBytes, progress, provisional,
-    faultTolerance, needsDecision, otherGroups, pendingMerges = []
+    faultTolerance, needsDecision, otherGroups, pendingMerges = [], damage, dispute, commandSet, outdated
   } = stats
   const lines = [
     table([
@@ -156,7 +157,8 @@ function statusText (stats: ClusterStats): string {
       ['may fail', toleranceText(faultTolerance)],
       ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
       ['committed', String(commitIndex)],
-      ['applied', String(appliedIndex)]
+      ['applied', String(appliedIndex)],
+      ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
     ])
   ]
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
@@ -165,6 +167,8 @@ function statusText (stats: ClusterStats): string {
       `If all nodes of that group are lost for good: raftmesh cancel-merge ${namespace} ${other}`)
   }
   if (needsDecision !== undefined) lines.push('', `TO DECIDE: ${needsDecision}`)
+  for (const trouble of [damage, dispute]) if (trouble !== undefined) lines.push('', `DAMAGE: ${trouble}`)
+  if (outdated !== undefined) lines.push('', `New features wait until these members run a newer version: ${outdated.join(', ')}`)
   const followers = progress.filter(({ peer }) => peer !== leader)
   if (followers.length > 0) {
     lines.push('',

@@ -1,6 +1,6 @@
 import { systemClock } from '../async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
-import { escapeLine, toJson } from './output.js'
+import { escapeLine, table, toJson } from './output.js'
 import { READY_MS } from './reach.js'
 import type { Client, MemberChangeOptions } from '../service/api/api.js'
 import type { Parsed } from './args.js'
@@ -58,6 +58,16 @@ export async function leaveGroup (client: Client, parsed: Parsed, { signal, outp
     ? toJson({ left: client.namespace, node })
     : `${node} has left ${client.namespace}: once that node is stopped, its data may be deleted`)
   return 0
+}
+
+export async function verifyMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+  if (!json) output.err(`raftmesh: all members of ${client.namespace} read their data now, at up to 16 MiB a second`)
+  const verification = await client.verify({ signal, timeout: parsed.number('timeout') })
+  const { index, ok, members } = verification
+  const rows = members.map(({ peer, result, digest = '' }) => [peer, result, digest.slice(0, 16)])
+  const summary = ok ? `no member differs at log index ${index}` : 'not all members agree: "raftmesh status" on each says more'
+  output.out(json ? toJson(verification) : `${table([['PEER', 'RESULT', 'DIGEST'], ...rows])}\n${summary}`)
+  return ok ? 0 : 1
 }
 
 export async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {

@@ -52,6 +52,7 @@ export const startOptions = withEnvironment({
   'snapshot-threshold': { type: 'string', value: 'N', help: 'new log entries that make a snapshot worthwhile (default 8192)' },
   'snapshot-trailing': { type: 'string', value: 'N', help: 'log entries to keep behind a snapshot (default 10240)' },
   'snapshot-retain': { type: 'string', value: 'N', help: 'number of snapshots to keep (default 3)' },
+  'no-repair': { type: 'boolean', help: 'let a namespace fail if its data is damaged, and do not get it again from the other members' },
   leave: { type: 'boolean', help: 'leave the groups for good when stopped: for machines whose disk does not come back' },
   ...keyFile,
   'token-file': {

@@ -1,4 +1,4 @@
-import { resolveJoinOptions } from '../service/api/options.js'
+import { KEEP_FAILED, resolveJoinOptions } from '../service/api/options.js'
 import { isLoopback, parseAddresses } from '../service/peers/addresses.js'
 import { splitWarning } from '../service/member/split-warning.js'
 import { checkNamespace } from '../service/api/validate.js'
@@ -61,7 +61,7 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   })
   // At the same time, because a new node may wait some seconds for the peers of each.
   await Promise.all(namespaces.map(async namespace => {
-    const cluster = await node.join(namespace, options)
+    const cluster = await node.join(namespace, namespaces.length > 1 ? { ...options, [KEEP_FAILED as symbol]: true } : options)
     report(cluster, tell)
     onClusterFailure(cluster, error => {
       failed = true
@@ -108,6 +108,7 @@ export function joinOptions (parsed: Parsed): JoinOptions {
     replaceAfter: parsed.number('replace-after'),
     removeAfter: parsed.number('remove-after'),
     clusterId: parsed.text('cluster'),
+    repair: !parsed.flag('no-repair'),
     bootstrap: {
       mode: mode as BootstrapOptions['mode'],
       timeout: parsed.number('bootstrap-timeout'),

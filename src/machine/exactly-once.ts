@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { InvalidArgumentError } from '../errors.js'
 import { CodecError, copyOf, Reader, Writer } from '../storage/index.js'
 import { startReading } from './start-reading.js'
@@ -86,8 +87,8 @@ const MAX_ANSWER_BYTES = 1 << 20
  * before its holder does. The holder would then get that result for a command that was never run. The secret is not hidden from members,
  * because they have the log.
  *
- * Pass this object to `join` instead of the machine, and send commands with {@link once}. The machine must not have durable state of its
- * own (`appliedIndex`), because that state and the sessions would not reach the disk together.
+ * Pass this object to `join` instead of the machine, and send commands with `openCommandSession`. The machine must not have durable state
+ * of its own (`appliedIndex`), because that state and the sessions would not reach the disk together.
  *
  * Memory grows with the number of sessions and unconfirmed results, up to the limits in `options`.
  */
@@ -98,6 +99,8 @@ export class ExactlyOnce implements StateMachine {
   readonly #limits: Required<ExactlyOnceOptions>
   /** Undefined if the machine has no `reset`. Its host takes that as a sign that a removed member cannot return with this machine. */
   readonly reset?: (() => Promise<void>) | undefined
+  /** Covers the sessions, too. Undefined if the machine has no `digest`. */
+  readonly digest?: (() => Promise<Uint8Array>) | undefined
 
   constructor (machine: StateMachine, { sessions = 10_000, answers = 256 }: ExactlyOnceOptions = {}) {
     if (machine.appliedIndex !== undefined) {
@@ -116,6 +119,13 @@ export class ExactlyOnce implements StateMachine {
       this.reset = async () => {
         await machine.reset?.()
         this.#sessions.clear()
+      }
+    }
+    if (machine.digest !== undefined) {
+      this.digest = async () => {
+        const hash = createHash('sha256').update(await machine.digest?.() ?? '')
+        for (const [id, session] of this.#sessions) hash.update(writeSession(id, session))
+        return new Uint8Array(hash.digest())
       }
     }
   }

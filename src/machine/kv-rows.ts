@@ -1,9 +1,8 @@
 import { crc32 } from 'node:zlib'
 import {
-  byteString, CodecError, concat, machinePrefix, prefixEnd, Reader, readU32, seal, unseal, Writer, writeU32, writeU64
+  CodecError, concat, decodeStored, machinePrefix, prefixEnd, Reader, readU32, seal, unseal, Writer, writeU32, writeU64
 } from '../storage/index.js'
 import { allocateShared } from '../bytes.js'
-import { decodeStored } from '../storage/damage.js'
 import type { ByteRange } from '../storage/index.js'
 import type { KvRow, RecordTable } from './kv-types.js'
 import type { TallyValue } from './tally.js'
@@ -45,7 +44,7 @@ const asStored: OpenRecord = stored => stored
 
 /** @throws StoreCorruptError */
 export function decodeRow (namespace: string, key: Uint8Array, stored: Uint8Array, open = asStored): KvRow {
-  return decodeStored(namespace, () => `the value of key ${JSON.stringify(byteString(key))}`, () => {
+  return decodeStored(namespace, 'a row', () => {
     const sealed = open(stored)
     const isTimed = sealed[0] === TIMED_ROW
     const body = new Reader(unseal(isTimed ? TIMED_ROW : ROW, key, sealed))

@@ -1,4 +1,4 @@
-import { allocateShared, byteString, equalBytes } from '../bytes.js'
+import { allocateShared, equalBytes } from '../bytes.js'
 import { corruptError, decodeStored } from '../storage/damage.js'
 import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../storage/index.js'
 import { changeSize, decodeChanges } from './kv-change.js'
@@ -226,7 +226,7 @@ export class KvTables {
         else if (keysOnly === true) cells.push({ name, cell: keyOnlyCell(table, key) })
         else {
           const cell = this.decode(table, key, at, stored)
-          if (probe === true) this.#checkFound(key, at, stored, await this.#store.get(at, { snapshot }))
+          if (probe === true) this.#checkFound(at, stored, await this.#store.get(at, { snapshot }))
           cells.push({ name, cell: withoutValues === true ? cellWithoutValue(cell) : cell })
         }
       }
@@ -235,11 +235,11 @@ export class KvTables {
     yield pending.slice(next).filter(({ cell }) => !isDeleted(cell))
   }
 
-  #checkFound (key: Uint8Array, at: Uint8Array, scanned: Uint8Array, found: Uint8Array | undefined): void {
+  #checkFound (at: Uint8Array, scanned: Uint8Array, found: Uint8Array | undefined): void {
     const open = (stored: Uint8Array): Uint8Array => decodeStored(this.#namespace, 'a row', () => this.#vault.open(at, stored))
     // Without a snapshot, the row may have been encrypted with a new key in between.
     if (found !== undefined && (equalBytes(found, scanned) || equalBytes(open(found), open(scanned)))) return
-    throw corruptError(this.#namespace, `the key ${JSON.stringify(byteString(key))} is found by a scan, but not by a read`)
+    throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
   }
 
   /**

@@ -1,4 +1,4 @@
-import { byteString } from '../bytes.js'
+
 import { corruptError } from '../storage/damage.js'
 import { Tally } from './tally.js'
 import type { Frame } from './history.js'
@@ -32,7 +32,7 @@ export class StateCheck {
   cells (cells: readonly NamedCell[]): void {
     for (const named of cells) {
       if (this.#last?.cell.table === named.cell.table && named.name <= this.#last.name) {
-        throw corruptError(this.namespace, `the key ${JSON.stringify(byteString(named.cell.key))} is out of order`)
+        throw corruptError(this.namespace, 'its rows are out of order')
       }
       this.#last = named
       this.found.add(named.cell)

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import { hex } from '../bytes.js'
-import { ConflictError, UnavailableError } from '../errors.js'
+import { ConflictError, StoreCorruptError, UnavailableError } from '../errors.js'
 import { storedAddresses } from '../service/peers/address-book.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
@@ -58,7 +58,10 @@ export interface Recovered {
  */
 export async function recoverGroup (options: RecoverOptions): Promise<Recovered | undefined> {
   const { dataDir, namespace, keys, confirm, signal } = options
-  const facts = await inspectForRecovery(options)
+  const facts = await inspectForRecovery(options).catch((error: unknown) => {
+    if (!(error instanceof StoreCorruptError)) throw error
+    throw new StoreCorruptError(`${error.message}. Recover the group on another node, or restore a backup`, { cause: error })
+  })
   if (!await confirm(facts)) return undefined
   signal?.throwIfAborted()
   const copy = `${dataDir.replace(/\/+$/, '')}.before-recovery-${new Date().toISOString().replaceAll(':', '-')}`
@@ -101,6 +104,8 @@ async function inspectForRecovery ({ dataDir, namespace, keys, signal }: Recover
       throw new ConflictError(`${namespace} is not lost: with this node, ${count} of its ${voters.length} voters are there. ` +
         'Start this node, and the group goes on')
     }
+    // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
+    if (group.isKv) await highestRevision(store, group)
     const last = await lastEntry(group)
     return { clusterId, voters, reached, lastIndex: last.index, lastWrite: new Date(last.time) }
   } finally {

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { hex } from '../bytes.js'
+import { COMMAND_SET } from '../command-set.js'
 import { factsOfSuccessor } from '../formation/index.js'
 import { encodeKvCommand } from '../machine/index.js'
 import { encodeConfiguration, makeConfiguration } from '../raft/configuration.js'
@@ -28,7 +29,8 @@ export function newIdentity (): GroupIdentity {
 
 /**
  * Returns the first configuration of a successor: this node is its only member. The rules about who may join, read and write stay. With
- * `replaces`, the members of that group join the successor as soon as they meet it.
+ * `replaces`, the members of that group join the successor as soon as they meet it. It has this version's command set, which covers
+ * everything that the state may contain.
  */
 export function firstConfiguration (
   peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array
@@ -43,7 +45,7 @@ export function firstConfiguration (
     ...(admission === undefined ? {} : { admission }),
     ...(replaces === undefined ? {} : { merge: factsOfSuccessor(merge, hex(replaces)) })
   })
-  return { ...makeConfiguration([memberId(peer, incarnation)]), policy: next }
+  return { ...makeConfiguration([memberId(peer, incarnation)]), policy: next, commandSet: COMMAND_SET }
 }
 
 type Position = Pick<Entry, 'index' | 'term' | 'time'>

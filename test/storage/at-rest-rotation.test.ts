@@ -157,7 +157,7 @@ describe('a new key', () => {
     expect(group.atRest.needs).toEqual([idOf(NEW)])
     await group.close()
     // The scrub has read the rows before it with the new key.
-    await expect(open(on, ring(NEW))).rejects.toThrow(/"k7" cannot be read/)
+    await expect(open(on, ring(NEW))).rejects.toThrow(/a row cannot be read/)
   })
 })
 

@@ -14,11 +14,11 @@ export interface MigrationProgress {
    */
   readonly step: 'copy' | 'switch' | 'clear' | 'state' | 'log' | 'leases' | 'finish'
   /** Absent for the steps of the directory. */
-  readonly namespace?: string
+  readonly namespace?: string | undefined
   /** Work that this step has done: bytes for `copy` and `state`, entries for `log`, leases for `leases`, and otherwise 0. */
   readonly done: number
   /** Work of the whole step, if it is known. */
-  readonly total?: number
+  readonly total?: number | undefined
 }
 
 /** Reports progress. It throws if the migration was aborted. */

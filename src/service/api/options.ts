@@ -43,6 +43,7 @@ export interface ResolvedJoinOptions {
   readonly removeMs: number
   readonly leaseReads: boolean
   readonly repair: boolean
+  readonly keepsFailed?: boolean
   readonly keys?: KeyRing
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
@@ -63,6 +64,12 @@ export interface ResolvedClientOptions {
 export const defaultLimits: Readonly<Required<LimitOptions>> = {
   key: 4_096, value: 1 << 20, command: 4 << 20, batch: 10_000, uncommitted: 64 << 20, append: 1 << 20
 }
+
+/**
+ * An option of `join` for `raftmesh start`. If the namespace is damaged beyond repair, `join` resolves with a handle that has failed. So the
+ * node goes on with its other namespaces, and its status and metrics show this one.
+ */
+export const KEEP_FAILED = Symbol('keep failed')
 
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'replaceAfter',
@@ -104,6 +111,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
       : checkNumber(options.removeAfter, DAY, 'removeAfter', { min: 1_000, max: 365 * DAY }),
     leaseReads,
     repair: checkBoolean(options.repair, true, 'repair'),
+    ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),

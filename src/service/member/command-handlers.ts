@@ -60,6 +60,7 @@ export async function serve (
 export async function handleRequest (host: RequestHost | undefined, request: Omit<Request, 'id'>, from: RequestSender): Promise<Answer> {
   if (host === undefined) throw new UnknownNamespaceError(`This node does not host ${request.namespace.slice(0, 255)}: ask another`)
   const { member, membership } = host
+  if (!membership.isReady && member.damage !== undefined) throw new UnavailableError(member.damage)
   // Requests can arrive while `join` still loads the namespace.
   if (!membership.isReady) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
   const sender = judge(host, request, from)

@@ -37,7 +37,7 @@ export function outdatedError (feature: string, namespace: string, peers: readon
  * It is needed only while the group's command set is older than this version's.
  */
 export class CommandSets {
-  /** The sets that members have told. They stay true for an incarnation, because older versions cannot open its data directory. */
+  /** The sets that members have told. A member that goes back to an older version afterwards stops when the set is required. */
   readonly #known = new Map<MemberId, number>()
   readonly #repeater: Repeater
   readonly #backoff: Backoff

@@ -182,7 +182,11 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     }, options.signal)
     // A close waits for this, and then closes what was opened.
     this.#running = loading.then(() => {}, () => {})
-    const storage = await loading
+    const storage = await loading.catch((error: unknown) => {
+      if (!(error instanceof StoreCorruptError) || this.options.keepsFailed !== true) throw error
+      this.#fail(error)
+    })
+    if (storage === undefined) return
     this.member.checkOpen()
     if ('damage' in storage) {
       this.#run(async () => { await this.#repair(storage) })

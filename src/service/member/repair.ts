@@ -25,7 +25,7 @@ export interface RepairFacts {
   readonly now: number
 }
 
-/** The `reason` of data that a repair has set aside. It has no details, because those may name keys, and it is not encrypted. */
+/** The `reason` of data that a repair has set aside. */
 export const DAMAGE_REASON = 'its data was damaged'
 
 /** Maximum number of repairs in a day. It must not be above the number of memberships whose data is kept, because these are counted. */

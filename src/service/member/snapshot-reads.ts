@@ -1,6 +1,6 @@
 import { hex } from '../../bytes.js'
 import { timeLimit } from '../../async/signals.js'
-import { BusyError, UnavailableError } from '../../errors.js'
+import { BusyError, StoreCorruptError, UnavailableError } from '../../errors.js'
 import { RareMap } from '../../rare-collections.js'
 import type { MemberOperations } from './member-operations.js'
 import type { MemberState } from './member-state.js'
@@ -64,7 +64,13 @@ export class SnapshotReads {
     const held = this.#held.get(id)
     if (held === undefined) throw new UnavailableError(`This member no longer keeps snapshot ${id}: begin the backup again`)
     this.#keep(held)
-    for await (const { data } of (this.init.storage() as GroupStorage).chunks(held.manifest, position)) return data
+    const { group } = this.init.member
+    try {
+      for await (const { data } of (this.init.storage() as GroupStorage).chunks(held.manifest, position)) return data
+    } catch (error) {
+      if (error instanceof StoreCorruptError) group?.stopDamaged(error)
+      throw error
+    }
     throw new UnavailableError(`Snapshot ${id} has no chunk ${position}`)
   }
 
@@ -84,6 +90,6 @@ export class SnapshotReads {
 }
 
 function describe ({ id, chunks, bytes, storedBytes, digest, meta }: SnapshotManifest): BackupManifest {
-  const { index, term, time, configuration: { policy } } = meta
-  return { id, chunks, bytes, storedBytes, digest: hex(digest), index, term, time, ...(policy === undefined ? {} : { policy }) }
+  const { index, term, time, configuration: { policy, commandSet } } = meta
+  return { id, chunks, bytes, storedBytes, digest: hex(digest), index, term, time, policy, commandSet }
 }
