@@ -7,8 +7,10 @@ import { programPath } from '../examples/support/program.js'
 import { parseCommand } from '../src/cli/args.js'
 import { runClientCommand } from '../src/cli/client-commands.js'
 import { serveHttp } from '../src/gateway/index.js'
-import { createNode, GroupFailedError, StorePoisonedError } from '../src/index.js'
+import { createNode, GroupFailedError, openNodeStore, StorePoisonedError } from '../src/index.js'
 import { encodeKvCommand } from '../src/machine/kv-command.js'
+import { KvKeys } from '../src/machine/kv-rows.js'
+import { deleteRange, prefixRange } from '../src/storage/index.js'
 import { diskFaultsMissing, leaveRoom } from './faults/disk.js'
 import type { ChildProcess } from 'node:child_process'
 import type { Parsed } from '../src/cli/args.js'
@@ -136,5 +138,21 @@ describe('raftmesh start', () => {
     await expect.poll(async () => (await fetch(`${url}/v1/kv/key?ns=/raft/well`, { method: 'PUT', body: 'value' })).ok, wait).toBe(true)
     expect(await statusOf(url, '/health', '/ready')).toEqual([200, 503])
     expect(await (await fetch(`${url}/metrics`)).text()).toContain('raft_failed{namespace="/raft/spoilt"} 1\n')
+  })
+
+  it('goes on with the other namespaces when one is damaged beyond repair', async () => {
+    {
+      await using node = await createNode({ dataDir })
+      await (await node.join('/raft/damaged', alone)).set('key', 'value')
+    }
+    {
+      await using node = await openNodeStore(dataDir)
+      await deleteRange(node.store, prefixRange(new KvKeys('/raft/damaged').table(1, 'row')), { sync: true })
+    }
+    const { url, output } = start('/raft/damaged', '/raft/well')
+    await expect.poll(output, wait).toMatch(/\/raft\/damaged: failed: .* is damaged: .* only voter/)
+    await expect.poll(async () => await command('verify', '/raft/well'), wait).toMatch(/equal +[0-9a-f]{16}\nno member differs/)
+    expect(await statusOf(await url(), '/health', '/ready')).toEqual([200, 503])
+    expect(await (await fetch(`${await url()}/metrics`)).text()).toContain('raft_damaged{namespace="/raft/damaged"} 1\n')
   })
 })

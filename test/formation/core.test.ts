@@ -31,6 +31,11 @@ function expectFounders (world: World, founders: string[]): void {
 // These tests run thousands of simulations, which can take long on a busy machine.
 const options = { timeout: 120_000 * SOAK }
 
+it.each([[[3, 3, 3], 3], [[3, 2, 3], 2], [[2, 3, undefined], undefined], [[undefined, 2, 2], undefined]])('founders that know the command sets %j all begin with %j', (known, common) => {
+  const world = settle({ seed: 1, nodes: expecting(3, 0, 0, 0).map((plan, i) => ({ ...plan, commandSet: known[i] })) })
+  expect(PEERS.slice(0, 3).map(peer => (world.outcome(peer) as { commandSet?: number }).commandSet)).toEqual([common, common, common])
+})
+
 describe('formation: auto', options, () => {
   it('founds one group of all nodes that start at the same time, directly after the threshold', () => {
     for (let seed = 1; seed <= 15 * SOAK; seed++) {

@@ -24,6 +24,7 @@ export interface GroupShape {
   committedConfigurationIndex?: number
   leader?: string
   policy?: string
+  commandSet?: number
 }
 
 export function statusOf (shape: GroupShape): RaftStatus {
@@ -31,7 +32,7 @@ export function statusOf (shape: GroupShape): RaftStatus {
   const { voters, learners = [], outgoing = [] } = shape
   const id = voters[0]
   const members = [...new Set([...voters, ...outgoing, ...learners])]
-  const configuration = { voters, outgoing, learners, learnersNext: [], ...(shape.policy === undefined ? {} : { policy: shape.policy }) }
+  const configuration = { voters, outgoing, learners, learnersNext: [], ...(shape.policy === undefined ? {} : { policy: shape.policy }), commandSet: shape.commandSet }
   return {
     id,
     role: shape.role ?? 'leader',

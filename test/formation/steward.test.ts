@@ -56,6 +56,22 @@ describe('Steward', () => {
     expect(group.changes).toEqual([['add-learner C.1']])
   })
 
+  it('refuses a node that is too old for the command set, also if that was required while the node waited', async () => {
+    steward.setLeading(true)
+    group.shape = { ...group.shape, pending: true }
+    const giveUp = new AbortController()
+    const waiting = steward.join(claim('C', '1'), { signal: giveUp.signal })
+    await clock.advance(1_000)
+    group.shape = { ...group.shape, pending: false, commandSet: 2 }
+    await clock.advance(5_000)
+    giveUp.abort(new Error('given up'))
+    await expect(waiting).rejects.toThrow('given up')
+    await expect(steward.join(claim('C', '1'))).rejects.toThrow(/knows command set 1, and the group requires 2\. Upgrade that node/)
+    expect(group.changes).toEqual([])
+    await steward.join({ ...claim('C', '1'), commandSet: 2 })
+    expect(group.changes).toEqual([['add-learner C.1']])
+  })
+
   it('does not add a member again that was removed directly after its addition', async () => {
     steward.setLeading(true)
     const changeMembers = group.changeMembers.bind(group)

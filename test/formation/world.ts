@@ -26,6 +26,7 @@ export interface NodePlan {
   readonly expect?: number
   readonly founders?: readonly string[]
   readonly maxFounders?: number
+  readonly commandSet?: number
   /** Peers whose addresses the node knows at the start. It finds other peers only through them. By default, all nodes find each other. */
   readonly entries?: readonly string[]
   /** If true, the node does not have the namespace. It only tells peers which other peers have asked. */
@@ -151,10 +152,10 @@ export class World {
     node.up = true
     if (node.plan.hub === true) return
     const timings = timingsOf(this.#timeout)
-    const { policy, expect, founders, maxFounders } = node.plan
+    const { policy, expect, founders, maxFounders, commandSet } = node.plan
     const entries = (node.plan.entries ?? []).map(entry => ({ address: `/at/${entry}`, peer: entry, tried: true }))
     const options: CoreOptions = {
-      namespace: NAMESPACE, self: peer, record: node.disk, policy, expect, founders, maxFounders, timeout: this.#timeout, threshold: this.options.threshold ?? 0.8, ...timings,
+      namespace: NAMESPACE, self: peer, record: node.disk, policy, expect, founders, maxFounders, commandSet, timeout: this.#timeout, threshold: this.options.threshold ?? 0.8, ...timings,
       entries: () => entries, random: this.random, load: () => 1
     }
     node.core = new FormationCore(options, this.now)
