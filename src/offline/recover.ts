@@ -1,8 +1,7 @@
-import { constants } from 'node:fs'
-import { cp } from 'node:fs/promises'
 import { hex } from '../bytes.js'
 import { ConflictError, StoreCorruptError, UnavailableError } from '../errors.js'
 import { storedAddresses } from '../service/peers/address-book.js'
+import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { highestRevision, openStoredGroup, storedEntries } from './stored-group.js'
@@ -65,8 +64,7 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
   if (!await confirm(facts)) return undefined
   signal?.throwIfAborted()
   const copy = `${dataDir.replace(/\/+$/, '')}.before-recovery-${new Date().toISOString().replaceAll(':', '-')}`
-  // Nobody has the database open now. Where the file system can, the copy shares the disk space of the original.
-  await cp(dataDir, copy, { recursive: true, mode: constants.COPYFILE_FICLONE, filter: path => !path.endsWith('.sock') })
+  await copyDataDirectory(dataDir, copy)
   await using store = await openExistingStore(dataDir)
   const group = await openStoredGroup(store, namespace, keys)
   try {

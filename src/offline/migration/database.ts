@@ -2,6 +2,7 @@ import { Level } from 'level'
 import { inUseError, lockDirectory } from '../../storage/directory-lock.js'
 import { diskError, levelCode } from '../../storage/disk-errors.js'
 import { LevelOrderedStore } from '../../storage/index.js'
+import { DamagedRows } from '../../storage/level-files/damaged-rows.js'
 import type { OrderedStore } from '../../storage/index.js'
 
 /** The LevelDB database of a data directory, without its journal. */
@@ -14,13 +15,15 @@ export interface Database extends AsyncDisposable { readonly store: OrderedStore
  */
 export async function openDatabase (path: string, { createIfMissing = false } = {}): Promise<Database> {
   const lock = await lockDirectory(path)
-  const level = new Level<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view', createIfMissing })
   try {
+    // Before the Level is created, because it begins to open by itself.
+    const damage = await DamagedRows.open(path)
+    const level = new Level<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view', createIfMissing })
     await level.open()
+    const store = new LevelOrderedStore(level, damage)
+    return { store, [Symbol.asyncDispose]: async () => { await store.close().finally(lock.release) } }
   } catch (error) {
     await lock.release()
     throw levelCode(error) === 'LEVEL_LOCKED' ? inUseError(path, error) : diskError(path, error)
   }
-  const store = new LevelOrderedStore(level)
-  return { store, [Symbol.asyncDispose]: async () => { await store.close().finally(lock.release) } }
 }
