@@ -78,7 +78,7 @@ const pure = {
 }
 
 export default defineConfig({
-  ignorePatterns: ['dist/**', '**/pb/*.ts', 'coverage/**'],
+  ignorePatterns: ['api/**', 'dist/**', '**/pb/*.ts', 'coverage/**'],
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   plugins: ['typescript'],
   // ESLint's own code, for the rules that oxlint does not have itself.

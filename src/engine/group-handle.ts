@@ -44,7 +44,8 @@ export class Handle implements GroupHandle {
 
   async changeMembers (changes: readonly MemberChange[], options: ConfigurationOptions = {}): Promise<number> {
     const { signal, expectedIndex, policy, commandSet } = options
-    const index = await this.#append(core => core.changeMembers(changes, this.#host.clock.wall(), expectedIndex, policy, commandSet), signal)
+    const { clock } = this.#host
+    const index = await this.#append(core => core.changeMembers(changes, clock.wall(), expectedIndex, policy, commandSet), signal)
     return await raceSignal(this.#whenSettled(index), signal)
   }
 

@@ -369,7 +369,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   // Damage.
 
   /**
-   * Checks the state as it is at the call, while later commands are applied. Returns its digest, or undefined if `pace` has ended the scrub.
+   * Checks the state as it is at the call, while later commands are applied. Returns its digest, or undefined if `pace` has ended it.
    *
    * @throws StoreCorruptError
    */

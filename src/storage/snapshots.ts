@@ -43,6 +43,8 @@ export class Snapshots {
   #saving = false
   /** Ids of snapshots that are being read, with the number of their readers. */
   readonly #held = new RareMap<string, number>()
+  /** Snapshots that the batch of an installation deletes. Their chunks may be gone before that batch is reported as durable. */
+  #replaced: readonly SnapshotManifest[] | undefined
 
   private constructor (store: OrderedStore, keys: GroupKeys, namespace: string, vault: Vault, options: SnapshotOptions) {
     this.#vault = vault
@@ -189,8 +191,9 @@ export class Snapshots {
       ops.push({ type: 'del', key: this.#keys.manifest(old.meta.index, old.id) })
       for (let seq = 0; seq < old.chunks; seq++) ops.push({ type: 'del', key: this.#keys.chunk(old.id, seq) })
     }
+    this.#replaced = dropped
     return () => {
-      this.#staged = undefined
+      this.#staged = this.#replaced = undefined
       this.#complete = this.#complete.filter(({ id }) => !dropped.some(old => old.id === id))
       this.#insert(manifest)
     }
@@ -256,7 +259,8 @@ export class Snapshots {
   async #chunk (manifest: SnapshotManifest, seq: number): Promise<SnapshotChunk> {
     const key = this.#keys.chunk(manifest.id, seq)
     const stored = await this.#store.get(key)
-    if (!this.#has(manifest.id) && this.#staged?.manifest.id !== manifest.id) {
+    const isReplaced = stored === undefined && this.#replaced?.some(({ id }) => id === manifest.id) === true
+    if (isReplaced || (!this.#has(manifest.id) && this.#staged?.manifest.id !== manifest.id)) {
       throw new UnavailableError(
         `Snapshot ${manifest.id} of ${this.#namespace} was removed while it was being read: begin again with the newest one`)
     }

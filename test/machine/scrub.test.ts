@@ -119,7 +119,7 @@ describe('a scrub', () => {
 
   it('gives data of an older format a tally, although commands run meanwhile', async () => {
     const { store } = await filled()
-    const { contents: _contents, ...meta } = decodeMeta(NAMESPACE, store.getNow(keys.meta) as Uint8Array)
+    const meta = { ...decodeMeta(NAMESPACE, store.getNow(keys.meta) as Uint8Array), contents: undefined }
     await store.batch([{ type: 'put', key: keys.meta, value: encodeMeta(meta) }], { sync: true })
     const machine = await open(store, { openingScrub: noAllowance })
     await run(machine, kvDelete('a'))

@@ -64,11 +64,11 @@ describe('a member', () => {
       stopDamaged: ({ message }) => { events.push(message) }
     }
     const scrubber = new Scrubber({
-      group: group as GroupHandle, machine, scrubs,
+      group: group as GroupHandle, machine,
       storage: { snapshots: () => [] } as never,
       peers: {} as never,
       member: { leading },
-      node: { clock },
+      node: { clock, scrubs },
       log: Object.assign(() => {}, { error: (_format: string, why: unknown) => { events.push(String(why)) } })
     })
     return { clock, events, loseRow, scrubber }

@@ -147,6 +147,20 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     await bytesOf(third.openSnapshot(manifest))
   })
 
+  it('does not take a snapshot for damaged that an installation has just deleted', async () => {
+    const on = await create()
+    const storage = await group(on)
+    const { manifest, chunks } = await donor(noise(10))
+    const old = await storage.saveSnapshot(manifest.meta, stream('old'), { retain: 1 })
+    const staging = await storage.stage(manifest)
+    await staging.write(chunks[0])
+    await staging.finish()
+    const ops: StoreOp[] = []
+    storage.promoteStaged(ops, manifest)
+    await on.batch(ops, { sync: true })
+    await expect(bytesOf(storage.openSnapshot(old))).rejects.toThrow('was removed while it was being read')
+  })
+
   it('refuses an invalid chunk, and keeps the earlier ones', async () => {
     const on = await create()
     const storage = await group(on)

@@ -66,8 +66,8 @@ export const defaultLimits: Readonly<Required<LimitOptions>> = {
 }
 
 /**
- * An option of `join` for `raftmesh start`. If the namespace is damaged beyond repair, `join` resolves with a handle that has failed. So the
- * node goes on with its other namespaces, and its status and metrics show this one.
+ * An option of `join` for `raftmesh start`. If the namespace is damaged beyond repair, `join` resolves with a handle that has failed. So
+ * the node goes on with its other namespaces, and its status and metrics show this one.
  */
 export const KEEP_FAILED = Symbol('keep failed')
 

@@ -1,5 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import {
+  InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError
+} from '../../errors.js'
 import { unsafeReason, verifyJoin, votersAfter } from '../../formation/index.js'
 import { peerOf, PolicyOp } from '../../wire/index.js'
 import { bounded } from '../../async/deadlines.js'
@@ -220,9 +222,9 @@ export class MemberOperations {
       action: { verify: {} },
       read: verificationOf
     }, options).catch((error: unknown) => {
+      if (!(error instanceof InvalidArgumentError) || member.leader === undefined) throw error
       // The leader does not know this request.
-      const { leader } = member
-      throw error instanceof InvalidArgumentError && leader !== undefined ? outdatedError('verify', member.namespace, [String(leader)]) : error
+      throw outdatedError('verify', member.namespace, [member.leader.toString()])
     })
   }
 

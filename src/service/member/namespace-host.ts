@@ -3,7 +3,7 @@ import { ClosedError, InvalidArgumentError, MembershipError, StoreCorruptError }
 import { hex } from '../../bytes.js'
 import { GREETING_MS } from '../../formation/index.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
-import { damageIn, openDamagedStorage, openGroupStorage, preloadGroup } from '../../storage/index.js'
+import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
 import { incarnationOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../async/deadlines.js'
 import { timeLimit } from '../../async/signals.js'
@@ -16,7 +16,7 @@ import { requestRemoval } from './leaving.js'
 import { MemberOperations } from './member-operations.js'
 import { MemberState } from './member-state.js'
 import { Membership } from './membership.js'
-import { DAMAGE_REASON, hasOtherVoters, irreparable, whenDispensable } from './repair.js'
+import { Repair } from './repair.js'
 import { Scrubber } from './scrubber.js'
 import { SnapshotReads } from './snapshot-reads.js'
 import { splitWarning } from './split-warning.js'
@@ -24,7 +24,6 @@ import { closesLog } from '../access/policy.js'
 import { LocalKv } from '../kv/local-kv.js'
 import { MemberQueries } from '../kv/member-queries.js'
 import { WorkerSight } from '../leader/worker-sight.js'
-import { Scrubs } from '../peers/scrubs.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import { rareLog } from '../protocol/log.js'
 import type { Log } from '../protocol/log.js'
@@ -34,10 +33,11 @@ import type { LeaveOptions } from './leaving.js'
 import type { ClusterEvents, ClusterState } from '../api/api.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
+import type { Scrubs } from '../peers/scrubs.js'
 import type { Timer } from '../../async/clock.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
-import type { Configuration, MemberId } from '../../raft/types.js'
-import type { AtRest, DamagedStorage, GroupIdentity, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../../storage/index.js'
+import type { MemberId } from '../../raft/types.js'
+import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -46,14 +46,6 @@ const CLOSE_TIMEOUT_MS = 5_000
 const HURRY_TIMEOUTS = 5
 /** Longest wait for a read of this member's own state, in ms, while it imports the state of another group. */
 const OWN_ROW_MS = 3_000
-
-/** A member whose data is damaged, and that can repair itself. */
-interface Repairable {
-  readonly damage: StoreCorruptError
-  readonly storage: DamagedStorage
-  readonly identity: GroupIdentity
-  readonly configuration: Configuration
-}
 
 /**
  * One namespace on this node, from `join` to the end: opens its storage, forms or joins its group, opens that, and comes back as a new
@@ -73,8 +65,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   scrubber: Scrubber | undefined
   repairs = 0
   #storage: GroupStorage | undefined
-  /** Takes the place of `#storage` from the moment when damage is found until the repair. */
-  #damagedStorage: DamagedStorage | undefined
+  /** Exists from the moment when damage is found until this node comes back. `#storage` is closed in that time. */
+  #repair: Repair | undefined
   /** Whether a state machine of the program's own may have got state. */
   #isMachineUsed = false
   #guest: GuestClient | undefined
@@ -145,7 +137,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get incarnation (): string | undefined { return this.group === undefined ? undefined : incarnationOf(this.group.self) }
   get atRest (): AtRest | undefined { return this.#anyStorage?.atRest }
   get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
-  get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#damagedStorage }
+  get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
 
   get queries (): MemberQueries {
     const { member, node, options, membership: { access }, kv, workers, operations: { callLeader }, contact } = this
@@ -177,7 +169,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
         return await this.#load(store, options)
       } catch (error) {
         if (!(error instanceof StoreCorruptError)) throw error
-        return await this.#examine(error)
+        return await this.#prepareRepair(error)
       }
     }, options.signal)
     // A close waits for this, and then closes what was opened.
@@ -188,8 +180,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     if (storage === undefined) return
     this.member.checkOpen()
-    if ('damage' in storage) {
-      this.#run(async () => { await this.#repair(storage) })
+    if (storage instanceof Repair) {
+      this.#run(async () => { await this.#runRepair(storage) })
       return
     }
     const isNew = this.group === undefined
@@ -286,67 +278,24 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const closing = this.#closeGroup('joining')
     this.#run(async () => {
       await Promise.all([before, closing, this.membership.suspend()])
-      await this.#repair(await this.#examine(damage))
+      await this.#runRepair(await this.#prepareRepair(damage))
     })
   }
 
-  /**
-   * Notes the damage on the disk, and finds out whether this member can repair itself. No group may be open.
-   *
-   * @throws StoreCorruptError with advice, if it cannot
-   */
-  async #examine (damage: StoreCorruptError): Promise<Repairable> {
-    const { member, membership, node, options } = this
-    const [store, self] = [node.store as OrderedStore, node.self.toString()]
+  /** Closes the storage, and finds out whether this member can repair itself. See {@link Repair.prepare}. */
+  async #prepareRepair (damage: StoreCorruptError): Promise<Repair> {
+    const { member, membership, node, options, log, formationEvents } = this
     member.damage = damage.message
     await this.#storage?.close()
     this.#storage = undefined
-    const storage = this.#damagedStorage = await openDamagedStorage(store, this.namespace, this.#storageOptions).catch((error: unknown) => {
-      if (error instanceof StoreCorruptError) return undefined
-      throw error
-    })
-    const configuration = storage?.identity && storage.storedConfiguration
-    if (storage !== undefined && configuration !== undefined) {
-      await writeDamageMark(store, storage, { damage, isFinal: hasOtherVoters(configuration, self) })
-    }
-    const failure = irreparable(damage, {
-      self, configuration, options, isMachineUsed: this.#isMachineUsed, setAside: storage?.setAsideData ?? [], now: node.clock.wall()
-    })
-    if (failure !== undefined) {
-      member.damage = failure.message
-      throw failure
-    }
-    const repairable = { damage, storage, identity: storage?.identity, configuration } as Repairable
-    member.groupId = repairable.identity.clusterId
-    membership.access.update(repairable.configuration)
-    await membership.start(repairable.storage)
-    member.setState('joining')
-    return repairable
+    const repair = this.#repair = new Repair({ member, membership, node, options, log, formationEvents }, damage)
+    await repair.prepare(this.#storageOptions, this.#isMachineUsed)
+    return repair
   }
 
-  /** Waits until the group can do without the damaged data. Then sets it aside, and comes back as a new member. */
-  async #repair ({ damage, storage, identity, configuration }: Repairable): Promise<void> {
-    const { member, membership, node } = this
-    const startedAt = node.clock.now()
-    const report = (detail: string): void => {
-      this.formationEvents.report({ phase: 'repairing', detail, elapsedMs: node.clock.now() - startedAt })
-    }
-    const stopped = `${damage.message}. This member has stopped, and repairs itself once the other voters have a majority without it`
-    member.damage = stopped
-    this.log.error('%s', stopped)
-    node.warn?.(stopped)
-    report(stopped)
-    const onWaiting = (why: string): void => {
-      const detail = `${stopped} (${why}). Start them, or, if they are lost for good, run "raftmesh recover" on a node that is not damaged`
-      if (member.damage === stopped) report(detail)
-      member.damage = detail
-    }
-    const rejoin = await whenDispensable({ node, membership, identity, configuration, onWaiting }, member.signal)
-    await storage.setAside({ reason: DAMAGE_REASON, at: node.clock.wall(), rejoin })
-    member.damage = undefined
-    member.groupId = rejoin
+  async #runRepair (repair: Repair): Promise<void> {
+    await repair.run()
     this.repairs++
-    report('the damaged data is set aside, and this node gets the state from the other members')
     await this.#comeBack()
   }
 
@@ -436,7 +385,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     await this.options.machine?.reset?.()
     const store = this.node.store as OrderedStore
     await this.#anyStorage?.close()
-    this.#damagedStorage = undefined
+    this.#repair = undefined
     const storage = await this.#openStorage(store)
     this.#storage = storage
     await this.membership.restart(storage)
@@ -461,8 +410,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { member, namespace, node } = this
     const engine = node.engine as Engine
     const { keys, timings, snapshots, limits, leaseReads } = this.options
-    const scrubs = node.scrubs ?? new Scrubs(node.clock)
-    const machine = this.#makeMachine(storage, scrubsAll ? undefined : scrubs)
+    const machine = this.#makeMachine(storage, scrubsAll ? undefined : node.scrubs)
     this.#isMachineUsed = true
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
     if (storage.identity !== undefined) node.groupKeys?.open(storage.identity.clusterId, { namespace, keys })
@@ -476,7 +424,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     member.group = group
     member.upToDateAt = -Infinity
     if (machine instanceof KvMachine) this.kv.open(group, machine)
-    this.scrubber = new Scrubber({ group, machine, storage, member, node, scrubs, peers: this.membership.peers, log: this.log })
+    this.scrubber = new Scrubber({ group, machine, storage, member, node, peers: this.membership.peers, log: this.log })
     let announced: LeaderChange | undefined
     group.addEventListener('leader', ({ detail }) => {
       announced = detail

@@ -9,7 +9,6 @@ import type { MemberState } from './member-state.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { Verification } from '../api/api.js'
 import type { NodeContext } from '../peers/node-context.js'
-import type { Scrubs } from '../peers/scrubs.js'
 import type { Log } from '../protocol/log.js'
 import type { Visited } from '../../async/rounds.js'
 import type { GroupHandle } from '../../engine/index.js'
@@ -22,8 +21,7 @@ export interface ScrubberInit {
   readonly storage: Pick<GroupStorage, 'chunks' | 'holdSnapshot' | 'snapshots'>
   readonly member: Pick<MemberState, 'leading'>
   readonly peers: Pick<NamespacePeers, 'request'>
-  readonly node: Pick<NodeContext, 'clock' | 'warn'>
-  readonly scrubs: Scrubs
+  readonly node: Pick<NodeContext, 'clock' | 'scrubs' | 'warn'>
   readonly log: Log
 }
 
@@ -53,7 +51,7 @@ export class Scrubber implements Visited {
   #idle: Promise<unknown> | undefined
 
   constructor (private readonly init: ScrubberInit) {
-    const { group, machine, scrubs } = init
+    const { group, machine, node: { scrubs } } = init
     this.#openedAt = group.status().lastIndex
     scrubs.rounds.add(this)
     if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
@@ -109,7 +107,7 @@ export class Scrubber implements Visited {
 
   async close (): Promise<void> {
     const reason = new ClosedError(`${this.init.group.namespace} has stopped on this node during the check: ask another member`)
-    this.init.scrubs.rounds.delete(this)
+    this.init.node.scrubs.rounds.delete(this)
     this.#closing.abort(reason)
     this.#check?.stopping.abort(reason)
     await this.#idle
@@ -140,7 +138,7 @@ export class Scrubber implements Visited {
   #scrubAlone (): void {
     if (this.#isQueued || this.#closing.aborted) return
     this.#isQueued = true
-    const { machine, scrubs } = this.init
+    const { machine, node: { scrubs } } = this.init
     const { signal } = this.#closing
     const scrubbing = scrubs.queue.run(async () => {
       if (machine instanceof KvMachine) await this.#scrubRows(machine, signal)
@@ -151,14 +149,14 @@ export class Scrubber implements Visited {
 
   async #scrubRows (machine: KvMachine, signal: AbortSignal): Promise<string> {
     return await machine.scrub(async (bytes, rows) => {
-      await this.init.scrubs.pace(bytes, rows, signal)
+      await this.init.node.scrubs.pace(bytes, rows, signal)
       return true
     }) as string
   }
 
   /** Reads the newest snapshot. It may be all that a program's state machine has on the disk. Reading checks the hash of each chunk. */
   async #scrubSnapshot (signal: AbortSignal): Promise<void> {
-    const { storage, scrubs } = this.init
+    const { storage, node: { scrubs } } = this.init
     const manifest = storage.snapshots().at(0)
     if (manifest === undefined) return
     const release = storage.holdSnapshot(manifest)
@@ -174,7 +172,8 @@ export class Scrubber implements Visited {
     try {
       return await machine.digest() ?? ''
     } catch (error) {
-      this.init.node.warn?.(`The state machine of ${this.init.group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
+      const { node, group } = this.init
+      node.warn?.(`The state machine of ${group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
       return ''
     }
   }

@@ -97,7 +97,7 @@ export interface NodeContext {
   /** Has each membership check now and then whether this node was removed. */
   readonly memberChecks: Rounds<Visited>
   /** Decides when and how fast the namespaces look for damage. */
-  readonly scrubs?: Scrubs
+  readonly scrubs: Scrubs
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn?: (message: string) => void
   /** Announces the namespaces of this node in the DHT, and finds others there. */
