@@ -2,7 +2,7 @@ import { cp, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createNode, openNodeStore, StoreCorruptError, UnavailableError } from '../src/index.js'
+import { createNode, openNodeStore, StoreCorruptError } from '../src/index.js'
 import { byteString, prefixRange, utf8Bytes } from '../src/bytes.js'
 import type { Cluster, Command, JoinOptions, RaftNode, StateMachine } from '../src/index.js'
 import type { OrderedStore } from '../src/storage/index.js'
@@ -138,7 +138,7 @@ describe('damaged rows', () => {
       const { cluster } = await start(members[1].name)
       await vi.waitFor(() => { expect(cluster.stats().damage).toMatch(/raftmesh recover/) }, PATIENCE)
       expect(cluster.stats()).toMatchObject({ state: 'joining', setAside: [] })
-      await expect(cluster.ready({ timeout: 1 })).rejects.toThrow(UnavailableError)
+      await expect(cluster.ready({ timeout: 1 })).rejects.toThrow(/is not ready .* is damaged/)
     }
     await start(members[2].name)
     await expectRepaired({ ...members[1], cluster: running.get(members[1].name)?.raft.joined(NS) as Cluster })

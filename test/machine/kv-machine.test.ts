@@ -264,7 +264,7 @@ describe('KvMachine', () => {
     row[row.length - 1] ^= 1
     await store.batch([{ type: 'put', key, value: row }], { sync: true })
     await expect(machine.get(bytes('k0001'))).rejects.toThrow(StoreCorruptError)
-    await expect(stateOf(machine)).rejects.toThrow(/k0001/)
+    await expect(stateOf(machine)).rejects.toThrow(/a row cannot be read/)
     await store.batch([{ type: 'put', key: keysOf.meta, value: bytes('what') }], { sync: true })
     await expect(open(store)).rejects.toThrow(StoreCorruptError)
   })

@@ -95,7 +95,7 @@ describe('a poll', () => {
   beforeEach(() => {
     clock = new ManualClock()
     polls = new PollLimit(2)
-    member = { namespace: '/raft/t', leader: {} }
+    member = { namespace: '/raft/t', leader: {}, group: {} }
     queries = new MemberQueries({
       member,
       node: { clock, polls, deadlines: new Deadlines(clock) },

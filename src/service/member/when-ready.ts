@@ -59,7 +59,7 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   const { member, operations } = parts
   const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
   const status = member.group?.status()
-  if (status === undefined) return notReady('its group is forming')
+  if (status === undefined) return notReady(member.damage ?? 'its group is forming')
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady('this node is joining the group')
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
