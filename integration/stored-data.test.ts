@@ -1,27 +1,30 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { COMMAND_SET } from '../src/command-set.js'
 import { serveHttp } from '../src/gateway/index.js'
 import * as raftmesh from '../src/index.js'
-import { DATA, FIXTURES, NAMESPACES, openFixture } from '../test/fixtures/format-5/nodes.js'
-import { OLDEST_REVISION, readIdentity, readNamespace } from '../test/fixtures/format-5/read.js'
-import { READER } from '../test/fixtures/format-5/write.js'
-import type { Expected } from '../test/fixtures/format-5/make.js'
-import type { Host, OpenFixture } from '../test/fixtures/format-5/nodes.js'
-import type { Proposer } from '../test/fixtures/format-5/write.js'
+import { dataFolder, FIXTURES, NAMESPACES, openFixture } from '../test/compatibility/stored-data/nodes.js'
+import { OLDEST_REVISION, readIdentity, readNamespace } from '../test/compatibility/stored-data/read.js'
+import { READER } from '../test/compatibility/stored-data/write.js'
+import type { Expected } from '../test/compatibility/stored-data/make.js'
+import type { Host, OpenFixture } from '../test/compatibility/stored-data/nodes.js'
+import type { Proposer } from '../test/compatibility/stored-data/write.js'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
+const cases = [...FIXTURES].flatMap(([format, fixtures]) => fixtures.map(fixture => [fixture, format] as const))
+
 // The tests of a fixture run in order: those that only read come first.
-describe.each(FIXTURES)('the fixture "%s" of format 5', fixture => {
-  const { secrets, identities, namespaces } = JSON.parse(readFileSync(join(DATA, `${fixture}.json`), 'utf8')) as Expected
+describe.each(cases)('the fixture "%s" of format %i', (fixture, format) => {
+  const { secrets, identities, namespaces } = JSON.parse(readFileSync(join(dataFolder(format), `${fixture}.json`), 'utf8')) as Expected
   let opened: OpenFixture
   let host: Host
 
   beforeAll(async () => {
-    // One fixture is opened many years later, to show that none of them expires.
+    // These fixtures are opened many years later, to show that nothing in them expires.
     if (fixture === 'killed') vi.useFakeTimers({ toFake: ['Date'], now: new Date('2100-01-01'), shouldAdvanceTime: true })
-    opened = await openFixture(raftmesh, fixture)
+    opened = await openFixture(raftmesh, format, fixture)
     host = opened.hosts[0]
   })
   afterAll(async () => {
@@ -42,6 +45,13 @@ describe.each(FIXTURES)('the fixture "%s" of format 5', fixture => {
       expect(opened.hosts.map(readIdentity)).toEqual(identities)
     })
   }
+
+  it('gets the newest command set, and passes the check of its data', async () => {
+    await Promise.all(Object.values(host.clusters).map(async cluster => {
+      await expect.poll(() => cluster.stats().commandSet, { timeout: 60_000 }).toBe(COMMAND_SET)
+      expect(await cluster.verify()).toMatchObject({ ok: true, members: opened.hosts.map(() => ({ result: 'equal' })) })
+    }))
+  })
 
   it.each(['ledger', 'sealed-ledger'] as const)('answers a repeated command of a session in "%s" without running it', async name => {
     const cluster = host.clusters[name]
