@@ -24,8 +24,7 @@ export const damage: readonly Mutant[] = [
       bug: 'A member that starts from an older copy of its disk fails, and is not repaired',
       find: 'error instanceof LostEntriesError',
       replace: 'false',
-      caughtBy: 'nodes',
-      seeds: 600
+      caughtBy: 'test/simulation/nodes/damage.test.ts'
     }
   ])
 ]

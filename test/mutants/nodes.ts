@@ -152,8 +152,8 @@ export const storage = [
     {
       name: 'journal-damage-taken-for-crash',
       bug: 'A damaged sector in the newest file of the journal silently ends the log',
-      find: 'isNewest && hasLaterRecord',
-      replace: 'false && hasLaterRecord',
+      find: 'hasLaterRecord(bytes, file.end, next) || isFlippedRecord(bytes, file.end, next)',
+      replace: 'false',
       caughtBy: 'test/storage/journaled-store.test.ts'
     },
     {

@@ -85,16 +85,16 @@ export const recipes = [
     {
       name: 'history-not-in-snapshots',
       bug: 'A snapshot contains only the part of the history that is not in the store yet',
-      find: "      yield fresh(changes).map(change => ({ type: 'change', change }))\n",
-      replace: '',
+      find: 'of page) yield itemsOf(',
+      replace: 'of page) itemsOf(',
       caughtBy: 'nodes',
       seeds: 100
     },
     {
       name: 'answers-not-in-snapshots',
       bug: 'A snapshot lacks the results of sessions, so a repeated write runs twice',
-      find: "for (const table of ['row', ...RECORD_TABLES] as const) {",
-      replace: "for (const table of ['row', 'lease', 'attached'] as const) {",
+      find: 'yield cells.map(({ cell }) => itemOf(cell))',
+      replace: "if (table !== 'answer') yield cells.map(({ cell }) => itemOf(cell))",
       caughtBy: 'test/simulation/nodes/restore.test.ts'
     }
   ]),

@@ -30,12 +30,12 @@ function prepare (triangle: Triangle, node: SimNode, damage: RowDamage): StoreOp
   return ops
 }
 
-function expectRepaired (triangle: Triangle, node: SimNode, row: { value: string, version: number }): void {
+function expectRepaired (triangle: Triangle, node: SimNode): void {
   const { world, leader, between, cutOff } = triangle
   triangle.await('the members are equal', async () => { await world.nemesis.damage.whenEqual() })
   for (const member of [leader, between, cutOff]) {
     const found = triangle.await('it reads', async () => await hostOf(member).cluster.read('k'))
-    expect({ value: text.decode(found.row?.value), version: found.row?.version }).toEqual(row)
+    expect({ value: text.decode(found.row?.value), version: found.row?.version }).toEqual({ value: 'new', version: 2 })
     expect(hostOf(member).repairs).toBe(member === node ? 1 : 0)
   }
 }
@@ -46,13 +46,17 @@ describe.each(rowDamages)('a damaged row (%s)', damage => {
       const triangle = new Triangle({ every })
       const node = triangle.cutOff
       const ops = prepare(triangle, node, damage)
+      const damaged = hostOf(node).incarnation
       node.crash()
       node.disk.alter(ops)
       triangle.world.watch.started(node)
       node.start()
-      triangle.until('its storage is open', () => hostOf(node).state !== 'forming')
+      const opened: Array<string | undefined> = []
+      hostOf(node).cluster.addEventListener('state', () => { opened.push(hostOf(node).incarnation) })
       expect(text.decode(triangle.await('it reads', async () => await hostOf(node).cluster.get('k', { consistency: 'stale' })))).toBe('new')
-      expectRepaired(triangle, node, { value: 'new', version: 2 })
+      expectRepaired(triangle, node)
+      expect(opened).toContain(hostOf(node).incarnation)
+      expect(opened).not.toContain(damaged)
     })
   })
 
@@ -62,7 +66,27 @@ describe.each(rowDamages)('a damaged row (%s)', damage => {
       const node = triangle.leader
       const ops = prepare(triangle, node, damage)
       triangle.await('the row is damaged', async () => { await node.disk.store.batch(ops, { sync: true }) })
-      expectRepaired(triangle, node, { value: 'new', version: 2 })
+      expectRepaired(triangle, node)
     })
+  })
+})
+
+it('a follower that starts from an older copy of its disk is repaired', async () => {
+  await inMacrotask(() => {
+    const triangle = new Triangle()
+    const { cutOff: node, cluster } = triangle
+    const write = (value: string): void => {
+      triangle.await('it writes', async () => await cluster.set('k', value))
+      triangle.until('all members have the write', () => hostOf(node).group?.status().quiesced === true && hostOf(node).kv.revision === hostOf(triangle.leader).kv.revision)
+    }
+    write('old')
+    const copy = node.disk.rows()
+    write('new')
+    node.crash()
+    node.disk.replace(copy)
+    node.damaged = true
+    triangle.world.watch.started(node)
+    node.start()
+    expectRepaired(triangle, node)
   })
 })
