@@ -90,7 +90,7 @@ describe('a page of changes', () => {
 describe('a poll', () => {
   let clock: ManualClock
   let polls: PollLimit
-  let member: { namespace: string, leader: unknown }
+  let member: { namespace: string, leader: unknown, group: unknown }
   let queries: MemberQueries
   beforeEach(() => {
     clock = new ManualClock()
