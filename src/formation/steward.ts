@@ -1,5 +1,5 @@
 import { commandSetOf } from '../command-set.js'
-import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, ProtocolVersionError, RemovedError } from '../errors.js'
+import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, RemovedError } from '../errors.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
@@ -115,8 +115,8 @@ export class Steward implements AsyncDisposable {
 
   /**
    * Handles a verified join request (see `verifyJoin`). Resolves once a committed configuration contains the node, as a voter or a learner.
-   * Rejects with NotLeaderError (which names the leader), RemovedError (an operator removed the node), MembershipError (not possible now:
-   * retry), ProtocolVersionError (the node is too old), NotAuthorizedError, BusyError or ClosedError. Retries are safe. A learner also uses
+   * Rejects with NotLeaderError (which names the leader), RemovedError (an operator removed the node), MembershipError (the node is too old,
+   * or must retry), NotAuthorizedError, BusyError or ClosedError. Retries are safe. A learner also uses
    * them to say that it still wants a vote.
    *
    * A request is valid only while the configuration that it names is in force. Otherwise somebody could replay an old request of a node
@@ -133,7 +133,8 @@ export class Steward implements AsyncDisposable {
     const status = this.ports.group.status()
     const commandSet = commandSetOf(claim)
     if (commandSet < commandSetOf(status.configuration)) {
-      throw new ProtocolVersionError(`peer ${claim.peer} runs a version of raftmesh that is too old for this group: it knows command set ` +
+      // Members retry a ProtocolVersionError until the request times out, and the node would never get this advice.
+      throw new MembershipError(`peer ${claim.peer} runs a version of raftmesh that is too old for this group: it knows command set ` +
         `${commandSet}, and the group requires ${commandSetOf(status.configuration)}. Upgrade that node, and it joins`)
     }
     if (isCommittedMember(status, member)) {
