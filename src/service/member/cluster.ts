@@ -127,7 +127,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     // A node outside the group has no state, or one that gets no more changes. It does not answer even stale reads.
-    if (this.#member.isGuest) return await this.host.guest.ask(withoutStaleness(query), options)
+    if (this.#member.isGuest) return await this.#askMembers(query, options)
     const limits = this.#requestOptions(options)
     const timeoutMs = limits.timeoutMs + ('waitMs' in query ? query.waitMs : 0)
     try {
@@ -135,7 +135,17 @@ export class Cluster extends KvHandle implements ClusterApi {
     } catch (error) {
       // This node was removed while the query waited, or the query has found damage.
       const isOut = error instanceof NotMemberError || (this.#member.isGuest && damageIn(error) !== undefined)
-      if (isOut) return await this.host.guest.ask(withoutStaleness(query), options)
+      if (isOut) return await this.#askMembers(query, options)
+      throw error
+    }
+  }
+
+  async #askMembers<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    try {
+      return await this.host.guest.ask(withoutStaleness(query), options)
+    } catch (error) {
+      // The reason for the failure says more than that the client was closed.
+      if (this.#member.state === 'failed') this.#member.checkOpen()
       throw error
     }
   }

@@ -488,6 +488,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     member.setFailure(error)
     this.kv.close()
     void this.scrubber?.close()
+    // Ends the calls that wait for other members.
+    void this.#guest?.close()
     this.log.error('failed: %e', error)
     member.setState('failed')
     this.#emit('failed', error)
