@@ -1,55 +1,249 @@
-import { execFile } from 'node:child_process'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { expect, it } from 'vitest'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { Child } from '../../examples/support/child.js'
 import { Mesh } from '../../examples/support/mesh.js'
+import { NodeProcess } from '../../examples/support/node.js'
+import { programPath } from '../../examples/support/program.js'
+import { COMMAND_SET } from '../../src/command-set.js'
+import { BASELINE, buildCommit, hasCommit } from '../../test/compatibility/old-version.js'
+import { KV, LEDGER } from './ledger-member.js'
 import { Writer } from './writer.js'
+import type { LedgerMethods, NewMemberMethods, OldMemberMethods } from './ledger-member.js'
+import type { Observations, OldClientMethods } from './old-client-process.js'
 import type { RemoteJoinOptions } from '../../examples/support/node-api.js'
+import type { Verification } from '../../src/index.js'
 
-const NS = '/raft/upgrade'
-const options: RemoteJoinOptions = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } }
-/** The commit or tag to upgrade from. The default is the last one with format 2 of the data directory. */
-const PREVIOUS = process.env.UPGRADE_FROM ?? '39b0141'
+const NAMES = ['a', 'b', 'c']
+const OLD_MEMBER = 'integration/long/old-member-process.js'
+const NEW_MEMBER = 'integration/long/new-member-process.js'
+const WAIT_MS = 60_000
+const POLL = { timeout: WAIT_MS, interval: 100 }
+/** Snapshots are frequent, so that a member which was away needs one from the other version. */
+const options: RemoteJoinOptions = { bootstrap: { mode: 'expect', expect: 3 }, snapshots: { interval: 1_000, threshold: 6, trailing: 2 } }
 
-const run = promisify(execFile)
-
-/** Builds the previous version in `cwd`. Returns the path of its node program. */
-async function buildPrevious (cwd: string): Promise<string> {
-  await run('git', ['clone', '--no-checkout', '.', cwd])
-  await run('git', ['checkout', PREVIOUS], { cwd })
-  await run('npm', ['ci', '--include=dev'], { cwd })
-  await run('npm', ['run', 'build'], { cwd })
-  return join(cwd, 'dist/examples/support/node-process.js')
+/** Starts a member on its old data, and waits until it has caught up. */
+async function startAgain (mesh: Mesh, name: string, namespaces: readonly string[], program?: string): Promise<NodeProcess> {
+  const node = await mesh.start(name, { program })
+  for (const namespace of namespaces) await node.call('join', { namespace, options })
+  for (const namespace of namespaces) await node.call('ready', { namespace, timeoutMs: WAIT_MS })
+  return node
 }
 
-it('a rolling upgrade under load loses no acknowledged write, whichever version leads', async ({ skip }) => {
-  const isKnown = await run('git', ['cat-file', '-e', PREVIOUS]).then(() => true, () => false)
-  if (!isKnown) skip(`This test needs git, and a clone that has ${PREVIOUS}`)
-  await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
-  const program = await buildPrevious(join(mesh.directory, 'previous'))
-  for (const name of ['a', 'b', 'c']) await mesh.start(name, { program })
-  await mesh.joinAll(NS, options)
-  await mesh.leader(NS)
+async function makeLeader (mesh: Mesh, node: NodeProcess, namespaces: readonly string[]): Promise<void> {
+  for (const namespace of namespaces) {
+    const leader = await mesh.leader(namespace)
+    if (leader !== node) await leader.call('transferLeadership', { namespace, to: node.peer })
+  }
+}
 
-  await using writer = new Writer(mesh, NS)
-  await writer.written(100)
-  for (const old of mesh.nodes) {
-    // Not a clean stop, so that the new version has to replay the old one's log.
-    await old.kill('SIGKILL')
-    const upgraded = await mesh.start(old.name)
-    await upgraded.call('join', { namespace: NS, options })
-    await upgraded.call('ready', { namespace: NS, timeoutMs: 60_000 })
+/** Checks that all members have the same rows, and every acknowledged write. */
+async function expectEqualRows (mesh: Mesh, acknowledged: readonly string[]): Promise<void> {
+  const dumps = await Promise.all(mesh.nodes.map(async node => {
+    await node.call('barrier', { namespace: KV })
+    return new Map(await node.call('dump', { namespace: KV, prefix: '' }))
+  }))
+  for (const rows of dumps) {
+    expect(acknowledged.filter(key => rows.get(key) !== key)).toEqual([])
+    expect(rows).toEqual(dumps[0])
+  }
+}
+
+// Without git, or in a shallow clone, there is nothing to upgrade from.
+describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BASELINE))(`a group with members of ${BASELINE}`, () => {
+  const namespaces = [KV, LEDGER]
+  let directory: string
+  let checkout: string
+
+  beforeAll(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'raftmesh-baseline-'))
+    checkout = resolve(process.env.BASELINE_CHECKOUT ?? await buildCommit(BASELINE, directory))
+    vi.stubEnv('BASELINE_CHECKOUT', checkout)
+  }, 15 * 60_000)
+  afterAll(async () => {
+    vi.unstubAllEnvs()
+    await rm(directory, { recursive: true })
+  })
+
+  async function verify (node: NodeProcess, namespace: string): Promise<Verification> {
+    return await (node as unknown as Child<NewMemberMethods>).call('verify', namespace)
+  }
+
+  /** Checks that an old member keeps the group at the first command set, and is named as the reason. `leader` runs this version. */
+  async function expectHeldUp (mesh: Mesh, leader: NodeProcess, old: NodeProcess): Promise<void> {
+    await makeLeader(mesh, leader, namespaces)
+    for (const namespace of namespaces) {
+      await expect.poll(async () => (await leader.call('stats', { namespace })).outdated, POLL).toEqual([old.peer])
+      for (const node of mesh.nodes.filter(each => each !== old)) {
+        await expect(verify(node, namespace)).rejects.toMatchObject({ name: 'MembershipError', message: expect.stringContaining(old.peer) })
+        expect((await node.call('stats', { namespace })).commandSet).toBe(1)
+      }
+    }
+  }
+
+  /** Checks that the group moves to the newest command set by itself, and that its members then have equal states. */
+  async function expectNewestSet (mesh: Mesh): Promise<void> {
+    for (const namespace of namespaces) {
+      for (const node of mesh.nodes) await expect.poll(async () => (await node.call('stats', { namespace })).commandSet, POLL).toBe(COMMAND_SET)
+      expect(await verify(mesh.node('a'), namespace)).toMatchObject({ ok: true, members: mesh.nodes.map(() => ({ result: 'equal' })) })
+    }
+  }
+
+  /** Checks that a group with the newest command set refuses an old node, which applies nothing even if it is forced in. */
+  async function expectOldNodeKeptOut (mesh: Mesh): Promise<void> {
+    const config = { dataDir: mesh.dataDir('old'), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: mesh.nodes.map(({ address }) => address) }
+    const old = await NodeProcess.start('old', config, OLD_MEMBER)
+    await using _ = { [Symbol.asyncDispose]: async () => { await old.kill() } }
+    for (const namespace of namespaces) {
+      await old.call('join', { namespace, options: { bootstrap: { mode: 'join' } } })
+      const signal = AbortSignal.timeout(WAIT_MS)
+      await old.untilEvent('formation', event => event.namespace === namespace && event.detail.includes('Upgrade that node'), { signal })
+      const leader = await mesh.leader(namespace)
+      expect(await leader.call('members', { namespace })).toHaveLength(mesh.nodes.length)
+
+      const incarnation = await (old as unknown as Child<OldMemberMethods>).call('incarnation', namespace)
+      await leader.call('addLearner', { namespace, peer: old.peer, incarnation })
+      // Nobody has admitted the node, so it drops the leader's messages as those of a stranger.
+      await expect.poll(async () => (await old.call('stats', { namespace })).strangers, POLL).toBeGreaterThan(10)
+      expect(await old.call('stats', { namespace })).toMatchObject({ appliedIndex: 0, lastIndex: 0, snapshotsInstalled: 0 })
+      await leader.call('removeServer', { namespace, peer: old.peer })
+      await old.call('leave', { namespace })
+    }
+  }
+
+  async function startOldClient (mesh: Mesh, name: string): Promise<Child<OldClientMethods> & AsyncDisposable> {
+    const child = new Child<OldClientMethods>({ name, script: programPath('integration/long/old-client-process.js') })
+    const peer = await child.call('start', { checkout, name, bootstrap: mesh.nodes.map(({ address }) => address) })
+    // With a role in it, the policy that the client and the old members must read is not empty.
+    await (await mesh.leader(KV)).call('setRole', { namespace: KV, peer, role: 'admin' })
+    return Object.assign(child, { [Symbol.asyncDispose]: async () => { await child.kill() } })
+  }
+
+  /** Starts a stopped member again when the others have compacted their logs, and checks that it installs their snapshots. */
+  async function returnBySnapshot (mesh: Mesh, client: Child<OldClientMethods>, name: string, program: string): Promise<void> {
+    const taken = async (): Promise<number[]> => await Promise.all(mesh.nodes.flatMap(node => {
+      return namespaces.map(async namespace => (await node.call('stats', { namespace })).snapshotsTaken)
+    }))
+    const before = await taken()
+    // The first may have been under way already, and a few entries before a snapshot stay in the log.
+    while ((await taken()).some((count, i) => count < (before[i] ?? 0) + 3)) await client.call('progress', 1)
+    console.warn(`The others have new snapshots: starting ${name}`)
+    const node = await startAgain(mesh, name, namespaces, program)
+    for (const namespace of namespaces) expect((await node.call('stats', { namespace })).snapshotsInstalled).toBeGreaterThan(0)
+  }
+
+  function expectConsistent ({ written, watched, tokens }: Observations): void {
+    // A write with an unknown outcome may be watched too.
+    const acknowledged = new Set(written.map(({ key }) => key))
+    expect(watched.filter(({ key }) => acknowledged.has(key))).toEqual(written)
+    for (const rising of [watched.map(({ revision }) => revision), tokens]) expect(rising).toEqual([...new Set(rising)].sort((a, b) => a - b))
+  }
+
+  async function expectEqualLedgers (mesh: Mesh, applied: Observations['applied']): Promise<void> {
+    const ledgers = await Promise.all(mesh.nodes.map(async node => {
+      await node.call('barrier', { namespace: LEDGER })
+      return await (node as unknown as Child<LedgerMethods>).call('ledger', null)
+    }))
+    for (const entries of ledgers) {
+      expect(entries.map(({ text }, i) => ({ text, result: i + 1 }))).toEqual(applied.toSorted((a, b) => a.result - b.result))
+      expect(entries).toEqual(ledgers[0])
+    }
+  }
+
+  it('is upgraded node by node without a loss, and old clients keep working, whichever version leads', async () => {
+    await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
+    const { address } = await mesh.start('a', { program: OLD_MEMBER })
+    await Promise.all(['b', 'c'].map(async name => await mesh.start(name, { program: OLD_MEMBER, bootstrap: [address] })))
+    for (const namespace of namespaces) await mesh.joinAll(namespace, options)
+    for (const namespace of namespaces) await mesh.leader(namespace)
+
+    await using writer = new Writer(mesh, KV)
+    await using client = await startOldClient(mesh, 'early')
+    await client.call('progress', 5)
+    for (const name of NAMES) {
+      console.warn(`Upgrading ${name}`)
+      // `b` stops cleanly. The others are killed, so that the new version has to replay the old one's log.
+      if (name === 'b') await mesh.node(name).call('close', null)
+      await mesh.node(name).kill()
+      await returnBySnapshot(mesh, client, name, NEW_MEMBER)
+      for (const node of mesh.nodes) {
+        await makeLeader(mesh, node, namespaces)
+        await Promise.all([writer.written(10), client.call('progress', 4)])
+        expect(await client.call('inspect', null)).toEqual({ roles: ['admin'], voters: 3, namespace: KV })
+      }
+      if (name === 'b') {
+        console.warn('Restarting c with the old version, among new members only')
+        await mesh.node('c').kill()
+        await returnBySnapshot(mesh, client, 'c', OLD_MEMBER)
+        await expectHeldUp(mesh, mesh.node('a'), mesh.node('c'))
+      }
+    }
+
+    console.warn('All members are upgraded')
+    await expectNewestSet(mesh)
+    // The logs are compacted, so the old node would need snapshots.
+    await expectOldNodeKeptOut(mesh)
+
+    // A client that starts only now has learned nothing from an old member.
+    await using lateClient = await startOldClient(mesh, 'late')
     for (const node of mesh.nodes) {
-      const leader = await mesh.leader(NS)
-      if (leader !== node) await leader.call('transferLeadership', { namespace: NS, to: node.peer })
+      await makeLeader(mesh, node, namespaces)
+      await Promise.all([client.call('progress', 4), lateClient.call('progress', 4)])
+      expect(await lateClient.call('inspect', null)).toEqual({ roles: ['admin', 'admin'], voters: 3, namespace: KV })
+    }
+    await writer.stop()
+    const observations = [await client.call('finish', null), await lateClient.call('finish', null)]
+
+    observations.forEach(expectConsistent)
+    await expectEqualRows(mesh, [...writer.acknowledged, ...observations.flatMap(({ written }) => written.map(({ key }) => key))])
+    await expectEqualLedgers(mesh, observations.flatMap(({ applied }) => applied))
+  })
+
+  it('can be founded by both versions, and gets the newest command set when the old member is removed', async () => {
+    await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-', program: NEW_MEMBER })
+    await mesh.startAll(['a', 'b'])
+    const old = await mesh.start('c', { program: OLD_MEMBER })
+    for (const namespace of namespaces) await mesh.joinAll(namespace, { bootstrap: options.bootstrap })
+    for (const namespace of namespaces) {
+      for (const node of mesh.nodes) await node.call('waitForMembers', { namespace, voters: 3, timeoutMs: WAIT_MS })
+      const ids = await Promise.all(mesh.nodes.map(async node => (await node.call('stats', { namespace })).clusterId))
+      expect(new Set(ids).size).toBe(1)
+    }
+    await old.call('set', { namespace: KV, key: 'early', value: 'early' })
+    await expectHeldUp(mesh, mesh.node('a'), old)
+    await expectEqualRows(mesh, ['early'])
+
+    for (const namespace of namespaces) await mesh.node('a').call('removeServer', { namespace, peer: old.peer, force: true })
+    await old.kill()
+    await expectNewestSet(mesh)
+    // No log is compacted, so entries would be enough for the old node.
+    await expectOldNodeKeptOut(mesh)
+  })
+})
+
+/** The commit or tag of the last test. The default is the last one with format 2 of the data directory. */
+const OLDER = process.env.UPGRADE_FROM ?? '39b0141'
+
+it(`a rolling upgrade from ${OLDER} loses no acknowledged write, whichever version leads`, async ({ skip }) => {
+  if (!await hasCommit(OLDER)) skip(`This test needs git, and a clone that has ${OLDER}`)
+  await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
+  const program = join(await buildCommit(OLDER, join(mesh.directory, 'previous')), 'dist/examples/support/node-process.js')
+  for (const name of NAMES) await mesh.start(name, { program })
+  await mesh.joinAll(KV, options)
+  await mesh.leader(KV)
+
+  await using writer = new Writer(mesh, KV)
+  await writer.written(100)
+  for (const name of NAMES) {
+    // Not a clean stop, so that the new version has to replay the old one's log.
+    await mesh.node(name).kill()
+    await startAgain(mesh, name, [KV])
+    for (const node of mesh.nodes) {
+      await makeLeader(mesh, node, [KV])
       await writer.written(50)
     }
   }
   await writer.stop()
-
-  for (const node of mesh.nodes) {
-    await node.call('barrier', { namespace: NS })
-    const rows = new Map(await node.call('dump', { namespace: NS, prefix: '' }))
-    expect(writer.acknowledged.filter(key => rows.get(key) !== key)).toEqual([])
-  }
+  await expectEqualRows(mesh, writer.acknowledged)
 })

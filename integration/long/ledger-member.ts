@@ -1,0 +1,32 @@
+import { Ledger } from '../../test/compatibility/ledger.js'
+import type { NodeMethods } from '../../examples/support/node-api.js'
+import type { Method } from '../../examples/support/rpc.js'
+import type { Verification } from '../../src/index.js'
+import type { Raftmesh } from '../../test/compatibility/old-version.js'
+
+/** The namespaces of the upgrade test: one with the built-in KV, and one with a {@link Ledger}. */
+export const KV = '/raft/upgrade'
+export const LEDGER = '/raft/upgrade-ledger'
+
+export interface LedgerMethods { ledger: (args: null) => Promise<Ledger['entries']> }
+
+/** The methods that only members of this version have. */
+export interface NewMemberMethods { verify: (namespace: string) => Promise<Verification> }
+
+/** The methods that only members of the old version have. */
+export interface OldMemberMethods { incarnation: (namespace: string) => Promise<string> }
+
+/** Extends the methods of a node process of any version, so that it joins {@link LEDGER} with its state machine. */
+export function addLedger (served: Record<string, Method>, { ExactlyOnce }: Pick<Raftmesh, 'ExactlyOnce'>): void {
+  let ledger = new Ledger()
+  const join = served.join as NodeMethods['join']
+  const methods: LedgerMethods & Pick<NodeMethods, 'join'> = {
+    ledger: async () => ledger.entries,
+    join: async ({ namespace, options }) => {
+      if (namespace === LEDGER) ledger = new Ledger()
+      const withMachine = { ...options, machine: namespace === LEDGER ? new ExactlyOnce(ledger) : undefined }
+      await join({ namespace, options: withMachine })
+    }
+  }
+  Object.assign(served, methods)
+}
