@@ -184,6 +184,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       this.#run(async () => { await this.#runRepair(storage) })
       return
     }
+    // The group has found damage at once, and its repair has begun.
+    if (this.member.damage !== undefined) return
     const isNew = this.group === undefined
     this.#run(async () => {
       if (isNew) await this.#form(storage)
