@@ -14,7 +14,11 @@ export interface LedgerMethods { ledger: (args: null) => Promise<Ledger['entries
 export interface NewMemberMethods { verify: (namespace: string) => Promise<Verification> }
 
 /** The methods that only members of the old version have. */
-export interface OldMemberMethods { incarnation: (namespace: string) => Promise<string> }
+export interface OldMemberMethods {
+  incarnation: (namespace: string) => Promise<string>
+  /** Accepts Raft messages from these member ids, as if they had admitted this node. */
+  trust: (args: { namespace: string, members: readonly string[], index: number }) => Promise<void>
+}
 
 /** Extends the methods of a node process of any version, so that it joins {@link LEDGER} with its state machine. */
 export function addLedger (served: Record<string, Method>, { ExactlyOnce }: Pick<Raftmesh, 'ExactlyOnce'>): void {

@@ -10,7 +10,12 @@ if (checkout === undefined) throw new Error('BASELINE_CHECKOUT is not set: start
 const raftmesh = await importBuilt<Raftmesh>(checkout, 'index.js')
 const { cluster, served } = await importBuilt<typeof nodeProcess>(checkout, '../examples/support/node-process.js')
 addLedger(served, raftmesh)
+
+/** Internals of a `Cluster` that its API does not offer. They do not change any more in that version. */
+interface Internals { host: { incarnation: string, group: { vouch: (members: readonly string[], index: number) => void } } }
+const hostOf = (namespace: string): Internals['host'] => (cluster(namespace) as unknown as Internals).host
+
 Object.assign(served, {
-  // The API tells the incarnations of members only. The internals of that version do not change any more.
-  incarnation: async namespace => (cluster(namespace) as unknown as { host: { incarnation: string } }).host.incarnation
+  incarnation: async namespace => hostOf(namespace).incarnation,
+  trust: async ({ namespace, members, index }) => { hostOf(namespace).group.vouch(members, index) }
 } satisfies OldMemberMethods)

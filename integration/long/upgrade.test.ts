@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Child } from '../../examples/support/child.js'
 import { Mesh } from '../../examples/support/mesh.js'
 import { NodeProcess } from '../../examples/support/node.js'
@@ -90,11 +90,12 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
     }
   }
 
-  /** Checks that a group with the newest command set refuses an old node, which applies nothing even if it is forced in. */
+  /** Checks that a group with the newest command set refuses an old node, which applies nothing of that set even if it is forced in. */
   async function expectOldNodeKeptOut (mesh: Mesh): Promise<void> {
     const config = { dataDir: mesh.dataDir('old'), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: mesh.nodes.map(({ address }) => address) }
     const old = await NodeProcess.start('old', config, OLD_MEMBER)
-    await using _ = { [Symbol.asyncDispose]: async () => { await old.kill() } }
+    const internals = old as unknown as Child<OldMemberMethods>
+    onTestFinished(async () => { await old.kill() })
     for (const namespace of namespaces) {
       await old.call('join', { namespace, options: { bootstrap: { mode: 'join' } } })
       const signal = AbortSignal.timeout(WAIT_MS)
@@ -102,11 +103,20 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
       const leader = await mesh.leader(namespace)
       expect(await leader.call('members', { namespace })).toHaveLength(mesh.nodes.length)
 
-      const incarnation = await (old as unknown as Child<OldMemberMethods>).call('incarnation', namespace)
+      // The newest configuration is the one that requires the set.
+      const { configuration, configurationIndex } = await leader.call('stats', { namespace })
+      const incarnation = await internals.call('incarnation', namespace)
       await leader.call('addLearner', { namespace, peer: old.peer, incarnation })
       // Nobody has admitted the node, so it drops the leader's messages as those of a stranger.
       await expect.poll(async () => (await old.call('stats', { namespace })).strangers, POLL).toBeGreaterThan(10)
       expect(await old.call('stats', { namespace })).toMatchObject({ appliedIndex: 0, lastIndex: 0, snapshotsInstalled: 0 })
+
+      // Even if it accepts them, it cannot read past the configuration with the set.
+      const malformed = async (): Promise<number> => (await old.call('nodeStats', null)).links.malformed
+      const before = await malformed()
+      await internals.call('trust', { namespace, members: configuration.voters, index: configurationIndex })
+      await expect.poll(async () => (await old.call('stats', { namespace })).state === 'failed' || await malformed() > before, POLL).toBe(true)
+      expect((await old.call('stats', { namespace })).appliedIndex).toBeLessThan(configurationIndex)
       await leader.call('removeServer', { namespace, peer: old.peer })
       await old.call('leave', { namespace })
     }
@@ -182,7 +192,7 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
 
     console.warn('All members are upgraded')
     await expectNewestSet(mesh)
-    // The logs are compacted, so the old node would need snapshots.
+    // The logs are compacted, so the old node is sent snapshots.
     await expectOldNodeKeptOut(mesh)
 
     // A client that starts only now has learned nothing from an old member.
@@ -217,7 +227,7 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
     for (const namespace of namespaces) await mesh.node('a').call('removeServer', { namespace, peer: old.peer, force: true })
     await old.kill()
     await expectNewestSet(mesh)
-    // No log is compacted, so entries would be enough for the old node.
+    // No log is compacted, so the old node is sent entries.
     await expectOldNodeKeptOut(mesh)
   })
 })
