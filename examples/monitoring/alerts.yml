@@ -34,7 +34,7 @@ groups:
           description: '"raftmesh status" on that node says what the repair waits for. See docs/guide/damage.md.'
 
       - alert: RaftRepaired
-        expr: increase(raft_repairs_total[1h]) > 0
+        expr: increase(raft_repairs_total[60m]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has repaired damaged data of {{ $labels.namespace }}'
