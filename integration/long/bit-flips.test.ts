@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { BitFlips, TARGETS } from '../bit-flips.js'
-import type { Outcome, TargetName } from '../bit-flips.js'
+import { BitFlips, TARGETS } from './bit-flips.js'
+import type { Outcome, TargetName } from './bit-flips.js'
 
 const SEED = Number(process.env.FLIP_SEED ?? 1)
 /** Number of flips in each kind of place. */

@@ -19,6 +19,7 @@ import { decodeLease, leaseIdOf } from './leases.js'
 import { restoreInto } from './kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './kv-scrub.js'
 import { StateCheck } from './state-check.js'
+import { StateDigest } from './state-digest.js'
 import { Tally } from './tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './kv-snapshot.js'
 import { WriteBehind } from './write-behind.js'
@@ -29,7 +30,7 @@ import type { FlushOptions } from './flush-plan.js'
 import type { Changes, ChangesOptions, Frame } from './history.js'
 import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './kv-rows.js'
-import type { ScrubPace, StateView } from './kv-scrub.js'
+import type { ScrubOptions, ScrubPace, StateView } from './kv-scrub.js'
 import type { Tallied } from './tally.js'
 import type { ReadableLog } from './logged-values.js'
 import type { KvChange, KvRow } from './kv-types.js'
@@ -180,8 +181,10 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     if (contents !== undefined) this.#history.lastChange = contents.lastChange
     const allowance = this.#openingScrub
     if (this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
-      // Without a snapshot, because nothing is written before the machine is open. A small namespace is in memory then.
-      await this.#scrub({ tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }, bytes => allowance?.take(bytes) ?? true)
+      // Without a snapshot, because nothing is written before the machine is open. A small namespace is in memory then. Without
+      // lookups, which would double the time, because the node has just verified the files that they use.
+      const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }
+      await this.#scrub(view, { pace: bytes => allowance?.take(bytes) ?? true })
     }
     await this.#loadLeases()
   }
@@ -369,28 +372,33 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   // Damage.
 
   /**
-   * Checks the state as it is at the call, while later commands are applied. Returns its digest, or undefined if `pace` has ended it.
+   * Checks the state as it is at the call, while later commands are applied. Returns its digest. It waits for `pace` after each
+   * part that it has read, and ends if that rejects.
    *
    * @throws StoreCorruptError
    */
-  async scrub (pace: ScrubPace): Promise<string | undefined> {
+  async scrub (pace?: (bytes: number, rows: number) => Promise<void>): Promise<string> {
     const view = this.#view()
+    const digest = new StateDigest(view.check.expected)
     try {
-      return await this.#reported(this.#scrub(view, pace))
+      const goOn: ScrubPace = async (bytes, rows) => {
+        await pace?.(bytes, rows)
+        return true
+      }
+      await this.#reported(this.#scrub(view, { pace: goOn, probe: true, digest }))
+      return digest.finish()
     } finally {
       await view.snapshot.close()
     }
   }
 
-  async #scrub (view: StateView, pace: ScrubPace): Promise<string | undefined> {
+  async #scrub (view: StateView, options: ScrubOptions): Promise<void> {
     const [tally, counted] = [this.#tally, this.#tally.value]
-    const digest = await scrubState(view, pace)
-    if (digest === undefined) return undefined
+    if (!await scrubState(view, options)) return
     this.#isScrubbed = true
     // A restore has a tally of its own, and another scrub may have finished first.
     if (!this.#isTallied) tally.adjust(counted, view.check.found)
     this.#isTallied = true
-    return digest
   }
 
   #makeCheck (): StateCheck {

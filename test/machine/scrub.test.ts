@@ -83,7 +83,7 @@ describe.each(Object.entries(damages))('%s', (_name, damage) => {
     const { source, close } = await large.snapshot()
     await expect(collect(source)).rejects.toThrow(StoreCorruptError)
     await close()
-    await expect(large.scrub(() => true)).rejects.toThrow(StoreCorruptError)
+    await expect(large.scrub()).rejects.toThrow(StoreCorruptError)
     expect(reported).toHaveLength(1)
     await expect(large.flush()).rejects.toThrow(StoreCorruptError)
   })
@@ -95,14 +95,14 @@ describe('a scrub', () => {
     const machine = await open(store)
     await store.batch([{ type: 'del', key: rowKey('b') }], { sync: true })
     await run(machine, kvPut('b', '2'))
-    await expect(machine.scrub(() => true)).rejects.toThrow('it has 6 rows, and should have 7')
+    await expect(machine.scrub()).rejects.toThrow('it has 6 rows, and should have 7')
   })
 
   it('finds a row that only a scan sees', async () => {
     const { store } = await filled()
     const get = store.get.bind(store)
     store.get = async (key, options) => text(key) === text(rowKey('b')) ? undefined : await get(key, options)
-    await expect(open(store)).rejects.toThrow('not by its key')
+    await expect((await open(store)).scrub()).rejects.toThrow('not by its key')
   })
 
   it('keeps the rows if the record of the valid generation is lost, until they are replaced', async () => {
@@ -127,7 +127,6 @@ describe('a scrub', () => {
     await machine.scrub(async () => {
       await run(machine, kvPut(`new ${step++}`, '1'), kvPut('b', '2'))
       await machine.flush()
-      return true
     })
     await run(machine, kvDelete('c'))
     await machine.close()
@@ -145,7 +144,7 @@ describe('the digest', () => {
     const restored = new MemoryOrderedStore()
     const { index, source } = await written.snapshot()
     await restored.batch((await (await open(restored)).prepareRestore(source, metaAt(index))).ops, { sync: true })
-    const digests = await Promise.all([written, pending, await open(restored)].map(async machine => await machine.scrub(() => true)))
+    const digests = await Promise.all([written, pending, await open(restored)].map(async machine => await machine.scrub()))
     expect(digests).toEqual(Array(3).fill(digests[0]))
     // Members of all versions with this command set must compute it.
     expect(digests[0]).toMatchInlineSnapshot(`"8034aff08cc15bbf292f5897e343fa175e2f8c40ba8d4705b1b84a2f5885a77f"`)
@@ -155,7 +154,7 @@ describe('the digest', () => {
     const digests = await Promise.all(['1', '2'].map(async value => {
       const machine = await open(new MemoryOrderedStore())
       await run(machine, kvPut('a', value))
-      return await machine.scrub(() => true)
+      return await machine.scrub()
     }))
     expect(digests[0]).not.toBe(digests[1])
   })

@@ -148,10 +148,7 @@ export class Scrubber implements Visited {
   }
 
   async #scrubRows (machine: KvMachine, signal: AbortSignal): Promise<string> {
-    return await machine.scrub(async (bytes, rows) => {
-      await this.init.node.scrubs.pace(bytes, rows, signal)
-      return true
-    }) as string
+    return await machine.scrub(async (bytes, rows) => { await this.init.node.scrubs.pace(bytes, rows, signal) })
   }
 
   /** Reads the newest snapshot. It may be all that a program's state machine has on the disk. Reading checks the hash of each chunk. */
