@@ -36,6 +36,7 @@ declare module 'raftmesh' {
     readonly needs: readonly string[];
     readonly plain: boolean;
     readonly rewritten: number;
+    readonly failure?: string | undefined;
   }
   export class BackupError extends RaftMeshError {
     static readonly name: string;
@@ -89,7 +90,7 @@ declare module 'raftmesh' {
   export type Changes<T> = {
     [K in keyof T]?: T[K] | undefined;
   };
-  export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, AsyncDisposable {
+  export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable {
     readonly namespace: string;
     readonly clusterId: string | undefined;
     apply: (command: Uint8Array, options?: AbortOptions) => Promise<{
@@ -136,7 +137,7 @@ declare module 'raftmesh' {
   export class ClosedError extends RaftMeshError {
     static readonly name: string;
   }
-  export interface Cluster extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, AsyncDisposable, TypedEventTarget<ClusterEvents> {
+  export interface Cluster extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable, TypedEventTarget<ClusterEvents> {
     readonly namespace: string;
     readonly clusterId: string | undefined;
     readonly isEncrypted: boolean;
@@ -202,7 +203,13 @@ declare module 'raftmesh' {
     readonly otherGroups: readonly OtherGroup[];
     readonly pendingMerges?: readonly string[] | undefined;
     readonly faultTolerance?: number | undefined;
+    readonly unreachable?: readonly string[] | undefined;
     readonly needsDecision?: string | undefined;
+    readonly damage?: string | undefined;
+    readonly dispute?: string | undefined;
+    readonly repairs?: number | undefined;
+    readonly commandSet?: number | undefined;
+    readonly outdated?: readonly string[] | undefined;
     readonly quiesced: boolean;
     readonly logBytes: number;
     readonly proposals: number;
@@ -354,6 +361,7 @@ declare module 'raftmesh' {
     readonly learners: readonly MemberId[];
     readonly learnersNext: readonly MemberId[];
     readonly policy?: string | undefined;
+    readonly commandSet?: number | undefined;
   }
   export class ConflictError extends RaftMeshError {
     static readonly name: string;
@@ -414,6 +422,9 @@ declare module 'raftmesh' {
     readonly deleted: number;
   }
   export type Delivery = 'at-most-once' | 'at-least-once';
+  export class DiskFullError extends RaftMeshError {
+    static readonly name: string;
+  }
   export interface DoubleBarrier {
     readonly name: string;
     readonly count: number;
@@ -428,7 +439,7 @@ declare module 'raftmesh' {
   }
   class EncryptionKey {
     readonly id: string;
-    readonly idBytes: Uint8Array;
+    get idBytes(): Uint8Array;
     derive(use: string, salt: Uint8Array, context?: ReadonlyArray<string | Uint8Array>): Uint8Array;
   }
   export type { EncryptionKey };
@@ -463,6 +474,7 @@ declare module 'raftmesh' {
   }
   export class ExactlyOnce implements StateMachine {
     readonly reset?: (() => Promise<void>) | undefined;
+    readonly digest?: (() => Promise<Uint8Array>) | undefined;
     constructor(machine: StateMachine, { sessions, answers }?: ExactlyOnceOptions);
     apply(commands: readonly Command[]): Promise<Uint8Array[]>;
     snapshot(): AsyncIterable<Uint8Array>;
@@ -563,6 +575,7 @@ declare module 'raftmesh' {
     replaceAfter?: number | undefined;
     removeAfter?: number | undefined;
     leaseReads?: boolean | undefined;
+    repair?: boolean | undefined;
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
     admission?: 'open' | 'key' | 'allow-list' | AdmissionFunction | undefined;
     encryptAtRest?: boolean | undefined;
@@ -746,6 +759,7 @@ declare module 'raftmesh' {
     readonly value: Uint8Array;
     readonly publisher: string;
   };
+  export type MachineKind = 'built-in' | 'own';
   export class MalformedFrameError extends RaftMeshError {
     static readonly name: string;
   }
@@ -773,12 +787,47 @@ declare module 'raftmesh' {
   export class MembershipError extends RaftMeshError {
     static readonly name: string;
   }
+  export interface MigrateOptions extends MigrationReportOptions {
+    readonly keep?: readonly string[] | undefined;
+    readonly reports?: readonly MigrationReport[] | undefined;
+    readonly follow?: Readonly<Record<string, string>> | undefined;
+    readonly machine?: MachineKind | undefined;
+    readonly onProgress?: ((progress: MigrationProgress) => void) | undefined;
+  }
+  export interface Migrated {
+    readonly kept: Readonly<Record<string, string>>;
+    readonly followed: Readonly<Record<string, string>>;
+    readonly waiting: readonly string[];
+    readonly oldDirectory: string;
+  }
+  export interface MigrationProgress {
+    readonly step: 'copy' | 'switch' | 'clear' | 'state' | 'log' | 'leases' | 'finish';
+    readonly namespace?: string | undefined;
+    readonly done: number;
+    readonly total?: number | undefined;
+  }
+  export interface MigrationReport {
+    readonly format: 1;
+    readonly peer: string;
+    readonly namespaces: readonly NamespaceMigration[];
+  }
+  export interface MigrationReportOptions extends AbortOptions {
+    readonly dataDir: string;
+    readonly encryptionKey?: JoinOptions['encryptionKey'];
+  }
   export type Missed = 'skip' | 'once' | 'all';
   export interface NamedBarrier {
     readonly name: string;
     hold: (options?: AbortOptions) => Promise<void>;
     release: (options?: AbortOptions) => Promise<void>;
     wait: (options?: AbortOptions) => Promise<void>;
+  }
+  export interface NamespaceMigration {
+    readonly namespace: string;
+    readonly state: 'waiting' | 'kept' | 'followed';
+    readonly successor?: string | undefined;
+    readonly group?: OldGroup | undefined;
+    readonly problem?: string | undefined;
   }
   export interface NewJob extends JobOptions {
     readonly name: string;
@@ -843,6 +892,13 @@ declare module 'raftmesh' {
     readonly leader?: string | undefined;
     static readonly name: string;
     constructor(message: string, leader?: string | undefined, options?: ErrorOptions);
+  }
+  export interface OldGroup {
+    readonly clusterId: string;
+    readonly incarnation: string;
+    readonly voters: readonly string[];
+    readonly lastTerm: number;
+    readonly lastIndex: number;
   }
   export type OnSplit = 'keep-both' | 'winner' | 'last-writer' | SplitFunction;
   export type Once = CommandSession;
@@ -924,7 +980,8 @@ declare module 'raftmesh' {
     readonly maxLength: number;
     readonly dedupe: number;
   }
-  export interface Raft {
+  export interface Raft extends TypedEventTarget<RaftEvents> {
+    readonly failure: Error | undefined;
     join: (namespace: string, options?: JoinOptions) => Promise<Cluster>;
     client: (namespace: string, options?: ClientOptions) => Client;
     leaveAll: (options?: LeaveOptions) => Promise<void>;
@@ -946,6 +1003,9 @@ declare module 'raftmesh' {
     readonly events: TypedEventTarget<Libp2pEvents>;
     readonly logger: ComponentLogger;
     readonly metrics?: Metrics | undefined;
+  }
+  export interface RaftEvents {
+    'failed': CustomEvent<Error>;
   }
   export interface RaftInit {
     limits?: NodeLimitOptions | undefined;
@@ -975,7 +1035,7 @@ declare module 'raftmesh' {
       leave?: boolean | undefined;
     }) => Promise<void>;
   }
-  export interface RaftNodeEvents {
+  export interface RaftNodeEvents extends RaftEvents {
     'bootstrap': CustomEvent<BootstrapStatus>;
   }
   export interface ReadOptions extends AbortOptions {
@@ -989,6 +1049,7 @@ declare module 'raftmesh' {
   }
   export interface ReadyOptions extends AbortOptions {
     timeout?: number | undefined;
+    onProgress?: ((missing: string) => void) | undefined;
   }
   export interface Recipes {
     lock: (name: string, options?: LockOptions) => Promise<Lock>;
@@ -1147,15 +1208,22 @@ declare module 'raftmesh' {
     restore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<void>;
     appliedIndex?: (() => Promise<number>) | undefined;
     reset?: (() => Promise<void>) | undefined;
+    digest?: (() => Uint8Array | string | Promise<Uint8Array | string>) | undefined;
     close?: (() => Promise<void>) | undefined;
   }
   export class StoreCorruptError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class StoreIOError extends RaftMeshError {
     static readonly name: string;
   }
   export class StoreIdentityError extends RaftMeshError {
     static readonly name: string;
   }
   export class StoreInUseError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export class StorePermissionError extends InvalidArgumentError {
     static readonly name: string;
   }
   export class StorePoisonedError extends RaftMeshError {
@@ -1181,6 +1249,9 @@ declare module 'raftmesh' {
     cancel: () => void;
   }
   export class TooLargeError extends InvalidArgumentError {
+    static readonly name: string;
+  }
+  export class TooManyOpenFilesError extends RaftMeshError {
     static readonly name: string;
   }
   export interface TurnOptions extends LeaseOptions {
@@ -1230,6 +1301,22 @@ declare module 'raftmesh' {
     readonly outcome: 'unknown';
   }
   export type Value = string | Uint8Array;
+  export interface Verification {
+    readonly index: number;
+    readonly ok: boolean;
+    readonly members: readonly VerifiedMember[];
+  }
+  export interface VerifiedMember {
+    readonly peer: string;
+    readonly result: 'equal' | 'differs' | 'disputed' | 'no-digest' | 'no-response';
+    readonly digest?: string | undefined;
+  }
+  export interface VerifyOperations {
+    verify: (options?: VerifyOptions) => Promise<Verification>;
+  }
+  export interface VerifyOptions extends AbortOptions {
+    timeout?: number | undefined;
+  }
   export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
     readonly revision: number;
     nextBatch: () => Promise<readonly WatchEvent[]>;
@@ -1258,6 +1345,8 @@ declare module 'raftmesh' {
   export function generateEncryptionKey(): string;
   export const generateKey: typeof generateEncryptionKey;
   export function importEntries(target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }?: ImportOptions): Promise<number>;
+  export function migrateNode(options: MigrateOptions): Promise<Migrated>;
+  export function migrationReport(options: MigrationReportOptions): Promise<MigrationReport>;
   export const once: typeof openCommandSession;
   export function openCommandSession(group: CommandTarget, { signal, clock }?: AbortOptions & {
     clock?: Clock | undefined;
