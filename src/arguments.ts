@@ -1,6 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { copyOf, utf8Bytes } from './bytes.js'
 import { InvalidArgumentError } from './errors.js'
+import { FORMS, parseDuration, parseSize } from './values.js'
+import { warnOnce } from './warn.js'
 import type { AbortOptions } from './async/signals.js'
 
 /**
@@ -47,6 +49,34 @@ export function checkSignal (options: AbortOptions | undefined, what: string): v
   checkOptions(options, ['signal'], `the options of ${what}`)
 }
 
+/**
+ * Warns about the options that a call ignores. It is for calls that have always accepted any object, to which working programs pass the
+ * options of another call for the sake of their `signal`.
+ */
+export function warnOfIgnored (options: unknown, what: string, allowed: readonly string[] = ['signal']): void {
+  for (const name of namesIn(options)) {
+    if (allowed.includes(name)) continue
+    const advice = /^timeout/.test(name) && allowed.includes('signal') ? '. For a time limit, pass signal: AbortSignal.timeout(ms)' : ''
+    warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}". Known options: ${allowed.join(', ') || 'none'}${advice}`)
+  }
+}
+
+/**
+ * Refuses options for a call that takes none. `advice` says where they belong.
+ *
+ * @throws InvalidArgumentError
+ */
+export function refuseOptions (options: unknown, what: string, advice: string): void {
+  const names = namesIn(options)
+  if (names.length > 0) throw new InvalidArgumentError(`${what}() takes no options, got ${names.join(', ')}: ${advice}`)
+}
+
+/** Returns the names of the options that are set. `Array.map` passes an index and an array, which are no options. */
+function namesIn (options: unknown): string[] {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) return []
+  return Object.entries(options).flatMap(([name, value]) => value === undefined ? [] : [name])
+}
+
 function prepareSignal (signal: unknown, what: string): void {
   if (typeof (signal as AbortSignal | null)?.throwIfAborted !== 'function') {
     throw new InvalidArgumentError(`signal in ${what} must be an AbortSignal, got ${describe(signal)}`)
@@ -81,6 +111,35 @@ export function checkNumber (value: unknown, fallback: number, what: string, { m
     throw new InvalidArgumentError(`${what} must be a number from ${min} to ${max}, got ${describe(value)}`)
   }
   return value
+}
+
+/** Like {@link checkNumber} for ms. It also reads a text such as `10s`. */
+export function checkDuration (value: unknown, fallback: number, what: string, range: NumberRange): number {
+  return typeof value === 'string' ? checkText(value, 'duration', what, range) : checkNumber(value, fallback, what, range)
+}
+
+/** Like {@link checkNumber} for bytes. It also reads a text such as `64MiB`. */
+export function checkSize (value: unknown, fallback: number, what: string, range: NumberRange): number {
+  return typeof value === 'string' ? checkText(value, 'size', what, range) : checkNumber(value, fallback, what, range)
+}
+
+/**
+ * Returns the ms of a wait, which may be 0 or Infinity.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkWait (value: unknown, what: string): number {
+  const ms = typeof value === 'string' ? parseDuration(value) : value
+  if (typeof ms === 'number' && ms >= 0) return ms
+  throw new InvalidArgumentError(`${what} must be a number of ms, 0 or more, or a duration such as 10s, got ${describe(value)}`)
+}
+
+function checkText (text: string, kind: 'duration' | 'size', what: string, { min, max, integer = false }: NumberRange): number {
+  const [number, unit] = kind === 'duration' ? [parseDuration(text), 'ms'] : [parseSize(text), 'bytes']
+  if (number === undefined) throw new InvalidArgumentError(`${what} must be ${FORMS[kind]}, got ${describe(text)}`)
+  if (number >= min && number <= max && (!integer || Number.isInteger(number))) return number
+  throw new InvalidArgumentError(`${what} must be ${integer ? 'a whole number ' : ''}from ${min} to ${max} ${unit}, ` +
+    `got ${describe(text)}, which is ${number} ${unit}`)
 }
 
 /** Returns `value` if it is one of `allowed`, or `fallback` if it is undefined. Without a fallback, a value is required. */

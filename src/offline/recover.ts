@@ -7,6 +7,7 @@ import { identityOf, openExistingStore } from './node-identity.js'
 import { highestRevision, openStoredGroup, storedEntries } from './stored-group.js'
 import { configurationEntry, firstConfiguration, newIdentity, raiseEntry, TERM_JUMP } from './successor.js'
 import { askVoters } from './voters.js'
+import { dataPath } from '../storage/data-path.js'
 import type { StoredGroup } from './stored-group.js'
 import type { KeyRing } from '../keys/index.js'
 import type { Entry, MemberId } from '../raft/types.js'
@@ -56,7 +57,8 @@ export interface Recovered {
  * `openStoredGroup`
  */
 export async function recoverGroup (options: RecoverOptions): Promise<Recovered | undefined> {
-  const { dataDir, namespace, keys, confirm, signal } = options
+  const { namespace, keys, confirm, signal } = options
+  const dataDir = dataPath(options.dataDir)
   const facts = await inspectForRecovery(options).catch((error: unknown) => {
     if (!(error instanceof StoreCorruptError)) throw error
     throw new StoreCorruptError(`${error.message}. Recover the group on another node, or restore a backup`, { cause: error })

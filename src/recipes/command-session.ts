@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { backoffMs } from '../async/backoff.js'
 import { systemClock } from '../async/clock.js'
 import { BusyError, InvalidArgumentError, messageOf, RaftMeshError, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
-import { checkOptions } from '../arguments.js'
+import { checkOptions, checkWait } from '../arguments.js'
 import { equalBytes } from '../bytes.js'
 import { decodeOnceAnswer, encodeOnce, encodeOpen, encodeOpened, SECRET_BYTES } from '../machine/exactly-once.js'
 import { isTransient } from './waiting.js'
@@ -10,6 +10,7 @@ import { pause } from '../async/signals.js'
 import type { Clock } from '../async/clock.js'
 import type { OnceAnswer } from '../machine/exactly-once.js'
 import type { AbortOptions } from '../async/signals.js'
+import type { Duration } from '../values.js'
 
 const RETRY = { minMs: 10, maxMs: 500 }
 const OPEN_TRIES = 5
@@ -19,7 +20,7 @@ export interface CommandTarget { apply: (command: Uint8Array, options?: AbortOpt
 
 export interface SessionCommandOptions extends AbortOptions {
   /** ms for which a command is sent again while nobody knows whether it was run. Default 30,000. */
-  timeout?: number | undefined
+  timeout?: Duration | undefined
 }
 
 /**
@@ -49,10 +50,8 @@ export class CommandSession {
    */
   async apply (command: Uint8Array, options: SessionCommandOptions = {}): Promise<Uint8Array> {
     checkOptions(options, ['timeout', 'signal'], 'the options of apply')
-    const { signal, timeout = 30_000 } = options
-    if (typeof timeout !== 'number' || !(timeout >= 0)) {
-      throw new InvalidArgumentError(`timeout must be a number of ms, 0 or more, got ${String(timeout)}`)
-    }
+    const { signal, timeout: given = 30_000 } = options
+    const timeout = checkWait(given, 'timeout')
     if (!(command instanceof Uint8Array)) throw new InvalidArgumentError(`A command must be a Uint8Array, got ${typeof command}`)
     // A copy, because a retry must send the same bytes even if the caller reuses its buffer.
     const own = new Uint8Array(command)

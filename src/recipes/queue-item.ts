@@ -1,9 +1,10 @@
 import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
 import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../errors.js'
-import { checkOptions } from '../arguments.js'
+import { checkDuration, checkOptions } from '../arguments.js'
 import { isTransient } from './waiting.js'
 import { pause } from '../async/signals.js'
+import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../machine/kv-types.js'
 import type { Timer } from '../async/clock.js'
 import type { QueueItem as StoredItem } from '../machine/kv-types.js'
 import type { RecipeContext } from './types.js'
@@ -206,4 +207,9 @@ export class TakenItem implements QueueItem {
     this.#end = end
     this.#visibility.settle(this.sequence)
   }
+}
+
+/** Checks the option `visibility`, and returns it in ms. */
+export function checkVisibility (visibility: unknown): number {
+  return checkDuration(visibility ?? undefined, 30_000, 'visibility', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
 }

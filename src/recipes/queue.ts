@@ -1,15 +1,14 @@
 import { raceSignal } from 'race-signal'
 import { backoffMs } from '../async/backoff.js'
-import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../machine/kv-types.js'
 import {
   decodeCounters, decodeItem, decodeSettings, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys, sequenceOf
 } from '../machine/queue-rows.js'
 import { InvalidArgumentError, UnknownOutcomeError } from '../errors.js'
-import { checkInteger, checkOptions, toBytes } from '../arguments.js'
+import { checkInteger, checkOptions, checkWait, toBytes } from '../arguments.js'
 import { copyOf } from '../bytes.js'
 import { checkName, encodeText } from './names.js'
 import { consume } from './queue-consumer.js'
-import { TakenItem, VisibilityLease } from './queue-item.js'
+import { checkVisibility, TakenItem, VisibilityLease } from './queue-item.js'
 import { watchUntil } from './waiting.js'
 import { LinkedSignal, pause } from '../async/signals.js'
 import type { KvAnswer, QueueCommand, QueueItem as StoredItem } from '../machine/kv-types.js'
@@ -18,6 +17,7 @@ import type { ConsumeOptions } from './queue-consumer.js'
 import type { QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { Changes, RecipeContext, Value, WriteOptions } from './types.js'
 import type { AbortOptions } from '../async/signals.js'
+import type { Duration } from '../values.js'
 
 export type { ConsumeOptions, QueueEntry, QueueItem, QueueSettings, ReleaseOptions }
 
@@ -33,9 +33,9 @@ export interface Pushed { readonly sequence: number, readonly fresh: boolean }
 
 export interface PopOptions extends AbortOptions {
   /** Time in ms for which the items belong to this consumer, unless it extends them. Default 30,000; from 100 to 24 hours. */
-  visibility?: number | undefined
+  visibility?: Duration | undefined
   /** Maximum time in ms to wait if the queue is empty. Default 0; Infinity waits without a limit. */
-  wait?: number | undefined
+  wait?: Duration | undefined
   /** Maximum number of items. Default 1, at most 100. Returns fewer if their values exceed 1 MiB together. */
   limit?: number | undefined
 }
@@ -128,12 +128,9 @@ export class Queue {
   /** Takes the first ready items. Returns an empty array if none is ready before `wait` is over. */
   async pop (options: PopOptions = {}): Promise<QueueItem[]> {
     checkOptions(options, ['visibility', 'wait', 'limit', 'signal'], 'the options of pop')
-    const visibility = checkInteger(options.visibility ?? 30_000, MIN_LEASE_TTL, MAX_LEASE_TTL, 'visibility')
+    const visibility = checkVisibility(options.visibility)
     const limit = checkInteger(options.limit ?? 1, 1, MAX_QUEUE_ITEMS, 'limit')
-    const wait = options.wait ?? 0
-    if (typeof wait !== 'number' || !(wait >= 0)) {
-      throw new InvalidArgumentError(`wait must be a number of ms, 0 or more, got ${String(wait)}`)
-    }
+    const wait = checkWait(options.wait ?? 0, 'wait')
     using linked = new LinkedSignal([options.signal, this.#context.signal])
     const { items, revision } = await this.#take(limit, visibility, linked.signal)
     return items.length > 0 || wait === 0 ? items : await this.#waitAndTake({ limit, visibility, wait, revision }, linked.signal)

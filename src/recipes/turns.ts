@@ -1,16 +1,18 @@
-import { InvalidArgumentError, UnavailableError } from '../errors.js'
+import { UnavailableError } from '../errors.js'
 import { giveUpOnError } from './place.js'
 import { LinkedSignal } from '../async/signals.js'
+import { checkWait } from '../arguments.js'
 import type { CheckPlaces, Line } from './line.js'
 import type { Place } from './place.js'
 import type { LeaseOptions, RecipeContext } from './types.js'
+import type { Duration } from '../values.js'
 
 export interface TurnOptions extends LeaseOptions {
   /**
    * Maximum time in ms to wait for those ahead, then UnavailableError is thrown. Counts from when it is known that others are ahead, so a
    * free lock is acquired even with `wait: 0`. Default: no limit.
    */
-  wait?: number | undefined
+  wait?: Duration | undefined
 }
 
 /** Minimum time to join the line and read it. Even a caller with a short `wait` must be able to get a free lock. */
@@ -26,11 +28,9 @@ export interface TurnRequest { readonly value: Uint8Array, readonly permits: num
 
 /** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the place is given up. */
 export async function takeTurn (
-  { clock }: RecipeContext, line: Line, turn: TurnRequest, { wait, ttl, signal }: TurnOptions
+  { clock }: RecipeContext, line: Line, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
 ): Promise<Place> {
-  if (wait !== undefined && (typeof wait !== 'number' || !(wait >= 0))) {
-    throw new InvalidArgumentError(`wait must be a number of ms, 0 or more, got ${String(wait)}`)
-  }
+  const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
   const { what } = line
   const { value, permits, check } = turn

@@ -3,6 +3,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { checkClusterId, resolveKeyRing } from '../../service/api/options.js'
 import { checkNamespace } from '../../service/api/validate.js'
 import { checkReport } from './report.js'
+import { dataPath } from '../../storage/data-path.js'
 import type { MigrationReport } from './report.js'
 import type { Advance, MachineKind, MigrationProgress } from './types.js'
 import type { AbortOptions } from '../../async/signals.js'
@@ -72,7 +73,7 @@ function resolve (options: Partial<MigrateOptions> = {}): Request {
   if (onProgress !== undefined && typeof onProgress !== 'function') throw wrong('onProgress', 'a function', onProgress)
   for (const namespace of [...keep, ...Object.keys(follow)]) checkNamespace(namespace)
   return {
-    dataDir,
+    dataDir: dataPath(dataDir),
     keys: resolveKeyRing(options.encryptionKey),
     keep: [...new Set<string>(keep)],
     reports: reports.map((report, i) => checkReport(report, `reports[${i}]`)),

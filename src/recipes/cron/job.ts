@@ -1,10 +1,12 @@
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkInteger, checkOneOf, checkOptions, toBytes } from '../../arguments.js'
+import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../arguments.js'
 import { checkName } from '../names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
+import { FORMS, parseTime } from '../../values.js'
 import type { StoredSchedule } from './schedule.js'
 import type { Delivery, Job, JobOptions, Missed, NewJob, Overlap, Retries, Schedule, SkipReason } from './types.js'
 import type { Changes } from '../types.js'
+import type { Duration, InNumbers } from '../../values.js'
 
 /** A job as it is stored. */
 export interface Definition {
@@ -13,7 +15,7 @@ export interface Definition {
   readonly missed: Missed
   readonly grace: number
   readonly overlap: Overlap
-  readonly retries: Required<Retries>
+  readonly retries: InNumbers<Retries>
   /** Encoded as base64. */
   readonly data: string
   readonly history: number
@@ -147,17 +149,17 @@ function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule:
     schedule,
     delivery: checkOneOf(options.delivery, ['at-most-once', 'at-least-once'], undefined, 'delivery'),
     missed: checkOneOf(options.missed, ['skip', 'once', 'all'], 'skip', 'missed'),
-    grace: checkInteger(options.grace ?? 30_000, 1, MAX_MS, 'grace'),
+    grace: checkSpan(options.grace ?? 30_000, 'grace'),
     overlap: checkOneOf(options.overlap, ['skip', 'queue', 'allow'], 'skip', 'overlap'),
     retries: {
       max: checkInteger(max, 0, MAX_RETRIES, 'retries.max'),
-      backoff: checkInteger(backoff, 1, MAX_MS, 'retries.backoff'),
-      maxBackoff: checkInteger(maxBackoff, 1, MAX_MS, 'retries.maxBackoff')
+      backoff: checkSpan(backoff, 'retries.backoff'),
+      maxBackoff: checkSpan(maxBackoff, 'retries.maxBackoff')
     },
     data: Buffer.from(bytes).toString('base64'),
     history: checkInteger(options.history ?? 20, 0, MAX_HISTORY, 'history'),
     paused: checkBoolean(options.paused, false, 'paused'),
-    ...(options.timeout === undefined ? {} : { timeout: checkInteger(options.timeout, 1, MAX_MS, 'timeout') })
+    ...(options.timeout === undefined ? {} : { timeout: checkSpan(options.timeout, 'timeout') })
   }
 }
 
@@ -168,8 +170,9 @@ function toSchedule (schedule: Schedule, timeZone: string | undefined, now: numb
     throw new InvalidArgumentError('schedule must be a cron expression, { every: ms } or { at: time }')
   }
   if ('every' in schedule) return { every: checkEvery(schedule.every) }
-  const at = schedule.at instanceof Date ? schedule.at.getTime() : schedule.at
-  return { at: checkInteger(at, 0, MAX_TIME, 'at') }
+  const at = typeof schedule.at === 'string' ? parseTime(schedule.at) : schedule.at
+  if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${describe(schedule.at)}`)
+  return { at: checkInteger(at instanceof Date ? at.getTime() : at, 0, MAX_TIME, 'at') }
 }
 
 function toCron (cron: string, timeZone: string, now: number): StoredSchedule {
@@ -180,8 +183,12 @@ function toCron (cron: string, timeZone: string, now: number): StoredSchedule {
   return schedule
 }
 
-function checkEvery (every: number): number {
-  checkInteger(every, 1, MAX_MS, 'every (ms)')
+function checkSpan (value: Duration, what: string): number {
+  return checkDuration(value, 0, what, { min: 1, max: MAX_MS, integer: true })
+}
+
+function checkEvery (given: Duration): number {
+  const every = checkSpan(given, 'every (ms)')
   if (every < MIN_EVERY_MS) throw new InvalidArgumentError(`every must be at least ${MIN_EVERY_MS} ms, got ${every}`)
   return every
 }

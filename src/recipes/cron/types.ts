@@ -1,14 +1,15 @@
 import type { Changes, Complete, LeaseOptions, Value } from '../types.js'
 import type { AbortOptions } from '../../async/signals.js'
+import type { Duration } from '../../values.js'
 
 /**
  * When a job is due:
  *
  * - A cron expression: five fields (minute, hour, day of month, month, day of week), six with seconds in front, or a name such as `@daily`.
- * - `every`: an interval in ms, counted from when the job was added. At least 1,000.
- * - `at`: a single time, as a Date or in ms since 1970.
+ * - `every`: an interval, in ms or as a text such as `'5m'`, counted from when the job was added. At least one second.
+ * - `at`: a single time, as a Date, in ms since 1970, or as a text with a zone such as `'2030-01-01T09:30:00+02:00'`.
  */
-export type Schedule = string | { readonly every: number } | { readonly at: Date | number }
+export type Schedule = string | { readonly every: Duration } | { readonly at: Date | number | string }
 
 /**
  * Decides if an interrupted run is repeated. A tick is one time at which the job is due.
@@ -37,7 +38,7 @@ export type Overlap = 'skip' | 'queue' | 'allow'
 
 /** Number of retries after a handler throws, and the pause before them: `backoff` ms, doubled each time up to `maxBackoff`. */
 export interface Retries {
-  readonly max?: number | undefined, readonly backoff?: number | undefined, readonly maxBackoff?: number | undefined
+  readonly max?: number | undefined, readonly backoff?: Duration | undefined, readonly maxBackoff?: Duration | undefined
 }
 
 export interface JobOptions {
@@ -48,7 +49,7 @@ export interface JobOptions {
   /** Default `skip`. */
   readonly missed?: Missed | undefined
   /** Time in ms after which a tick counts as missed. Default 30,000. */
-  readonly grace?: number | undefined
+  readonly grace?: Duration | undefined
   /** Default `skip`. */
   readonly overlap?: Overlap | undefined
   /** For `at-least-once` jobs. Default `{ max: 5, backoff: 1_000, maxBackoff: 60_000 }`. */
@@ -63,15 +64,17 @@ export interface JobOptions {
    * Maximum duration of a run in ms. Then the handler's signal aborts, and the run has failed. The next run still waits for the handler to
    * return.
    */
-  readonly timeout?: number | undefined
+  readonly timeout?: Duration | undefined
 }
 
 export interface NewJob extends JobOptions { readonly name: string }
 
-export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'retries' | 'data' | 'timeout'>> {
+export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout'>> {
   readonly name: string
   readonly schedule: string | { readonly every: number } | { readonly at: Date }
-  readonly retries: Complete<Retries>
+  /** Time in ms after which a tick counts as missed. */
+  readonly grace: number
+  readonly retries: { readonly max: number, readonly backoff: number, readonly maxBackoff: number }
   readonly data: Uint8Array
   readonly timeout?: number | undefined
   /** Number of changes to the job, from 1. Pass it to `update` or `remove` to change only this version. */

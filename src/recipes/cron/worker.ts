@@ -7,7 +7,7 @@ import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause } from '../../async/signals.js'
 import type { RunRecord, Seen } from './rows.js'
-import type { Lease, RecipeContext, Row } from '../types.js'
+import type { Lease, LeaseOptions, RecipeContext, Row } from '../types.js'
 import type { RunHandler, Subscription } from './types.js'
 
 export interface WorkerInit {
@@ -15,7 +15,7 @@ export interface WorkerInit {
   readonly job: string
   readonly handler: RunHandler
   readonly concurrency: number
-  readonly ttl: number | undefined
+  readonly ttl: LeaseOptions['ttl']
   readonly signal: AbortSignal | undefined
 }
 

@@ -9,16 +9,17 @@ import type { KeyValue, Session, SessionOptions } from '../../recipes/types.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import type { Duration } from '../../values.js'
 
 /** Options of `client`. */
 export interface ClientOptions {
   /** The secret of the namespace, if its members have one: see `encryptionKey` of `join`. */
   encryptionKey?: Secret | KeyRingInit | KeyRing | undefined
   /**
-   * Members to use first, as peer ids or as multiaddrs that end in `/p2p/<peer id>`. Name several, because one of them must run when the
-   * client starts. Default: finds members through the mesh.
+   * Members to use first, as peer ids or as addresses that end in `/p2p/<peer id>`, such as `node1:4001/p2p/12D3KooW…`. Name several,
+   * because one of them must run when the client starts. Default: finds members through the mesh.
    */
-  peers?: Array<PeerId | Multiaddr> | undefined
+  peers?: Array<PeerId | Multiaddr | string> | undefined
   /**
    * Which peers the client believes. With `named`, it uses only `peers` and the members that they name. With `any`, it also uses every
    * other peer of the mesh that says it serves the namespace. Then anybody who has the namespace's key, or anybody at all if there is no
@@ -29,7 +30,7 @@ export interface ClientOptions {
    * `request`: how long an operation may take before it fails, in ms. Default 10,000. `attempt`: how long the client waits for one peer
    * before it tries another one, in ms. Default: a third of `request`.
    */
-  timeouts?: { request?: number | undefined, attempt?: number | undefined } | undefined
+  timeouts?: { request?: Duration | undefined, attempt?: Duration | undefined } | undefined
   /**
    * The `operatorToken` of the node that is the first one in `peers`. Changes of members and rights then go only to that node, and have its
    * rights. Default: none. The client then has the rights of its own peer id.

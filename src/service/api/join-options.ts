@@ -2,6 +2,7 @@ import type { KeyRing, KeyRingInit, Secret } from '../../keys/index.js'
 import type { StateMachine } from '../../machine/types.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
+import type { Duration, Size } from '../../values.js'
 
 /** A set of timeouts for nodes on one machine or rack (`local`), in nearby regions (`regional`) or on several continents (`global`). */
 export type Preset = 'local' | 'regional' | 'global'
@@ -9,20 +10,20 @@ export type Preset = 'local' | 'regional' | 'global'
 /** Timeouts in ms. Each one that is missing comes from the preset. */
 export interface TimeoutOptions {
   /** Time between two heartbeats of the leader. Default 150. */
-  heartbeat?: number | undefined
+  heartbeat?: Duration | undefined
   /**
    * How long a member waits for a heartbeat before it starts an election. Each wait is random, between one and two times this value. Must
    * be at least three times `heartbeat`. Default 1,500.
    */
-  election?: number | undefined
+  election?: Duration | undefined
   /** How long an operation may take before it fails. Default 10,000. */
-  request?: number | undefined
+  request?: Duration | undefined
 }
 
 /** How the first members of a namespace find each other and found the group. */
 export interface BootstrapOptions {
   /** How long a node that is alone looks for others before it founds a group, in ms. Default 10,000. */
-  timeout?: number | undefined
+  timeout?: Duration | undefined
   /** Part of `timeout` after which nodes that have found each other found the group. Nodes that come later join it. Default 0.8. */
   threshold?: number | undefined
   /**
@@ -44,20 +45,20 @@ export interface BootstrapOptions {
 /** Size limits of a namespace. An operation that exceeds one of the first four throws TooLargeError. */
 export interface LimitOptions {
   /** Maximum size of a key in bytes. Default 4,096. */
-  key?: number | undefined
+  key?: Size | undefined
   /** Maximum size of a value in bytes. Default 1 MiB. */
-  value?: number | undefined
+  value?: Size | undefined
   /** Maximum size of a command in bytes, for example of a whole batch or transaction. Default 4 MiB. */
-  command?: number | undefined
+  command?: Size | undefined
   /** Maximum number of operations in a batch or transaction. Default 10,000. */
   batch?: number | undefined
   /** Maximum size of all writes that the leader has accepted but not yet committed, in bytes. More throw BusyError. Default 64 MiB. */
-  uncommitted?: number | undefined
+  uncommitted?: Size | undefined
   /**
    * Maximum size of the log entries that the leader sends to another member in one message, in bytes. One larger entry is sent alone.
    * Lower it if the network is so slow that a full message delays heartbeats. Default 1 MiB.
    */
-  append?: number | undefined
+  append?: Size | undefined
 }
 
 /**
@@ -68,7 +69,7 @@ export interface LimitOptions {
  */
 export interface SnapshotOptions {
   /** Time in ms between two checks whether a snapshot is due. Default 120,000. */
-  interval?: number | undefined
+  interval?: Duration | undefined
   /** Number of new log entries that make a snapshot due. Default 8,192. */
   threshold?: number | undefined
   /**
@@ -88,9 +89,9 @@ export interface HistoryOptions {
   /** Number of revisions to keep. Default 100,000. */
   revisions?: number | undefined
   /** Maximum age of a change in ms. Default: no limit. */
-  age?: number | undefined
+  age?: Duration | undefined
   /** Approximate maximum size in bytes. Default 64 MiB. */
-  bytes?: number | undefined
+  bytes?: Size | undefined
 }
 
 /** Options of `join`. The signal aborts only the call itself. To end the membership later, close the handle. */
@@ -123,12 +124,12 @@ export interface JoinOptions extends AbortOptions {
    * How long a voter may be unreachable before a learner gets its vote, in ms. The voter keeps its data, and is a learner when it returns.
    * The leader's value applies, so set it alike on all members. Default 10,000.
    */
-  replaceAfter?: number | undefined
+  replaceAfter?: Duration | undefined
   /**
    * How long a member may be unreachable before it is removed, in ms. `Infinity`: never. If it returns later, it joins again as a new
    * member. The leader's value applies, so set it alike on all members. Default 86,400,000 (24 hours).
    */
-  removeAfter?: number | undefined
+  removeAfter?: Duration | undefined
   /**
    * Allows reads with `consistency: 'lease'`, which are correct only while the clocks of all members run at nearly the same rate. Set it
    * alike on all members. Default false.

@@ -3,8 +3,9 @@ import { describe } from '../../arguments.js'
 import { decodeKvCommand, TooManyItemsError } from '../../machine/index.js'
 import type { LimitOptions } from './api.js'
 import type { KvCommand, TxnOp } from '../../machine/kv-types.js'
+import type { InNumbers } from '../../values.js'
 
-type Limits = Readonly<Required<LimitOptions>>
+type Limits = InNumbers<LimitOptions>
 
 /** Maximum size of the name of a queue, lock or topic, in bytes. */
 const MAX_NAME = 255

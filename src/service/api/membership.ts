@@ -1,6 +1,7 @@
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import type { Duration } from '../../values.js'
 
 /** A member of the group, as this node knows it. */
 export interface Member {
@@ -36,14 +37,14 @@ export interface MemberChangeOptions extends ChangeOptions {
 
 export interface ReadyOptions extends AbortOptions {
   /** How long to wait, in ms. Default: no limit. */
-  timeout?: number | undefined
+  timeout?: Duration | undefined
   /** Called from time to time with what is still missing, for example how much data is encrypted with a new key. The text is for people. */
   onProgress?: ((missing: string) => void) | undefined
 }
 
 export interface LeaveOptions extends AbortOptions {
   /** How long to wait for the group, and for a learner that is about to take over, in ms. Default 30,000. */
-  timeout?: number | undefined
+  timeout?: Duration | undefined
   /** Leaves even if the group refuses or does not respond. The other members may then be too few to continue. Default false. */
   force?: boolean | undefined
 }

@@ -1,9 +1,10 @@
-import { checkNumber, checkOptions } from '../../arguments.js'
+import { checkNumber, checkOptions, checkSize } from '../../arguments.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../../wire/index.js'
 import type { NodeLimitOptions } from './api.js'
+import type { InNumbers } from '../../values.js'
 
 /** The checked limits of a node, with all defaults: see {@link NodeLimitOptions}. */
-export type NodeLimits = Readonly<Required<NodeLimitOptions>>
+export type NodeLimits = InNumbers<NodeLimitOptions>
 
 const GIB = 2 ** 30
 
@@ -15,13 +16,14 @@ const NAMES = [
 /** @throws InvalidArgumentError */
 export function resolveNodeLimits (own: NodeLimitOptions | undefined): NodeLimits {
   checkOptions(own, NAMES, 'limits')
-  const check = (name: keyof NodeLimitOptions, fallback: number, min: number, max: number): number => {
-    return checkNumber(own?.[name], fallback, `limits.${name}`, { min, max, integer: true })
+  const bytes = (name: keyof NodeLimitOptions, fallback: number, min: number, max = GIB): number => {
+    return checkSize(own?.[name], fallback, `limits.${name}`, { min, max, integer: true })
   }
-  const bytes = (name: keyof NodeLimitOptions, fallback: number, min: number): number => check(name, fallback, min, GIB)
-  const count = (name: keyof NodeLimitOptions, fallback: number, max: number): number => check(name, fallback, 1, max)
+  const count = (name: keyof NodeLimitOptions, fallback: number, max: number): number => {
+    return checkNumber(own?.[name], fallback, `limits.${name}`, { min: 1, max, integer: true })
+  }
   // A frame must have room for the largest command. Its length is sent as a varint of four bytes at most.
-  const frameBytes = check('frameBytes', DEFAULT_MAX_FRAME_BYTES, DEFAULT_MAX_FRAME_BYTES, 2 ** 28 - 1)
+  const frameBytes = bytes('frameBytes', DEFAULT_MAX_FRAME_BYTES, DEFAULT_MAX_FRAME_BYTES, 2 ** 28 - 1)
   return {
     frameBytes,
     partialBytes: bytes('partialBytes', Math.max(256 << 20, 4 * frameBytes), frameBytes),

@@ -1,10 +1,11 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import { InvalidArgumentError } from '../../errors.js'
-import { checkBoolean, checkNumber, checkOneOf, checkOptions, describe } from '../../arguments.js'
+import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../../arguments.js'
 import { KeyRing } from '../../keys/index.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, presets } from './presets.js'
+import { checkAddress } from './address.js'
 import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
   SplitFunction, TimeoutOptions
@@ -14,6 +15,7 @@ import type { StateMachine } from '../../machine/types.js'
 import type { GroupTimings, SnapshotPolicy } from '../../engine/types.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import type { InNumbers } from '../../values.js'
 
 const DAY = 24 * 60 * 60 * 1_000
 
@@ -27,14 +29,15 @@ export interface HistoryPolicy {
 
 /** The checked options of `join`, with all defaults. */
 export interface ResolvedJoinOptions {
-  readonly bootstrap: Required<Pick<BootstrapOptions, 'timeout' | 'threshold' | 'mode'>> & {
+  readonly bootstrap: Required<Pick<BootstrapOptions, 'threshold' | 'mode'>> & {
+    readonly timeout: number
     readonly expect?: number
     readonly founders?: readonly string[]
   }
   readonly timings: GroupTimings
   readonly requestMs: number
   readonly snapshots: SnapshotPolicy
-  readonly limits: Readonly<Required<LimitOptions>>
+  readonly limits: InNumbers<LimitOptions>
   readonly history: HistoryPolicy
   readonly machine?: StateMachine
   readonly role: 'voter' | 'learner'
@@ -61,7 +64,7 @@ export interface ResolvedClientOptions {
   readonly operatorToken?: string
 }
 
-export const defaultLimits: Readonly<Required<LimitOptions>> = {
+export const defaultLimits: InNumbers<LimitOptions> = {
   key: 4_096, value: 1 << 20, command: 4 << 20, batch: 10_000, uncommitted: 64 << 20, append: 1 << 20
 }
 
@@ -105,10 +108,10 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     machine: checkMachine(options.machine),
     role: checkOneOf(options.role, ['voter', 'learner'], 'voter', 'role'),
     maxVoters: checkNumber(options.maxVoters, 5, 'maxVoters', { min: 1, max: 9, integer: true }),
-    replaceMs: checkNumber(options.replaceAfter, 10_000, 'replaceAfter', { min: 500, max: DAY }),
+    replaceMs: checkDuration(options.replaceAfter, 10_000, 'replaceAfter', { min: 500, max: DAY }),
     removeMs: options.removeAfter === Infinity
       ? Infinity
-      : checkNumber(options.removeAfter, DAY, 'removeAfter', { min: 1_000, max: 365 * DAY }),
+      : checkDuration(options.removeAfter, DAY, 'removeAfter', { min: 1_000, max: 365 * DAY }),
     leaseReads,
     repair: checkBoolean(options.repair, true, 'repair'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
@@ -157,22 +160,12 @@ function resolveAdmission (
 export function resolveClientOptions (options: ClientOptions = {}): ResolvedClientOptions {
   checkOptions(options, ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken'], 'the options of client')
   checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
-  const peers = options.peers ?? []
-  if (!Array.isArray(peers)) throw new InvalidArgumentError(`peers must be an array of peer ids and multiaddrs, got ${describe(peers)}`)
-  for (const peer of peers) {
-    if (isMultiaddr(peer)) {
-      if (!peer.getComponents().some(part => part.name === 'p2p')) {
-        throw new InvalidArgumentError(`The address ${peer.toString()} in peers names no peer id: add /p2p/<peer id>`)
-      }
-    } else if (typeof peer !== 'object' || peer === null || typeof peer.toMultihash !== 'function') {
-      throw new InvalidArgumentError(`peers must hold peer ids and multiaddrs, got ${describe(peer)}`)
-    }
-  }
+  const peers = checkClientPeers(options.peers ?? [])
   const trust = checkOneOf(options.trust, ['named', 'any'], peers.length === 0 ? 'any' : 'named', 'trust')
   if (trust === 'named' && peers.length === 0) {
     throw new InvalidArgumentError('trust "named" needs peers: name the members that the client may believe')
   }
-  const requestMs = checkNumber(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', { min: 1, max: DAY })
+  const requestMs = checkDuration(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', { min: 1, max: DAY })
   const operatorToken = checkOperatorToken(options.operatorToken)
   if (operatorToken !== undefined && peers.length === 0) {
     throw new InvalidArgumentError('operatorToken needs peers: name the node that the token belongs to as the first one')
@@ -185,8 +178,19 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
     requestMs,
     operatorToken,
     keys: resolveKeyRing(options.encryptionKey),
-    attemptMs: checkNumber(options.timeouts?.attempt, attempt, 'timeouts.attempt', { min: 1, max: DAY })
+    attemptMs: checkDuration(options.timeouts?.attempt, attempt, 'timeouts.attempt', { min: 1, max: DAY })
   }
+}
+
+function checkClientPeers (peers: unknown): Array<PeerId | Multiaddr> {
+  if (!Array.isArray(peers)) throw new InvalidArgumentError(`peers must be an array of peer ids and multiaddrs, got ${describe(peers)}`)
+  return peers.map((peer: unknown) => {
+    if (!isMultiaddr(peer) && !(typeof peer === 'string' && /[/:]/.test(peer))) return checkPeer(peer, 'An entry of peers')
+    const address = checkAddress(peer, 'peers')
+    if (address.getComponents().some(part => part.name === 'p2p')) return address
+    throw new InvalidArgumentError(`The address ${peer.toString()} in peers names no peer id: add /p2p/<peer id>, ` +
+      'or pass the address as bootstrap to createNode')
+  })
 }
 
 /** @throws EncryptionKeyError for a key that is too short or not base64 */
@@ -233,16 +237,16 @@ function checkOperatorToken (token: unknown): string | undefined {
   return token
 }
 
-function resolveTimeouts (preset: Preset | undefined, own: TimeoutOptions | undefined): Required<TimeoutOptions> {
+function resolveTimeouts (preset: Preset | undefined, own: TimeoutOptions | undefined): InNumbers<TimeoutOptions> {
   checkOptions(own, ['heartbeat', 'election', 'request'], 'timeouts')
   const base = presets[checkOneOf(preset, Object.keys(presets) as Preset[], DEFAULT_PRESET, 'preset')]
-  const heartbeat = checkNumber(own?.heartbeat, base.heartbeat, 'timeouts.heartbeat', { min: 5, max: 60_000 })
-  const election = checkNumber(own?.election, Math.max(base.election, heartbeat * 5), 'timeouts.election', { min: 20, max: 600_000 })
+  const heartbeat = checkDuration(own?.heartbeat, base.heartbeat, 'timeouts.heartbeat', { min: 5, max: 60_000 })
+  const election = checkDuration(own?.election, Math.max(base.election, heartbeat * 5), 'timeouts.election', { min: 20, max: 600_000 })
   if (election < heartbeat * 3) {
     throw new InvalidArgumentError(`timeouts.election (${election} ms) must be at least 3 × timeouts.heartbeat (${heartbeat} ms): ` +
       'otherwise one lost heartbeat starts an election')
   }
-  return { heartbeat, election, request: checkNumber(own?.request, base.request, 'timeouts.request', { min: 1, max: DAY }) }
+  return { heartbeat, election, request: checkDuration(own?.request, base.request, 'timeouts.request', { min: 1, max: DAY }) }
 }
 
 function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['bootstrap'] {
@@ -255,7 +259,7 @@ function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['boo
     throw new InvalidArgumentError('bootstrap.mode "founders" needs bootstrap.founders (their peer ids), and no other mode takes it')
   }
   const bootstrap = {
-    timeout: checkNumber(own.timeout, 10_000, 'bootstrap.timeout', { min: 50, max: DAY }),
+    timeout: checkDuration(own.timeout, 10_000, 'bootstrap.timeout', { min: 50, max: DAY }),
     threshold: checkNumber(own.threshold, 0.8, 'bootstrap.threshold', { min: 0.05, max: 1 }),
     mode
   }
@@ -293,7 +297,7 @@ export function checkPeer (peer: unknown, what: string): PeerId {
 function resolveSnapshots (own: SnapshotOptions | undefined): SnapshotPolicy {
   checkOptions(own, ['interval', 'threshold', 'trailing', 'retain'], 'snapshots')
   return {
-    intervalMs: checkNumber(own?.interval, 120_000, 'snapshots.interval', { min: 10, max: DAY }),
+    intervalMs: checkDuration(own?.interval, 120_000, 'snapshots.interval', { min: 10, max: DAY }),
     threshold: checkNumber(own?.threshold, 8_192, 'snapshots.threshold', { min: 1, max: 1e9, integer: true }),
     trailing: checkNumber(own?.trailing, 10_240, 'snapshots.trailing', { min: 0, max: 1e9, integer: true }),
     retain: checkNumber(own?.retain, 3, 'snapshots.retain', { min: 1, max: 100, integer: true })
@@ -304,27 +308,27 @@ function resolveHistory (own: HistoryOptions | undefined): HistoryPolicy {
   checkOptions(own, ['revisions', 'age', 'bytes'], 'history')
   return {
     revisions: checkNumber(own?.revisions, 100_000, 'history.revisions', { min: 1, max: 1e9, integer: true }),
-    age: own?.age === undefined ? Infinity : checkNumber(own.age, 0, 'history.age', { min: 1_000, max: 365 * DAY }),
-    bytes: checkNumber(own?.bytes, 64 << 20, 'history.bytes', { min: 1_024, max: 2 ** 36 })
+    age: own?.age === undefined ? Infinity : checkDuration(own.age, 0, 'history.age', { min: 1_000, max: 365 * DAY }),
+    bytes: checkSize(own?.bytes, 64 << 20, 'history.bytes', { min: 1_024, max: 2 ** 36 })
   }
 }
 
 /** Maximum size of a command, in bytes. It must fit into one frame of 8 MiB, together with the frame's other fields. */
 const MAX_COMMAND = 7 << 20
 
-function resolveLimits (own: LimitOptions | undefined): Required<LimitOptions> {
+function resolveLimits (own: LimitOptions | undefined): InNumbers<LimitOptions> {
   checkOptions(own, ['key', 'value', 'command', 'batch', 'uncommitted', 'append'], 'limits')
-  const key = checkNumber(own?.key, defaultLimits.key, 'limits.key', { min: 1, max: 1 << 16, integer: true })
-  const value = checkNumber(own?.value, defaultLimits.value, 'limits.value', { min: 0, max: MAX_COMMAND - (1 << 17), integer: true })
+  const key = checkSize(own?.key, defaultLimits.key, 'limits.key', { min: 1, max: 1 << 16, integer: true })
+  const value = checkSize(own?.value, defaultLimits.value, 'limits.value', { min: 0, max: MAX_COMMAND - (1 << 17), integer: true })
   const needed = Math.max(defaultLimits.command, key + value + 1_024)
-  const command = checkNumber(own?.command, needed, 'limits.command', { min: 1, max: MAX_COMMAND, integer: true })
+  const command = checkSize(own?.command, needed, 'limits.command', { min: 1, max: MAX_COMMAND, integer: true })
   return {
     key,
     value,
     command,
     batch: checkNumber(own?.batch, defaultLimits.batch, 'limits.batch', { min: 1, max: 1_000_000, integer: true }),
-    append: checkNumber(own?.append, defaultLimits.append, 'limits.append', { min: 1_024, max: 4 << 20, integer: true }),
-    uncommitted: checkNumber(own?.uncommitted, defaultLimits.uncommitted, 'limits.uncommitted', { min: 1_024, max: 2 ** 31, integer: true })
+    append: checkSize(own?.append, defaultLimits.append, 'limits.append', { min: 1_024, max: 4 << 20, integer: true }),
+    uncommitted: checkSize(own?.uncommitted, defaultLimits.uncommitted, 'limits.uncommitted', { min: 1_024, max: 2 ** 31, integer: true })
   }
 }
 

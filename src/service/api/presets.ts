@@ -1,4 +1,4 @@
-import type { Complete, Preset, TimeoutOptions } from './api.js'
+import type { Preset, TimeoutOptions } from './api.js'
 
 /**
  * Heartbeat, election and request timeouts in ms, by the distance between the nodes.
@@ -11,7 +11,7 @@ import type { Complete, Preset, TimeoutOptions } from './api.js'
  * trip and a slow disk's sync together (Raft §5.6). Here it is 10 heartbeats, so that one lost heartbeat or a pause of the garbage
  * collector starts no election.
  */
-export const presets: Readonly<Record<Preset, Readonly<Complete<TimeoutOptions>>>> = {
+export const presets: Readonly<Record<Preset, Readonly<Record<keyof TimeoutOptions, number>>>> = {
   local: { heartbeat: 50, election: 500, request: 5_000 },
   regional: { heartbeat: 150, election: 1_500, request: 10_000 },
   global: { heartbeat: 500, election: 5_000, request: 30_000 }

@@ -1,8 +1,9 @@
 import type { AbortOptions } from '../../async/signals.js'
+import type { Duration } from '../../values.js'
 
 export interface VerifyOptions extends AbortOptions {
   /** How long to wait for all members, in ms. Default and maximum: 600,000. */
-  timeout?: number | undefined
+  timeout?: Duration | undefined
 }
 
 /** One member in a {@link Verification}. */

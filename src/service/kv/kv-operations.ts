@@ -1,6 +1,6 @@
 import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError } from '../../errors.js'
-import { checkBoolean, checkNumber, checkOneOf, checkOptions, describe, toBytes, viewBytes } from '../../arguments.js'
+import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, viewBytes } from '../../arguments.js'
 import { encodeKvCommand } from '../../machine/index.js'
 import { MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../machine/kv-types.js'
 import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
@@ -111,7 +111,7 @@ export function toCompact (revision: unknown): KvCommand {
 }
 
 export function toGrant (ttl: unknown): KvCommand & { type: 'grant' } {
-  return { type: 'grant', ttl: checkNumber(ttl, DEFAULT_TTL, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true }) }
+  return { type: 'grant', ttl: checkDuration(ttl, DEFAULT_TTL, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true }) }
 }
 
 export function checkLease (lease: unknown): number {
@@ -139,7 +139,7 @@ export function resolveRead (options?: ReadOptions): RequiredFreshness {
 function freshness ({ consistency, maxAge }: ReadOptions): RequiredFreshness {
   const found = {
     consistency: resolveConsistency(consistency),
-    maxAge: checkNumber(maxAge, DEFAULT_MAX_AGE, 'maxAge', { min: 0, max: 2 ** 31 })
+    maxAge: checkDuration(maxAge, DEFAULT_MAX_AGE, 'maxAge', { min: 0, max: 2 ** 31 })
   }
   if (maxAge !== undefined && found.consistency !== 'bounded') throw new InvalidArgumentError('maxAge goes with consistency "bounded"')
   return found

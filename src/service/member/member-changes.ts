@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '../../errors.js'
-import { checkBoolean, checkNumber, checkOptions } from '../../arguments.js'
+import { checkBoolean, checkDuration, checkOptions } from '../../arguments.js'
 import { ChangeOp } from '../../wire/index.js'
 import { checkPeer } from '../api/options.js'
 import { checkMemberChange } from '../api/validate.js'
@@ -91,7 +91,7 @@ const MAX_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 
 export function checkLeave (options: LeaveOptions = {}): { timeoutMs: number, signal?: AbortSignal, force: boolean } {
   checkOptions(options, ['signal', 'timeout', 'force'], 'the options of leave')
-  const timeoutMs = checkNumber(options.timeout, DEFAULT_LEAVE_MS, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
+  const timeoutMs = checkDuration(options.timeout, DEFAULT_LEAVE_MS, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
   return { timeoutMs, signal: options.signal, force: checkBoolean(options.force, false, 'force') }
 }
 
@@ -102,6 +102,6 @@ export function checkReady (options: ReadyOptions = {}, more: readonly string[] 
   if (onProgress !== undefined && typeof onProgress !== 'function') {
     throw new InvalidArgumentError(`onProgress must be a function, got ${typeof onProgress}`)
   }
-  const timeoutMs = options.timeout === undefined ? Infinity : checkNumber(options.timeout, 0, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
+  const timeoutMs = options.timeout === undefined ? Infinity : checkDuration(options.timeout, 0, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
   return { timeoutMs, signal, onProgress }
 }

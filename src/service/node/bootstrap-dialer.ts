@@ -1,8 +1,9 @@
-import { multiaddr } from '@multiformats/multiaddr'
-import { BootstrapError } from '../../errors.js'
+import { BootstrapError, messageOf } from '../../errors.js'
 import { namedPeer } from '../peers/addresses.js'
 import { nameResolver } from '../peers/dns-names.js'
 import { BootstrapAddress } from './bootstrap-address.js'
+import { describe } from '../../arguments.js'
+import { checkAddress } from '../api/address.js'
 import type { AddressInit } from './bootstrap-address.js'
 import type { BootstrapStatus } from '../api/api.js'
 import type { ResolveName } from '../peers/dns-names.js'
@@ -59,25 +60,27 @@ export class BootstrapDialer {
 
 /**
  * Parses the bootstrap addresses. Calls `report` for each one that is not valid. The list may be empty, as for the first node of a mesh.
+ * Empty entries are left out: they come from a trailing comma, or from splitting a variable that is empty.
  *
  * @throws BootstrapError if there are addresses, and none of them is valid
  */
 export function parseBootstrap (addresses: ReadonlyArray<string | Multiaddr>, report: (error: BootstrapError) => void): Multiaddr[] {
+  if (typeof addresses === 'string' && addresses !== '') {
+    throw new BootstrapError(`bootstrap must be an array of addresses, got ${describe(addresses)}`)
+  }
+  const given = [...addresses].filter(address => String(address).trim() !== '')
   const valid: Multiaddr[] = []
-  for (const address of addresses) {
+  const errors: BootstrapError[] = []
+  for (const address of given) {
     try {
-      const parsed = multiaddr(address)
-      namedPeer(parsed)
-      valid.push(parsed)
-    } catch (cause) {
-      const message = `Bootstrap address "${String(address)}" is not a multiaddr such as /ip4/192.0.2.1/tcp/4001/p2p/<peer id>`
-      const error = new BootstrapError(message, { cause })
-      if (addresses.length === 1) throw error
-      report(error)
+      valid.push(checkAddress(address, 'Bootstrap address'))
+    } catch (error) {
+      errors.push(new BootstrapError(messageOf(error)))
     }
   }
-  if (addresses.length > 0 && valid.length === 0) {
-    throw new BootstrapError('None of the bootstrap addresses is a valid multiaddr such as /ip4/192.0.2.1/tcp/4001/p2p/<peer id>')
-  }
+  const [first] = errors
+  if (first !== undefined && given.length === 1) throw first
+  for (const error of errors) report(error)
+  if (first !== undefined && valid.length === 0) throw new BootstrapError(`None of the bootstrap addresses is valid. ${first.message}`)
   return valid
 }

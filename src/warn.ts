@@ -1,0 +1,11 @@
+/** Maximum number of different warnings. Their texts may contain what a program passes, so there could be any number of them. */
+const MAX_WARNINGS = 100
+
+const given = new Set<string>()
+
+/** Emits a warning of the process about something that the program passed, once for each text. */
+export function warnOnce (code: string, message: string): void {
+  if (given.has(message) || given.size >= MAX_WARNINGS) return
+  given.add(message)
+  process.emitWarning(message, { type: 'RaftMeshWarning', code })
+}
