@@ -2,6 +2,8 @@ import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
 import { UsageError } from './args.js'
 
+export { escapeLine } from '../escape-line.js'
+
 /** Where a command prints: results to `out`, progress and errors to `err`. */
 export interface Output {
   readonly out: (line: string) => void
@@ -22,16 +24,6 @@ export function toJson (value: unknown): string {
 export function textField (name: string, bytes: Uint8Array): Record<string, string> {
   return isUtf8(bytes) ? { [name]: Buffer.from(bytes).toString() } : { [`${name}Base64`]: Buffer.from(bytes).toString('base64') }
 }
-
-/**
- * Formats bytes for people, on one line. Escapes control characters, so that stored data cannot control the terminal. JSON is for programs.
- */
-export function escapeLine (bytes: Uint8Array | string): string {
-  return (typeof bytes === 'string' ? bytes : Buffer.from(bytes).toString())
-    .replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, found => escapes[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
-}
-
-const escapes: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
 export const WRONG_USE = 2
 

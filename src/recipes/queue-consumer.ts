@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../async/backoff.js'
 import { InvalidArgumentError, LockLostError, messageOf } from '../errors.js'
 import { checkInteger, checkOptions } from '../arguments.js'
+import { logFailure } from '../log.js'
 import { isTransient, retryTransient } from './waiting.js'
 import { LinkedSignal, pause } from '../async/signals.js'
 import type { QueueItem } from './queue-item.js'
@@ -84,8 +85,11 @@ async function handle (work: ConsumeContext, item: QueueItem): Promise<void> {
   const extending = keepExtending(context, item, visibility, done.signal)
   try {
     const failed = await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
-    if (failed !== undefined) context.log('%s failed on attempt %d: %s', what, item.attempts, messageOf(failed.error))
-    if (failed !== undefined) await backOff(work, item)
+    if (failed !== undefined) {
+      const message = `the handler failed for ${what}, on attempt ${item.attempts}`
+      logFailure(context.log, { kind: 'handler', source: `queue ${queue.name}`, message, error: failed.error })
+      await backOff(work, item)
+    }
     // Extend the item until this is settled, because an acknowledgement may wait for a new leader.
     await (failed === undefined ? item.ack() : item.release())
   } catch (error) {

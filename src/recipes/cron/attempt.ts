@@ -1,4 +1,5 @@
 import { messageOf, RaftMeshError } from '../../errors.js'
+import { logFailure } from '../../log.js'
 import { revokeSoon } from '../place.js'
 import { retryTransient } from '../waiting.js'
 import { fromBase64 } from './job.js'
@@ -109,10 +110,20 @@ export class Attempt {
         data: fromBase64(data),
         signal: limited.signal
       })
+      if (late !== undefined) this.#logFailure(run, late)
       return late
     } catch (error) {
+      // A handler that gives up because its run was ended from outside has done what it should.
+      if (late !== undefined || !limited.signal.aborted) this.#logFailure(run, late ?? error)
       return late ?? messageOf(error).slice(0, MAX_ERROR)
     }
+  }
+
+  #logFailure (run: Seen<RunRecord>, error: unknown): void {
+    const { context, job, tick } = this.init
+    const message = `the handler failed for the run of cron job ${job} at ${new Date(tick).toISOString()}, ` +
+      `on attempt ${attemptsOf(run.record)}`
+    logFailure(context.log, { kind: 'handler', source: `job ${job}`, message, error })
   }
 
   async #end ({ run, definition }: Begun, error: string | undefined, signal: AbortSignal): Promise<void> {

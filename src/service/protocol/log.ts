@@ -1,7 +1,9 @@
+import { logFailure, logInfo } from '../../log.js'
+import type { Failure, NodeLevels } from '../../log.js'
 import type { ComponentLogger } from '@libp2p/interface'
 
 /** The part of libp2p's Logger that the service uses. */
-export interface Log {
+export interface Log extends NodeLevels {
   (format: string, ...values: unknown[]): void
   error: (format: string, ...values: unknown[]) => void
 }
@@ -11,7 +13,9 @@ export interface Log {
  * thousands of namespaces that have nothing to say.
  */
 export function rareLog (logger: ComponentLogger, component: string): Log {
-  const log: Log = (format, ...values) => { logger.forComponent(component)(format, ...values) }
-  log.error = (format, ...values) => { logger.forComponent(component).error(format, ...values) }
+  const log = (format: string, ...values: unknown[]): void => { logger.forComponent(component)(format, ...values) }
+  log.error = (format: string, ...values: unknown[]): void => { logger.forComponent(component).error(format, ...values) }
+  log.failure = (failure: Failure): void => { logFailure(logger.forComponent(component), failure) }
+  log.info = (format: string, ...values: unknown[]): void => { logInfo(logger.forComponent(component), format, ...values) }
   return log
 }

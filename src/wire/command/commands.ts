@@ -151,6 +151,7 @@ export function requestBytes (r: Request): number {
   if (r.listen !== undefined) size += textBytes(r.listen.topic)
   if (r.formation !== undefined) size += r.formation.message.byteLength
   if (r.join !== undefined) size += r.join.body.byteLength + r.join.publicKey.byteLength + r.join.signature.byteLength
+  if (r.members?.name !== undefined) size += textBytes(r.members.name)
   if (r.transfer?.peer !== undefined) size += textBytes(r.transfer.peer)
   if (r.changePolicy !== undefined) size += r.changePolicy.prefix.byteLength + textBytes(r.changePolicy.peer, r.changePolicy.role)
   if (r.changeMembers !== undefined) for (const c of r.changeMembers.changes) size += textBytes(c.peer, c.incarnation)
@@ -184,7 +185,7 @@ export function responseBytes (r: Response): number {
   if (r.policy !== undefined) size += textBytes(r.policy.text)
   if (r.readiness !== undefined) size += textBytes(r.readiness.why)
   for (const m of [...r.memberList?.members ?? [], ...r.joined?.members?.members ?? []]) {
-    size += textBytes(m.peer, m.incarnation, ...m.addresses)
+    size += textBytes(m.peer, m.incarnation, m.name ?? '', ...m.addresses)
   }
   for (const p of [...r.peerList?.peers ?? [], ...r.met?.peers ?? []]) size += textBytes(p.peer) + p.record.byteLength + 16
   for (const { peers, report } of r.met?.places ?? []) size += 2 * ELEMENT_BYTES + 4 * peers.length + (report?.byteLength ?? 0)

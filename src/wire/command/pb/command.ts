@@ -3788,7 +3788,9 @@ export namespace Index {
   }
 }
 
-export interface Members {}
+export interface Members {
+  name?: string
+}
 
 export namespace Members {
   let _codec: Codec<Members>
@@ -3798,6 +3800,11 @@ export namespace Members {
       _codec = message<Members>((obj, w, opts = {}) => {
         if (opts.lengthDelimited !== false) {
           w.fork()
+        }
+
+        if (obj.name != null) {
+          w.uint32(10)
+          w.string(obj.name)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3812,6 +3819,10 @@ export namespace Members {
           const tag = reader.uint32()
 
           switch (tag >>> 3) {
+            case 1: {
+              obj.name = reader.string()
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -3973,6 +3984,7 @@ export interface Member {
   incarnation: string
   voter: boolean
   addresses: string[]
+  name?: string
 }
 
 export namespace Member {
@@ -4005,6 +4017,11 @@ export namespace Member {
             w.uint32(34)
             w.string(value)
           }
+        }
+
+        if (obj.name != null) {
+          w.uint32(42)
+          w.string(obj.name)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -4042,6 +4059,10 @@ export namespace Member {
               }
 
               obj.addresses.push(reader.string())
+              break
+            }
+            case 5: {
+              obj.name = reader.string()
               break
             }
             default: {
