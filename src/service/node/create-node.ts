@@ -1,12 +1,12 @@
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
-import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { TypedEventEmitter } from 'main-event'
 import { systemClock } from '../../async/clock.js'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
-import { checkBoolean, checkOptions, describe } from '../../arguments.js'
+import { checkBoolean, checkOptions, warnOfIgnored } from '../../arguments.js'
+import { checkAddresses } from '../api/address.js'
 import { loadNodeKey, openNodeStore } from '../../storage/index.js'
 import { tunedNoise, tunedYamux } from '../../wire/index.js'
 import { signedAddressesFirst } from './address-order.js'
@@ -186,7 +186,9 @@ class RaftNode extends TypedEventEmitter<RaftNodeEvents> implements RaftNodeApi 
   async join (namespace: string, options?: JoinOptions): Promise<Cluster> { return await this.raft.join(namespace, options) }
   client (namespace: string, options?: ClientOptions): Client { return this.raft.client(namespace, options) }
 
-  async stop ({ leave = false }: { leave?: boolean } = {}): Promise<void> {
+  async stop (options: { leave?: boolean } = {}): Promise<void> {
+    warnOfIgnored(options, 'stop', ['leave'])
+    const { leave = false } = options
     this.#stopped ??= this.#stopOnce(leave)
     await this.#stopped
   }
@@ -224,15 +226,4 @@ function listenError (error: unknown): UnavailableError | undefined {
   if (address === undefined) return undefined
   const why = reason.includes('EADDRINUSE') ? 'another program uses this port' : reason
   return new UnavailableError(`Cannot listen on ${address}: ${why}. Choose another address or port`)
-}
-
-function checkAddresses (addresses: unknown, what: string): string[] {
-  if (!Array.isArray(addresses)) throw new InvalidArgumentError(`${what} must be an array of multiaddrs, got ${describe(addresses)}`)
-  return addresses.map((address: string | Multiaddr) => {
-    try {
-      return multiaddr(address).toString()
-    } catch (cause) {
-      throw new InvalidArgumentError(`${what}: ${describe(address)} is not a multiaddr such as /ip4/0.0.0.0/tcp/4001`, { cause })
-    }
-  })
 }
