@@ -8,6 +8,7 @@ export type * from './node.js'
 export type * from './policy.js'
 export type * from './stats.js'
 export type * from './verification.js'
+export type { Duration, Size } from '../../values.js'
 // All of its types except those that only recipes need.
 export type {
   BatchOperation, Changes, Comparison, Complete, Condition, Consistency, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeyRange,

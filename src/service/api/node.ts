@@ -6,6 +6,7 @@ import type { NodeStats } from './stats.js'
 import type { EntryPoint } from '../../formation/index.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { AbortOptions } from '../../async/signals.js'
+import type { Size } from '../../values.js'
 import type { Libp2p, PeerId, PrivateKey, ServiceMap, TypedEventTarget } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pOptions } from 'libp2p'
@@ -19,22 +20,22 @@ export interface NodeLimitOptions {
    * Maximum size of a frame that this node sends or receives, in bytes. Set it alike on all nodes. Default 8 MiB, which is also the
    * minimum.
    */
-  frameBytes?: number | undefined
+  frameBytes?: Size | undefined
   /**
    * Maximum size of the incomplete frames of all streams, in bytes. Beyond it, the stream that has waited longest is closed. Default 256
    * MiB.
    */
-  partialBytes?: number | undefined
+  partialBytes?: Size | undefined
   /** Maximum number of command streams that one peer may open to this node. Default 16. */
   streams?: number | undefined
   /** Maximum number of unanswered requests from one peer, and also to one peer. Default 8,192. */
   requests?: number | undefined
   /** Maximum size of one peer's unanswered requests, and of the responses that it does not read, in bytes. Default 64 MiB. */
-  requestBytes?: number | undefined
+  requestBytes?: Size | undefined
   /** Maximum size of the votes, heartbeats and other short Raft messages queued for one peer, in bytes. More are dropped. Default 4 MiB. */
-  controlQueueBytes?: number | undefined
+  controlQueueBytes?: Size | undefined
   /** Maximum size of the log entries queued for one peer, in bytes. More are dropped, and Raft sends them again. Default 64 MiB. */
-  logQueueBytes?: number | undefined
+  logQueueBytes?: Size | undefined
   /** Maximum number of snapshots that one peer may send to this node at the same time. Default 4. */
   snapshots?: number | undefined
   /**
@@ -94,13 +95,13 @@ export interface RaftInit {
 export interface CreateNodeOptions extends AbortOptions {
   /**
    * Directory for everything that the node stores, including its identity. Only one process can use it at a time. Without it, the node gets
-   * a new identity at each start and can only create clients.
+   * a new identity at each start and can only create clients. A leading `~` stands for the home directory.
    */
   dataDir?: string | undefined
   /**
    * Multiaddrs to listen on, such as `/ip4/0.0.0.0/tcp/4001` for all networks of this machine. Default `/ip4/127.0.0.1/tcp/0`: only
    * programs on this machine can connect, at a free port that is chosen at each start. A node without `dataDir` does not listen by default.
-   * Required if a `bootstrap` address is on another machine.
+   * Required if a `bootstrap` address is on another machine. Every multiaddr may also be written as `host:port`, such as `0.0.0.0:4001`.
    */
   listen?: Array<string | Multiaddr> | undefined
   /** Multiaddrs under which other nodes reach this one, for example behind NAT. Default: the addresses that it listens on. */
