@@ -93,7 +93,7 @@ export class NodeLogger implements ComponentLogger {
 }
 
 /** Returns libp2p's components with a logger that also writes to the logger of the program. */
-export function withLogger<T extends { readonly logger: ComponentLogger }> (components: T, options: LogOptions): T & { logger: NodeLogger } {
+export function withLogger<T extends { logger: ComponentLogger }> (components: T, options: LogOptions): T & { logger: NodeLogger } {
   return Object.create(components, { logger: { value: new NodeLogger(components.logger, options) } }) as T & { logger: NodeLogger }
 }
 
