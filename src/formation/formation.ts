@@ -10,6 +10,7 @@ import { genesisEntry } from './genesis.js'
 import { FormationCore } from './pure/core.js'
 import { timingsOf } from './pure/timings.js'
 import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
+import { elapsed, names } from './pure/wording.js'
 import { RareMap } from '../rare-collections.js'
 import type { CoreOutcome, Effects } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
@@ -99,14 +100,17 @@ export class Formation implements AsyncDisposable {
    */
   get greeted (): Promise<void> { return this.#greeting.promise }
 
-  /** Describes why formation is waiting, for messages. Undefined if it only waits for its next step. */
-  get waitingFor (): string | undefined { return this.#core?.waitingFor === '' ? undefined : this.#core?.waitingFor }
+  /** Describes what formation waits for, for messages. */
+  get waitingFor (): string {
+    const obstacle = this.#core?.waitingFor ?? ''
+    return obstacle === '' ? describeGoal(this.options) : obstacle
+  }
 
   /**
    * Runs formation until a group is founded with this node in it, or a group to join is found. Rejects with the reason of `signal` when
-   * that is aborted. Call it only once.
+   * that is aborted. Call it only once. `isUnknown`: see {@link FormationCore.activate}.
    */
-  async run ({ signal }: { signal?: AbortSignal } = {}): Promise<FormationOutcome> {
+  async run ({ signal, isUnknown }: { signal?: AbortSignal, isUnknown?: boolean } = {}): Promise<FormationOutcome> {
     signal?.throwIfAborted()
     const core = await this.#load()
     signal?.throwIfAborted()
@@ -131,7 +135,7 @@ export class Formation implements AsyncDisposable {
       timer = this.ports.clock.setTimer(pause, tick)
     }
     try {
-      await this.#run(core => core.activate(this.ports.clock.now()))
+      await this.#run(core => core.activate(this.ports.clock.now(), isUnknown))
       for (const peer of this.ports.discovery.candidates()) this.#drive(core => core.candidate(this.ports.clock.now(), peer))
       tick()
       return this.#toOutcome(await promise, core)
@@ -373,6 +377,17 @@ export class Formation implements AsyncDisposable {
  */
 function isRefusal (error: unknown): error is Error {
   return error instanceof FormationError || error instanceof ProtocolVersionError || error instanceof EncryptionKeyError
+}
+
+/** Describes what a node waits for in its mode, if nothing else is in the way. */
+function describeGoal ({ mode, timeout, expect, founders = [] }: FormationOptions): string {
+  switch (mode) {
+    case 'auto': return `it looks for other nodes of the namespace for up to ${elapsed(timeout)} (bootstrap.timeout), then founds a group`
+    case 'expect': return `it waits until ${expect} nodes of the namespace have found each other (bootstrap.expect)`
+    case 'founders': return `it waits for the founders ${names(founders)} (bootstrap.founders)`
+    case 'join': return 'it waits for other nodes to found a group'
+    case 'force': return 'it founds a group alone'
+  }
 }
 
 function policyOf (options: FormationOptions): { policy: string } {

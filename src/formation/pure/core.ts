@@ -44,6 +44,7 @@ export class FormationCore {
   readonly #member: MemberId
   #startedAt = 0
   #active = false
+  #isUnknown = false
   #greeted = false
   readonly #ballot: Ballot
   #formed: Uint8Array | undefined
@@ -92,8 +93,13 @@ export class FormationCore {
     }
   }
 
-  /** Starts the formation phase. Before that, this node responds to peers but cannot become a founder. */
-  activate (now: number): Effects {
+  /**
+   * Starts the formation phase. Before that, this node responds to peers but cannot become a founder.
+   *
+   * `isUnknown`: no other node can know this one, so `auto` does not wait for others.
+   */
+  activate (now: number, isUnknown = false): Effects {
+    this.#isUnknown = isUnknown
     this.#active = true
     this.#startedAt = this.#clock.advance(now)
     this.#ballot.start(this.#startedAt)
@@ -366,7 +372,8 @@ export class FormationCore {
     const { policy, expect, founders } = this.options
     if (expect !== undefined) return expectedFounders(this.#member, policy, expect, contacts)
     if (founders !== undefined) return namedFounders(this.#member, policy, founders, contacts)
-    return autoFounders(at, this.#member, contacts, { ...this.options, readyMs: at - (this.#readyAt ?? at) })
+    const timeout = this.#isUnknown && contacts.length === 0 ? 0 : this.options.timeout
+    return autoFounders(at, this.#member, contacts, { ...this.options, timeout, readyMs: at - (this.#readyAt ?? at) })
   }
 
   #entryQuorum (isReached: (peer: string) => boolean): EntryQuorum {

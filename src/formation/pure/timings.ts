@@ -21,12 +21,6 @@ export interface FormationTimings {
 export const GREETING_MS = 5_000
 const MAX_PATIENCE = 60_000
 
-/**
- * Returns the longest time that formation takes when enough nodes are there: the whole phase, plus the time until a silent peer is given
- * up.
- */
-export function formingLimit (timeout: number): number { return timeout + timingsOf(timeout).patience }
-
 export function timingsOf (timeout: number): FormationTimings {
   const interval = Math.min(250, Math.max(20, timeout / 50))
   const patience = Math.min(MAX_PATIENCE, 6 * timeout)

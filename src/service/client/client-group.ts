@@ -19,6 +19,9 @@ export interface ClientGroupInit {
   readonly onChange?: () => void
 }
 
+/** The peer hosts the namespace, but its group is still forming. */
+export class NotFormedError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
 /** Returns a function that tells which peers a client trusts according to its options. Undefined: all peers. */
 export function trustedPeers ({ peers, trust }: Pick<ResolvedClientOptions, 'peers' | 'trust'>): ClientGroupInit['trusts'] {
   if (trust === 'any') return undefined
@@ -79,7 +82,7 @@ export class ClientGroup {
   async learn (peer: PeerId, options: SendOptions): Promise<void> {
     const peerList = part((await this.#ask(peer, options)).peerList, 'its group', peer)
     if (peerList.clusterId.byteLength === 0) {
-      throw new NoLeaderError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
+      throw new NotFormedError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
         'it looks for other nodes of the namespace')
     }
     this.met(peerList, peer)

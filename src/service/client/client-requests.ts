@@ -4,14 +4,17 @@ import {
   UnknownNamespaceError
 } from '../../errors.js'
 import { peerIdOrNone } from '../peers/addresses.js'
-import { ClientGroup, trustedPeers } from './client-group.js'
+import { pause } from '../../async/signals.js'
+import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { peerTimeout } from '../protocol/requests.js'
 import { HandleClosedError, NoPeerError, retry } from '../protocol/retry.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { ResolvedClientOptions } from '../api/options.js'
+import type { FormingNotice } from '../peers/forming-notice.js'
 import type { CurrentGroup } from '../peers/own-join.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
+import type { Attempt } from '../protocol/retry.js'
 import type { Clock } from '../../async/clock.js'
 import type { Join, RequestBody, Response } from '../../wire/index.js'
 import type { AbortOptions } from '../../async/signals.js'
@@ -49,7 +52,12 @@ export interface ClientInit {
   readonly signJoin: (group: CurrentGroup, incarnation: string | undefined) => Promise<Join>
   readonly log: (format: string, ...args: unknown[]) => void
   readonly onClose?: () => void
+  /** Makes requests wait for a group that is still forming, and reports that wait. Default: the wait counts towards their timeout. */
+  readonly formingNotice?: FormingNotice | undefined
 }
+
+/** Pause before a peer whose group is forming is asked again, in ms. */
+const FORMING_POLL_MS = 250
 /** How long to wait before the client tries again to connect to the same leader, in ms. */
 const FOLLOW_AGAIN_MS = 5_000
 
@@ -108,8 +116,11 @@ export class ClientRequests {
   /** Sends a request, and tries again until it succeeds or the timeout has passed. `read` takes the result out of the response. */
   async request<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions = {}): Promise<T> {
     const { signal, write = false, waitMs = 0, anyone = false, at } = options
-    const { clock, random, options: { requestMs } } = this.init
+    const { clock, formingNotice, options: { requestMs } } = this.init
     signal?.throwIfAborted()
+    if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
+      await this.#whenFormed(what, formingNotice, options)
+    }
     const startedAt = clock.now()
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     const attempt = async (remainingMs: number): Promise<T> => {
@@ -123,9 +134,45 @@ export class ClientRequests {
     try {
       return await attempt(timeoutMs)
     } catch (err) {
-      return await retry(err, attempt, startedAt, {
-        clock, random, signal, write, timeoutMs, what: `${what} in ${this.init.namespace}`, report: () => this.routing.report()
-      })
+      return await this.#retry(what, err, attempt, startedAt, { signal, write, timeoutMs })
+    }
+  }
+
+  async #retry<T> (
+    what: string, failed: unknown, attempt: Attempt<T>, startedAt: number, limits: AbortOptions & { write: boolean, timeoutMs: number }
+  ): Promise<T> {
+    const { clock, random, namespace } = this.init
+    const report = (): string => this.routing.report()
+    return await retry(failed, attempt, startedAt, { ...limits, clock, random, report, what: `${what} in ${namespace}` })
+  }
+
+  /**
+   * Resolves once the client knows its group. Waits for as long as a peer responds that the group is forming. Rejects like a request if no
+   * peer responds within the timeout.
+   */
+  async #whenFormed (what: string, notice: FormingNotice, { signal, write = false, at }: ClientRequestOptions): Promise<void> {
+    const { clock, options: { attemptMs, requestMs } } = this.init
+    let forming: NotFormedError | undefined
+    const waiting = notice.begin(() => forming === undefined ? undefined : `A client waits for its group. ${forming.message}`)
+    const meet = async (remainingMs: number): Promise<void> => {
+      const peer = await this.#find(remainingMs, signal, at)
+      try {
+        if (this.#group.id === undefined) await this.#meetGroup(peer, Math.min(remainingMs, attemptMs), signal)
+      } catch (error) {
+        if (!(error instanceof NotFormedError)) throw error
+        forming = error
+        await pause(clock, FORMING_POLL_MS, signal ?? this.signal)
+      }
+    }
+    try {
+      while (this.#group.id === undefined) {
+        const startedAt = clock.now()
+        await meet(requestMs).catch(async (error: unknown) => {
+          await this.#retry(what, error, meet, startedAt, { signal, write, timeoutMs: requestMs })
+        })
+      }
+    } finally {
+      waiting?.cancel()
     }
   }
 

@@ -2,7 +2,9 @@ import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../errors.
 import { checkNumber, checkOptions } from '../../arguments.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv-types.js'
 import { pause } from '../../async/signals.js'
+import { startOfLease } from '../../recipes/late-grant.js'
 import type { Clock, Timer } from '../../async/clock.js'
+import type { Grant } from '../../recipes/late-grant.js'
 import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/types.js'
 import type { AbortOptions } from '../../async/signals.js'
 
@@ -37,7 +39,7 @@ export async function holdLease (context: LeaseContext, options: LeaseOptions = 
   return await retryHarmless(options.signal, async () => {
     const sentAt = context.clock.now()
     const { id, ttl } = await context.leases.grant({ signal: options.signal, ttl: requested })
-    return new HeldLease(context, { id, ttl, sentAt })
+    return new HeldLease(context, { id, ttl, sentAt: await startOfLease(context, { id, ttl, sentAt }, options.signal) })
   })
 }
 
@@ -67,7 +69,7 @@ export class HeldLease implements Lease {
   #timer: Timer | undefined
   #revoking: Promise<void> | undefined
 
-  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: { id: number, ttl: number, sentAt: number }) {
+  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant) {
     this.id = id
     this.ttl = ttl
     this.#until = sentAt + ttl

@@ -113,14 +113,14 @@ export class Cluster extends KvHandle implements ClusterApi {
   async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
     this.host.kv.checkBuiltIn(what)
     checkKvCommand(command, this.host.options.limits)
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal, options?.timeoutMs)
     return await this.#writes.propose(what, command, options)
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     this.host.kv.checkBuiltIn(queryNames[query.type])
     if ('key' in query) checkKey(query.key, this.host.options.limits)
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal, options?.timeoutMs)
     if (query.type === 'row') return await this.#reads.ask(query as Query<'row'>, options) as Answer<K>
     return await this.#ask(query, options)
   }
@@ -208,6 +208,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   async removeServer (...change: Parameters<ClusterApi['removeServer']>): Promise<void> { await this.#changes.removeServer(...change) }
 
   async joinVoter (options?: AbortOptions): Promise<void> {
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
     const { timeoutMs, signal } = this.#requestOptions(options)
     this.host.membership.insist()
     await this.#member.whenMember(timeoutMs, signal)
@@ -219,12 +220,18 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async verify (options?: VerifyOptions): Promise<Verification> {
     const limits = checkVerify(options)
-    if (this.#member.isForming) await this.#member.whenFormed(limits.signal)
-    return await this.host.operations.verify(limits)
+    if (!this.#member.isForming) return await this.host.operations.verify(limits)
+    // Only the caller's own timeout includes the wait for the group.
+    const { clock } = this.host.node
+    const endsAt = options?.timeout === undefined ? Infinity : clock.now() + limits.timeoutMs
+    await this.#member.whenFormed(limits.signal, endsAt - clock.now())
+    return await this.host.operations.verify({ ...limits, timeoutMs: Math.min(limits.timeoutMs, endsAt - clock.now()) })
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
-    await this.host.operations.transfer(to === undefined ? undefined : checkPeer(to, 'to').toString(), this.#requestOptions(options))
+    const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    await this.host.operations.transfer(peer, this.#requestOptions(options))
   }
 
   async authorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
@@ -312,6 +319,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   get #changes (): ReturnType<typeof memberChanges> {
     return memberChanges(async (changes, { signal, ...options }) => {
+      if (this.#member.isForming) await this.#member.whenFormed(signal)
       await this.host.operations.changeMembers(changes, { ...this.#requestOptions({ signal }), ...options })
     })
   }
@@ -331,7 +339,9 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   async #changePolicy (edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
-    await this.host.operations.changePolicy(edit, checkExpectedIndex(options), this.#requestOptions(options))
+    const expectedIndex = checkExpectedIndex(options)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
   }
 
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {

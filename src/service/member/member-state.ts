@@ -3,7 +3,6 @@ import {
   ClosedError, EncryptionKeyError, ForeignClusterError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError
 } from '../../errors.js'
 import { hex } from '../../bytes.js'
-import { formingLimit } from '../../formation/index.js'
 import { resolvesWithin } from '../../async/deadlines.js'
 import { Stopping } from '../../async/stopping.js'
 import { isMember } from '../protocol/group-view.js'
@@ -19,7 +18,7 @@ import type { PeerId } from '@libp2p/interface'
 
 export interface MemberStateInit {
   readonly namespace: string
-  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'requestMs' | 'timings'>
+  readonly options: Pick<ResolvedJoinOptions, 'requestMs' | 'timings'>
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines'>
   /** Says why there is no group yet. */
   readonly notFormed: () => string
@@ -156,10 +155,9 @@ export class MemberState {
   /**
    * Resolves once formation has ended. A request's own timeout starts then, because forming takes longer than any one request should.
    *
-   * @throws NoLeaderError after `formingLimit`, with what formation waits for
+   * @throws NoLeaderError after `ms`, with what formation waits for
    */
-  async whenFormed (signal?: AbortSignal): Promise<void> {
-    const ms = formingLimit(this.init.options.bootstrap.timeout)
+  async whenFormed (signal?: AbortSignal, ms = Infinity): Promise<void> {
     await this.until(() => this.isForming ? undefined : true, ms, signal, () => this.#unavailable(this.init.notFormed()))
   }
 

@@ -322,17 +322,19 @@ export const stories: readonly Story[] = [
     }
   },
   {
-    name: 'a program writes while the only address that its node knows is down, and learns what the group waits for',
+    name: 'a program writes while the only address that its node knows is down, and the write waits for the group',
     setting: { nodes: 2, entries: () => [1] },
     needs: ['writes wait for formation'],
     run: async people => {
       const [waiting, entry] = people.all
       await people.start(waiting)
-      await people.inTime('the error of the write names the phase', 120_000, async () => {
-        const outcome = await people.handle(waiting).set('k', 'v').then(() => 'it was written', (error: Error) => error.message)
-        if (!/has not formed yet on this node \(waiting\): reached 0 of 1 bootstrap addresses/.test(outcome)) throw new Error(outcome)
-      })
+      let outcome: string | undefined
+      void people.handle(waiting).set('k', 'v').then(() => { outcome = 'it was written' }, (error: Error) => { outcome = error.message })
+      await people.sleep(120_000)
+      if (outcome !== undefined) throw new Error(`The write ended without a group: ${outcome}`)
       await people.start(entry)
+      await people.until('the write ends', 120_000, () => outcome !== undefined)
+      if (outcome !== 'it was written') throw new Error(outcome)
       await people.ready(waiting, entry)
     }
   },
