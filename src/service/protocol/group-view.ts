@@ -28,12 +28,17 @@ export function peerPart (memberOrPeer: string): string {
   return memberOrPeer.includes('.') ? peerOf(memberOrPeer) : memberOrPeer
 }
 
-export function viewMembers (group: GroupHandle, addressesOf: (peer: string) => Multiaddr[]): Member[] {
+interface Names { nameOf: (peer: string) => string | undefined }
+
+/** Returns the members as this node knows them. Without `names`, they have none. */
+export function viewMembers (group: GroupHandle, addressesOf: (peer: string) => Multiaddr[], names?: Names): Member[] {
   const { configuration, leader } = group.status()
   return allMembers(configuration).map(member => {
     const peer = peerOf(member)
+    const name = names?.nameOf(peer)
     return {
       peer: peerIdOf(peer),
+      ...(name === undefined ? {} : { name }),
       incarnation: incarnationOf(member),
       voter: isVoter(configuration, member),
       leader: member === leader,
