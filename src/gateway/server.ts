@@ -60,7 +60,8 @@ export async function serveHttp (
   try {
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
-      server.listen(port, host, resolve)
+      // Workers of Node's cluster module must not share the port, because health checks and metrics are about one node.
+      server.listen({ port, host, exclusive: true }, resolve)
     })
   } catch (cause) {
     web.close()

@@ -3,28 +3,33 @@ import { raceSignal } from 'race-signal'
 import { systemClock } from '../../async/clock.js'
 import { LinkedSignal } from '../../async/signals.js'
 import { asError, UnavailableError } from '../../errors.js'
-import { namedPeer } from '../peers/addresses.js'
 import { hasName, nameResolver } from '../peers/dns-names.js'
 import type { Timer } from '../../async/clock.js'
+import type { ListenOptions } from 'node:net'
+import type { TCPSocketOptions } from '@libp2p/tcp'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Time after which the next address is dialled, although the one before has not answered yet. Node.js waits as long. */
 const NEXT_ADDRESS_MS = 250
 
+/** Without `exclusive`, the workers of Node's cluster module would share one port, and a dial would reach any of them. */
+const LISTEN_OPTIONS: TCPSocketOptions & ListenOptions = { exclusive: true }
+
 type Dial = (address: Multiaddr, signal: AbortSignal) => Promise<Connection>
 
 /**
  * Returns a TCP transport that looks for a peer at all addresses of a name, as in `/dns4/all/tcp/4001/p2p/<peer id>`. The stock transport
- * takes the first address that accepts a connection, and fails if another peer listens there.
+ * takes the first address that accepts a connection, and fails if another peer listens there. It also ignores the IP version of `/dns4`,
+ * and abandons an address after 250 ms if the name has another one, so it never connects over a longer round trip.
  */
 export function tcpByName (): ReturnType<typeof tcp> {
   const resolve = nameResolver()
   return components => {
-    const transport = tcp()(components)
+    const transport = tcp({ listenOpts: LISTEN_OPTIONS })(components)
     const dial = transport.dial.bind(transport)
     transport.dial = async (address, options) => {
-      if (!hasName(address) || namedPeer(address) === undefined) return await dial(address, options)
+      if (!hasName(address)) return await dial(address, options)
       const addresses = await raceSignal(resolve(address), options.signal)
       return await firstConnection(addresses, async (each, signal) => await dial(each, { ...options, signal }), options.signal)
     }
