@@ -1,7 +1,9 @@
 import { constants } from 'node:fs'
 import { cp, realpath } from 'node:fs/promises'
+import { join } from 'node:path'
 import { assertLevelUnlocked, lockDirectory } from './directory-lock.js'
 import { diskError } from './disk-errors.js'
+import { LOST_AND_FOUND, storeDirectory } from './store-directory.js'
 
 /**
  * Copies the data directory of a stopped node to the new directory `to`. No node can start on it meanwhile. Where the file system can, the
@@ -10,11 +12,14 @@ import { diskError } from './disk-errors.js'
  * @throws StoreInUseError if a node is using the directory; the errors of {@link diskError}
  */
 export async function copyDataDirectory (dataDir: string, to: string): Promise<void> {
-  const lock = await lockDirectory(dataDir)
+  const path = storeDirectory(dataDir)
+  const lock = await lockDirectory(path)
   try {
-    await assertLevelUnlocked(dataDir)
+    await assertLevelUnlocked(path)
     // `cp` would copy a symbolic link, and not the directory behind it.
-    await cp(await realpath(dataDir), to, { recursive: true, mode: constants.COPYFILE_FICLONE, filter: path => !path.endsWith('.sock') })
+    const from = await realpath(path)
+    const filter = (file: string): boolean => !file.endsWith('.sock') && file !== join(from, LOST_AND_FOUND)
+    await cp(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE, filter })
   } catch (error) {
     throw diskError(to, error)
   } finally {

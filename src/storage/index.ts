@@ -4,6 +4,7 @@ export { CodecError, Reader, readU32, readU64, seal, u64, unseal, Writer, writeU
 export { copyDataDirectory } from './copy-directory.js'
 export { assertLevelUnlocked, inUseError, lockDirectory } from './directory-lock.js'
 export type { DirectoryLock } from './directory-lock.js'
+export { storeDirectory } from './store-directory.js'
 export { diskError } from './disk-errors.js'
 export { deleteRange, firstKey, KEYS_PER_BATCH } from './delete-range.js'
 export { GroupKeys, machinePrefix, nodeKey } from './keys.js'

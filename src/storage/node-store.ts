@@ -1,4 +1,4 @@
-import { chmod, mkdir, readdir } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { Level } from 'level'
 import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '../errors.js'
@@ -14,6 +14,7 @@ import { nodeKey } from './keys.js'
 import { DamagedRows } from './level-files/damaged-rows.js'
 import { writeStopMark } from './level-files/stop-mark.js'
 import { LevelOrderedStore } from './level-store.js'
+import { isVolumeEntry, prepareStoreDirectory, PRIVATE_MODE } from './store-directory.js'
 import { syncDirectory } from './sync-directory.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { DirectoryLock } from './directory-lock.js'
@@ -47,9 +48,6 @@ const WRITE_BUFFER_BYTES = 8 * 1024 * 1024
  * keys takes LevelDB twice the CPU time. LevelDB uses at most a fifth of the process's file descriptors for them.
  */
 const OPEN_TABLES = 4_096
-
-/** Mode of the data directory: only its owner may enter it. */
-const PRIVATE_MODE = 0o700
 
 /** Codes of `mkdir` for a path that cannot be a directory. */
 const BAD_PATH = ['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG', 'ELOOP', 'EINVAL', 'ERR_INVALID_ARG_VALUE']
@@ -87,8 +85,8 @@ export class NodeStore implements AsyncDisposable {
   /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
   static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
-    const path = resolve(dataDir)
-    await createDirectory(path)
+    await createDirectory(resolve(dataDir))
+    const path = await prepareStoreDirectory(resolve(dataDir))
     const lock = await lockDirectory(path)
     let level: RootLevel | undefined
     let journal: Journal | undefined
@@ -240,13 +238,11 @@ async function createDirectory (path: string): Promise<void> {
 /** Throws unless the directory has a database, or LevelDB may create one in it. */
 async function checkContents (path: string): Promise<void> {
   const names = await readdir(path)
-  // An empty directory had nothing that others could have read, so its mode can be changed without asking.
-  if (names.length === 0) await chmod(path, PRIVATE_MODE)
   if (names.includes('CURRENT')) return
   // Without CURRENT, LevelDB silently starts an empty database and deletes the old one's files.
   const lost = names.find(name => DATA_FILE.test(name))
   if (lost !== undefined) throw damagedDirectory(path, `it has lost the file CURRENT, but not its data (${lost})`)
-  const foreign = names.find(name => !LEVELDB_FILE.test(name) && !name.startsWith('.') && name !== 'lost+found')
+  const foreign = names.find(name => !LEVELDB_FILE.test(name) && !isVolumeEntry(name))
   if (foreign !== undefined) {
     throw new StoreIdentityError(
       `The directory ${path} is not a raftmesh data directory, because it has other files in it ('${foreign}'): ` +
