@@ -1,6 +1,8 @@
 import { stat } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 
 const OTHERS = 0o077
+const GROUP_READ = 0o040
 
 /**
  * Describes the problem if other users of this machine can read or change `path`, with the command that fixes it. Returns undefined if they
@@ -9,6 +11,15 @@ const OTHERS = 0o077
 export async function openToOthers (path: string): Promise<string | undefined> {
   if (process.platform === 'win32') return undefined
   const mode = (await stat(path)).mode & 0o777
-  if ((mode & OTHERS) === 0) return undefined
+  if ((mode & OTHERS) === 0 || ((mode & OTHERS) === GROUP_READ && isCredential(path))) return undefined
   return `${path} is open to other users of this machine (mode ${mode.toString(8)}): run chmod -R go-rwx '${path}'`
+}
+
+/**
+ * Returns whether systemd has provided the file with `LoadCredential=`. It grants access to the service's user by an access control list,
+ * whose mask shows in the mode as if the group could read the file.
+ */
+function isCredential (path: string): boolean {
+  const directory = process.env.CREDENTIALS_DIRECTORY ?? ''
+  return directory !== '' && dirname(resolve(path)) === resolve(directory)
 }
