@@ -160,6 +160,11 @@ export class LinkManager implements Network, AsyncDisposable {
     for (const peer of this.#wantedPeers) if (!before.has(peer)) this.#hold(peer)
   }
 
+  /** Returns whether the peer is a member of one of this node's groups. */
+  isMember (peer: string): boolean {
+    return this.#wantedPeers.has(peer)
+  }
+
   isUp (peer: string): boolean {
     return this.#links.get(peer)?.up === true
   }
