@@ -2,6 +2,7 @@ import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
 import type { JoinOptions } from './join-options.js'
 import type { LeaveOptions } from './membership.js'
+import type { Logger } from './logger.js'
 import type { NodeStats } from './stats.js'
 import type { EntryPoint } from '../../formation/index.js'
 import type { NodeStore } from '../../storage/index.js'
@@ -56,6 +57,13 @@ export interface NodeLimitOptions {
 
 /** Options of `raft()`, the service for a libp2p node of your own. */
 export interface RaftInit {
+  /**
+   * Name of this node for people, in `members()`, the logs and the dashboard: 1 to 64 printable characters. It need not be unique, and only
+   * those who may list the members see it. Default: the host name.
+   */
+  name?: string | undefined
+  /** Receives the log, for example `console` or a logger of pino. Default: only failures are printed, as warnings on standard error. */
+  logger?: Logger | undefined
   /** Limits on what other peers can make this node store or do. */
   limits?: NodeLimitOptions | undefined
   /**
@@ -93,6 +101,10 @@ export interface RaftInit {
 
 /** Options of `createNode`. */
 export interface CreateNodeOptions extends AbortOptions {
+  /** Name of this node for people: see {@link RaftInit.name}. Default: the host name. */
+  name?: string | undefined
+  /** Receives the log, for example `console` or a logger of pino. Default: only failures are printed, as warnings on standard error. */
+  logger?: Logger | undefined
   /**
    * Directory for everything that the node stores, including its identity. Only one process can use it at a time. Without it, the node gets
    * a new identity at each start and can only create clients. A leading `~` stands for the home directory.

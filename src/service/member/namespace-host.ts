@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, InvalidArgumentError, MembershipError, StoreCorruptError } from '../../errors.js'
 import { hex } from '../../bytes.js'
+import { logFailure, logInfo } from '../../log.js'
 import { GREETING_MS } from '../../formation/index.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
 import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
@@ -459,6 +460,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
 
   #onLeader (group: GroupHandle, { leader, role, term }: LeaderChange): void {
     const { member } = this
+    if (leader !== undefined) logInfo(this.log, 'the leader is %s, in term %d', peerPart(leader), term)
+    else if (member.leader !== undefined) logInfo(this.log, 'there is no leader, in term %d', term)
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
     this.contact.follows(member.leader)
     member.updateRole(group)
@@ -474,7 +477,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (group.closed) this.kv.lead(undefined)
     this.membership.onConfiguration()
     this.node.balancer?.changed()
-    this.#emit('members', { members: viewMembers(group, this.membership.addressesOf), index })
+    this.#emit('members', { members: viewMembers(group, this.membership.addressesOf, this.node.names), index })
   }
 
   #onOtherGroups (): void {
@@ -492,20 +495,13 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     void this.scrubber?.close()
     // Ends the calls that wait for other members.
     void this.#guest?.close()
-    this.log.error('failed: %e', error)
+    logFailure(this.log, { kind: 'group', source: this.namespace, message: 'the group has failed on this node', error })
     member.setState('failed')
     this.#emit('failed', error)
     member.wake()
   }
 
-  /** Dispatches an event on the handle. An error of a listener is only logged, because it must not stop the code that emits. */
-  #emit<T> (type: keyof ClusterEvents, detail: T): void {
-    try {
-      this.cluster.dispatchEvent(new CustomEvent(type, { detail }))
-    } catch (error) {
-      this.log.error('a listener for "%s" threw: %e', type, error as Error)
-    }
-  }
+  #emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
 
   async close (options: AbortOptions = {}): Promise<void> {
     this.#closing ??= this.#closeOnce(options)

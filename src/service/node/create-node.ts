@@ -2,7 +2,6 @@ import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
-import { TypedEventEmitter } from 'main-event'
 import { systemClock } from '../../async/clock.js'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkBoolean, checkOptions, warnOfIgnored } from '../../arguments.js'
@@ -17,6 +16,8 @@ import { isLoopback } from '../peers/addresses.js'
 import { nameResolver } from '../peers/dns-names.js'
 import { DhtRecords } from './dht-records.js'
 import { tcpByName } from './tcp-by-name.js'
+import { NodeLogger, withLogger } from './node-logger.js'
+import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { raft } from './raft-service.js'
 import { repeatedIdentify } from './repeated-identify.js'
 import type {
@@ -35,6 +36,7 @@ const DEFAULT_LISTEN = ['/ip4/127.0.0.1/tcp/0']
 const DHT_PROTOCOL = '/raft/kad/1.0.0'
 
 const OPTIONS = [
+  'name', 'logger',
   'dataDir', 'listen', 'announce', 'bootstrap', 'privateKey', 'mdns', 'advertise', 'balanceLeaders', 'operatorToken', 'limits', 'libp2p',
   'signal'
 ]
@@ -72,7 +74,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
     libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints }))
-    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options.libp2p)
+    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options)
     return node
   } catch (error) {
     await libp2p?.stop()
@@ -94,8 +96,8 @@ interface Parts {
 function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns, entryPoints }: Parts): Libp2pOptions<Services> {
   const own: Libp2pOptions = options.libp2p ?? {}
   const services: NonNullable<Libp2pOptions<Services>['services']> = {
-    identify: repeatedIdentify(),
-    identifyPush: delayedIdentifyPush(),
+    identify: components => repeatedIdentify()(withLogger(components, options)),
+    identifyPush: components => delayedIdentifyPush()(withLogger(components, options)),
     // kad-dht pings several peers at the same time. With the default of one outbound stream, these pings fail.
     ping: ping({ maxOutboundStreams: 8 }),
     dht: components => {
@@ -106,6 +108,8 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
     },
     ...own.services,
     raft: raft({
+      name: options.name,
+      logger: options.logger,
       entryPoints,
       ...(store === undefined ? {} : { store }),
       ...(options.advertise === undefined ? {} : { advertise: options.advertise }),
@@ -140,7 +144,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
   }
 }
 
-class RaftNode extends TypedEventEmitter<RaftNodeEvents> implements RaftNodeApi {
+class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   readonly #dialer: BootstrapDialer
   #stopped: Promise<void> | undefined
   // libp2p does not dial the peers that mDNS finds.
@@ -154,17 +158,17 @@ class RaftNode extends TypedEventEmitter<RaftNodeEvents> implements RaftNodeApi 
 
   constructor (
     readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, bootstrap: Multiaddr[], invalid: readonly Error[],
-    dialDiscovered: boolean, own: Libp2pOptions | undefined
+    dialDiscovered: boolean, options: CreateNodeOptions
   ) {
-    super()
-    const log = libp2p.logger.forComponent('raft:node')
+    const log = new NodeLogger(libp2p.logger, options).forComponent('raft:node')
+    super(log)
     for (const error of invalid) log.error('%s', error.message)
     this.#dialer = new BootstrapDialer(bootstrap, {
       connectionManager: {
         openConnection: async (target, options) => await libp2p.dial(target as Multiaddr, options),
         getConnections: peer => libp2p.getConnections(peer)
       },
-      resolve: nameResolver({ ...own, log }),
+      resolve: nameResolver({ ...options.libp2p, log }),
       events: libp2p,
       self: libp2p.peerId,
       clock: systemClock,

@@ -1,6 +1,5 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
-import { TypedEventEmitter } from 'main-event'
 import { systemClock } from '../../async/clock.js'
 import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
@@ -27,6 +26,9 @@ import { JoinLimit } from '../peers/join-limit.js'
 import { PeerExchange } from '../peers/peer-exchange.js'
 import { checkLeave } from '../member/member-changes.js'
 import { makeLocalClient } from './local-client.js'
+import { withLogger } from './node-logger.js'
+import { NodeNames } from '../peers/node-names.js'
+import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
 import { promptDialer } from './prompt-dialer.js'
 import { OpenWarning } from './open-warning.js'
@@ -41,6 +43,7 @@ import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../api/api.js'
 import type { NodeContext, RaftComponents } from '../peers/node-context.js'
+import type { NodeLogger } from './node-logger.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/command-handlers.js'
@@ -78,7 +81,7 @@ interface Running {
 }
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
-class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startable {
+class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable {
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
@@ -95,9 +98,9 @@ class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startab
     for (const host of this.#hosts.values()) host.workers.disconnected(peer.toString())
   }
 
-  constructor (private readonly components: RaftComponents, init: RaftInit) {
-    super()
-    this.#init = resolveInit(init)
+  constructor (private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: ReturnType<typeof resolveInit>) {
+    super(components.logger.forComponent('raft'))
+    this.#init = init
     this.#log = components.logger.forComponent('raft')
     // Before there are any connections, because the guard changes only new muxers.
     guardMuxers(components.upgrader.getStreamMuxers().values())
@@ -159,6 +162,8 @@ class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startab
             this.safeDispatchEvent('failed', { detail: failure })
           }
         })
+      const names = new NodeNames({ name: logger.name, components, addressBook, clock, log })
+      logger.describePeer = names.describe
       const openings = new TaskLimit(OPENINGS)
       const balancer = engine === undefined || !this.#init.balanceLeaders
         ? undefined
@@ -183,7 +188,8 @@ class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startab
         inquiries: new TaskLimit(INQUIRIES),
         memberChecks: new Rounds(clock, MEMBER_CHECK_MS),
         scrubs: new Scrubs(clock),
-        warn: message => { process.emitWarning(message, { type: 'RaftMeshWarning', code: 'RAFTMESH_DAMAGE' }) },
+        warn: logger.warn,
+        names,
         rendezvous,
         addresses,
         addressBook,
@@ -254,6 +260,7 @@ class RaftService extends TypedEventEmitter<RaftEvents> implements Raft, Startab
     this.#control = undefined
     rendezvous.stop()
     node.exchange.stop()
+    node.names?.stop()
     await node.addressBook?.stop()
     node.deadlines.close()
     await server.close()
@@ -431,5 +438,8 @@ function isSecret (given: string, secret: string | undefined): boolean {
  * StoreIdentityError or StoreCorruptError
  */
 export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft {
-  return components => new RaftService(components, init)
+  return components => {
+    const resolved = resolveInit(init)
+    return new RaftService(withLogger(components, resolved), resolved)
+  }
 }

@@ -3,6 +3,7 @@ import type { AddressNotes } from './address-notes.js'
 import type { ClientOptions } from '../api/api.js'
 import type { Deadlines } from '../../async/deadlines.js'
 import type { JoinLimit } from './join-limit.js'
+import type { NodeNames } from './node-names.js'
 import type { PeerExchange } from './peer-exchange.js'
 import type { PollLimit } from './poll-limit.js'
 import type { Scrubs } from './scrubs.js'
@@ -99,7 +100,9 @@ export interface NodeContext {
   /** Decides when and how fast the namespaces look for damage. */
   readonly scrubs: Scrubs
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
-  readonly warn?: (message: string) => void
+  readonly warn?: (message: string, kind?: 'damage' | 'repair' | 'waiting') => void
+  /** The names of this node and of the other members. Absent in simulations. */
+  readonly names?: NodeNames
   /** Announces the namespaces of this node in the DHT, and finds others there. */
   readonly rendezvous: Pick<Rendezvous, 'enter'>
   /** Adds addresses of peers to the peer store. */
