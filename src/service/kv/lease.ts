@@ -1,5 +1,5 @@
 import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../errors.js'
-import { checkNumber, checkOptions } from '../../arguments.js'
+import { checkDuration, checkOptions } from '../../arguments.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv-types.js'
 import { pause } from '../../async/signals.js'
 import { startOfLease } from '../../recipes/late-grant.js'
@@ -29,7 +29,7 @@ export interface LeaseContext {
 }
 
 export function resolveTtl (ttl: unknown): number {
-  return checkNumber(ttl, DEFAULT_TTL_MS, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
+  return checkDuration(ttl, DEFAULT_TTL_MS, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
 }
 
 /** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
