@@ -53,6 +53,11 @@ export interface NodeLimitOptions {
    * eight times as many. Default 16.
    */
   scans?: number | undefined
+  /**
+   * Number of connections at which this node accepts only the members of its groups. They have 1,024 more. Default 4,096. With `raft()`,
+   * or if you set `maxConnections` of libp2p's connection manager, the default is libp2p's own limit, which also refuses members.
+   */
+  connections?: number | undefined
 }
 
 /** Options of `raft()`, the service for a libp2p node of your own. */

@@ -16,6 +16,7 @@ import { isLoopback } from '../peers/addresses.js'
 import { nameResolver } from '../peers/dns-names.js'
 import { DhtRecords } from './dht-records.js'
 import { tcpByName } from './tcp-by-name.js'
+import { resolveNodeLimits } from '../api/node-limits.js'
 import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { raft } from './raft-service.js'
@@ -115,7 +116,8 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
       ...(options.advertise === undefined ? {} : { advertise: options.advertise }),
       ...(options.balanceLeaders === undefined ? {} : { balanceLeaders: options.balanceLeaders }),
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
-      ...(options.limits === undefined ? {} : { limits: options.limits })
+      // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
+      limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
     })
   }
   return {

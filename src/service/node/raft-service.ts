@@ -15,6 +15,7 @@ import { serve } from '../member/command-handlers.js'
 import { closeNamespaces } from './close-namespaces.js'
 import { CommandStreams } from './command-port.js'
 import { ControlSocket } from './control-socket.js'
+import { limitConnections } from './connection-limit.js'
 import { guardMuxers } from './guarded-muxers.js'
 import { Deadlines } from '../../async/deadlines.js'
 import { Rounds } from '../../async/rounds.js'
@@ -104,6 +105,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.#log = components.logger.forComponent('raft')
     // Before there are any connections, because the guard changes only new muxers.
     guardMuxers(components.upgrader.getStreamMuxers().values())
+    if (init.limits?.connections !== undefined) {
+      limitConnections(components, this.#init.limits.connections, peer => this.running?.links.isMember(peer) === true)
+    }
   }
 
   readonly [Symbol.toStringTag] = '@raftmesh/raft'
