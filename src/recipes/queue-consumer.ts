@@ -1,7 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../async/backoff.js'
 import { InvalidArgumentError, LockLostError, messageOf } from '../errors.js'
-import { checkInteger, checkOptions } from '../arguments.js'
+import { checkDuration, checkInteger, checkOptions } from '../arguments.js'
+import { checkVisibility } from './queue-item.js'
 import { logFailure } from '../log.js'
 import { isTransient, retryTransient } from './waiting.js'
 import { LinkedSignal, pause } from '../async/signals.js'
@@ -9,17 +10,18 @@ import type { QueueItem } from './queue-item.js'
 import type { PopOptions } from './queue.js'
 import type { RecipeContext } from './types.js'
 import type { AbortOptions } from '../async/signals.js'
+import type { Duration } from '../values.js'
 
 export interface ConsumeOptions extends AbortOptions {
   /** Maximum number of handlers that run at a time. Default 1, at most 100. */
   concurrency?: number | undefined
   /** Time in ms after which another consumer gets the items if this process dies or cannot reach the group. Default 30,000. */
-  visibility?: number | undefined
+  visibility?: Duration | undefined
   /**
    * Pause in ms before an item whose handler has failed is released for the next attempt. Doubles with each attempt, up to 60,000. Default
    * 1,000; 0 releases at once. The item is held during the pause and counts towards `concurrency`.
    */
-  backoff?: number | undefined
+  backoff?: Duration | undefined
 }
 
 const MAX_BACKOFF_MS = 60_000
@@ -32,8 +34,8 @@ export async function consume (queue: Source, context: RecipeContext, handler: H
   if (typeof handler !== 'function') throw new InvalidArgumentError(`The handler of consume must be a function, got ${typeof handler}`)
   checkOptions(options, ['concurrency', 'visibility', 'backoff', 'signal'], 'the options of consume')
   const concurrency = checkInteger(options.concurrency ?? 1, 1, 100, 'concurrency')
-  const visibility = options.visibility ?? 30_000
-  const backoff = checkInteger(options.backoff ?? 1_000, 0, MAX_BACKOFF_MS, 'backoff')
+  const visibility = checkVisibility(options.visibility)
+  const backoff = checkDuration(options.backoff ?? undefined, 1_000, 'backoff', { min: 0, max: MAX_BACKOFF_MS, integer: true })
   const running = new Set<Promise<void>>()
   const ending = new AbortController()
   using linked = new LinkedSignal([options.signal, context.signal, ending.signal])
