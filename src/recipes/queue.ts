@@ -8,6 +8,7 @@ import { checkInteger, checkOptions, checkWait, toBytes } from '../arguments.js'
 import { copyOf } from '../bytes.js'
 import { checkName, encodeText } from './names.js'
 import { consume } from './queue-consumer.js'
+import { startOfLease } from './late-grant.js'
 import { checkVisibility, TakenItem, VisibilityLease } from './queue-item.js'
 import { watchUntil } from './waiting.js'
 import { LinkedSignal, pause } from '../async/signals.js'
@@ -230,8 +231,10 @@ export class Queue {
   /** Takes items. The request itself is not cancelled by the signal: nobody would know which items it took. */
   async #take (limit: number, visibility: number, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
     signal.throwIfAborted()
-    const sent = this.#context.clock.now()
-    const taking = this.#run('taken', { type: 'queue-take', queue: this.name, limit, visibility }, {}).then(({ items, revision }) => {
+    const { clock, log, kv: { leases } } = this.#context
+    const sentAt = clock.now()
+    const taking = this.#run('taken', { type: 'queue-take', queue: this.name, limit, visibility }, {}).then(async ({ items, revision }) => {
+      const sent = items.length === 0 ? sentAt : await startOfLease({ clock, log, leases }, { id: revision, ttl: visibility, sentAt })
       const held = new VisibilityLease(this.#context, this.name, revision, visibility, sent, items)
       // Copied, because the values are views of one result, and each item may go to another handler.
       const toItem = ({ sequence, id, value, attempts }: StoredItem): TakenItem =>

@@ -30,7 +30,7 @@ export interface ClusterEvents {
 /**
  * A member's handle on a namespace, from `join`.
  *
- * Reads and writes wait while the group is still forming. After that, they fail if they take longer than the option `timeouts.request` of
+ * Calls wait for as long as the group is still forming. After that, they fail if they take longer than the option `timeouts.request` of
  * `join`. When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
  */
 export interface Cluster

@@ -19,7 +19,8 @@ import { tcpByName } from './tcp-by-name.js'
 import { resolveNodeLimits } from '../api/node-limits.js'
 import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
-import { raft } from './raft-service.js'
+import { isUnlisted } from '../peers/unknown-node.js'
+import { raftService } from './raft-service.js'
 import { repeatedIdentify } from './repeated-identify.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Raft, RaftNode as RaftNodeApi, RaftNodeEvents
@@ -108,7 +109,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
       return kadDHT({ protocol: DHT_PROTOCOL, clientMode: listen.length === 0, peerInfoMapper: passthroughMapper })(own)
     },
     ...own.services,
-    raft: raft({
+    raft: raftService({
       name: options.name,
       logger: options.logger,
       entryPoints,
@@ -118,7 +119,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    })
+    }, isUnlisted(options))
   }
   return {
     nodeInfo: { name: 'raftmesh' },

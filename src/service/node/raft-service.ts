@@ -23,6 +23,7 @@ import { Spacing } from '../../async/spacing.js'
 import { TaskLimit } from '../../async/task-limit.js'
 import { TurnShare } from '../../async/turn-share.js'
 import { LeaderBalancer } from '../leader/leader-balancer.js'
+import { FormingNotice } from '../peers/forming-notice.js'
 import { JoinLimit } from '../peers/join-limit.js'
 import { PeerExchange } from '../peers/peer-exchange.js'
 import { checkLeave } from '../member/member-changes.js'
@@ -37,6 +38,7 @@ import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
 import { PollLimit, SCANS } from '../peers/poll-limit.js'
 import { Scrubs } from '../peers/scrubs.js'
+import { hasMetPeers } from '../peers/unknown-node.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { isTokenName } from '../access/policy.js'
@@ -99,9 +101,11 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     for (const host of this.#hosts.values()) host.workers.disconnected(peer.toString())
   }
 
-  constructor (private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: ReturnType<typeof resolveInit>) {
+  constructor (
+    private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean
+  ) {
     super(components.logger.forComponent('raft'))
-    this.#init = init
+    this.#init = resolveInit(init)
     this.#log = components.logger.forComponent('raft')
     // Before there are any connections, because the guard changes only new muxers.
     guardMuxers(components.upgrader.getStreamMuxers().values())
@@ -186,6 +190,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         groupKeys: links.groupKeys,
         newId: () => randomBytes(8).toString('hex'),
         entryPoints: this.#init.entryPoints,
+        isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
+        formingNotice: new FormingNotice(deadlines, message => { node.warn?.(message, 'waiting') }),
         kvBudgets: new KvBudgets(),
         openings,
         forming: new FormingSlots(clock),
@@ -351,6 +357,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       namespace,
       ...guest,
       options: resolved,
+      // A timeout that the program has chosen also limits the wait for the group.
+      formingNotice: options?.timeouts?.request === undefined ? node.formingNotice : undefined,
       port: node.port,
       self: node.self.toString(),
       clock: node.clock,
@@ -442,8 +450,10 @@ function isSecret (given: string, secret: string | undefined): boolean {
  * StoreIdentityError or StoreCorruptError
  */
 export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft {
-  return components => {
-    const resolved = resolveInit(init)
-    return new RaftService(withLogger(components, resolved), resolved)
-  }
+  return raftService(init, false)
+}
+
+/** Creates the raft service. `isUnlisted`: the node's options give it no way to find other nodes or to be found. */
+export function raftService (init: RaftInit, isUnlisted: boolean): (components: RaftComponents) => Raft {
+  return components => new RaftService(withLogger(components, init), init, isUnlisted)
 }

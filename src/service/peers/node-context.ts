@@ -2,6 +2,7 @@ import type { AddressBook } from './address-book.js'
 import type { AddressNotes } from './address-notes.js'
 import type { ClientOptions } from '../api/api.js'
 import type { Deadlines } from '../../async/deadlines.js'
+import type { FormingNotice } from './forming-notice.js'
 import type { JoinLimit } from './join-limit.js'
 import type { NodeNames } from './node-names.js'
 import type { PeerExchange } from './peer-exchange.js'
@@ -87,6 +88,10 @@ export interface NodeContext {
   readonly newId: () => string
   /** Returns the addresses by which this node enters the mesh. Absent if it has none. */
   readonly entryPoints?: () => readonly EntryPoint[]
+  /** Returns whether no other node can know this one. Absent if the node's options allow that already. */
+  readonly isUnknown?: (() => Promise<boolean>) | undefined
+  /** Reports a long wait for a group. Absent in simulations. */
+  readonly formingNotice?: FormingNotice
   /** Limits the memory of the key-value machines of all namespaces together. */
   readonly kvBudgets: KvBudgets
   /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */
