@@ -15,8 +15,8 @@ export const FORMS = {
   number: 'a number',
   duration: 'a number of ms or a duration such as 500ms, 10s, 5m, 2h or 7d',
   size: 'a number of bytes or a size such as 512KiB, 64MiB or 1GB',
-  switch: 'true or false (or yes, no, on, off, 1, 0)',
-  time: 'a time that exists, with a zone, such as 2030-01-01T00:00:00Z or 2030-01-01T09:30:00+02:00'
+  switch: 'true or false',
+  time: 'a time with a zone, on a day that exists, such as 2030-01-01T00:00:00Z or 2030-01-01T09:30:00+02:00'
 } as const
 
 const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util'
+import { FORMS, parseDuration, parseNumber, parseSwitch } from '../values.js'
 import { devCommand } from './http-options.js'
 import { kvCommands } from './kv-specs.js'
 import { operatorCommands } from './operator-specs.js'
@@ -178,7 +179,7 @@ export interface Parsed {
   readonly text: (name: string) => string | undefined
   readonly list: (name: string) => string[]
   readonly flag: (name: string) => boolean
-  /** Returns undefined if the option is absent. Throws UsageError if it is not a number or below the option's minimum. */
+  /** Returns a number, or a duration in ms. Undefined if the option is absent. Throws UsageError if it is malformed or too small. */
   readonly number: (name: string) => number | undefined
 }
 
@@ -218,7 +219,10 @@ export function parseCommand (
     text: option => values[option] as string | undefined,
     list: option => (values[option] as string[] | undefined) ?? [],
     flag: option => values[option] === true,
-    number: option => toNumber(values[option], option, name, spec.options[option]?.least)
+    number: option => {
+      const source = given[option] === undefined ? spec.options[option]?.env : undefined
+      return toNumber(values[option], source ?? `--${option}`, name, spec.options[option])
+    }
   }
 }
 
@@ -227,11 +231,32 @@ function parse (name: CommandName, spec: CommandSpec, argv: string[]): { values:
   const options = Object.fromEntries(Object.entries(all).map(([key, { type, multiple, short }]) => {
     return [key, { type, ...(multiple === true ? { multiple } : {}), ...(short === undefined ? {} : { short }) }]
   }))
+  const { args, switches } = takeSwitches(name, spec, argv)
   try {
-    return parseArgs({ args: argv, options, allowPositionals: true, strict: true })
+    const { values, positionals } = parseArgs({ args, options, allowPositionals: true, strict: true })
+    return { values: { ...values, ...switches }, positionals }
   } catch (error) {
     throw new UsageError(inOneLine((error as Error).message, spec), name)
   }
+}
+
+/** Reads the switches, which may have a value as in `--mdns=off`. Returns the arguments without these values: `parseArgs` refuses them. */
+function takeSwitches (name: CommandName, spec: CommandSpec, argv: string[]): { args: string[], switches: Record<string, boolean> } {
+  const switches: Record<string, boolean> = {}
+  const end = argv.includes('--') ? argv.indexOf('--') : argv.length
+  const args = argv.map((argument, i) => {
+    const [, option = '', text = 'true'] = /^--([\w-]+)(?:=(.*))?$/.exec(argument) ?? []
+    if (i >= end || spec.options[option]?.type !== 'boolean') return argument
+    switches[option] = toSwitch(text, `--${option}`, name)
+    return `--${option}`
+  })
+  return { args, switches }
+}
+
+function toSwitch (text: string, source: string, command: CommandName): boolean {
+  const isOn = parseSwitch(text)
+  if (isOn === undefined) throw new UsageError(`${source} must be ${FORMS.switch}, got "${text}"`, command)
+  return isOn
 }
 
 /** Returns the values of options that were not given, but are set in the environment. An empty variable counts as not set. */
@@ -240,11 +265,11 @@ function fromEnvironment (
 ): Record<string, unknown> {
   const found: Record<string, unknown> = {}
   for (const [option, { type, multiple, env: variable, unless }] of Object.entries(spec.options)) {
-    const text = variable === undefined ? '' : env[variable] ?? ''
+    if (variable === undefined) continue
+    const text = env[variable] ?? ''
     if (text === '' || given[option] !== undefined || (unless !== undefined && given[unless] !== undefined)) continue
-    if (type === 'string') found[option] = multiple === true ? text.split(',').map(part => part.trim()) : text
-    else if (['true', 'false', '1', '0'].includes(text)) found[option] = text === 'true' || text === '1'
-    else throw new UsageError(`${variable} must be true or false, got "${text}"`, name)
+    if (type === 'boolean') found[option] = toSwitch(text, variable, name)
+    else found[option] = multiple === true ? text.split(',').map(part => part.trim()).filter(part => part !== '') : text
   }
   return found
 }
@@ -258,12 +283,14 @@ function inOneLine (message: string, { rest, positionals }: CommandSpec): string
   return rest === undefined && positionals.length > 1 && firstLine.startsWith('Unknown option') ? `${firstLine}: ${DASHES}` : firstLine
 }
 
-function toNumber (given: unknown, option: string, command: CommandName, least = -Infinity): number | undefined {
+/** `source`: the flag or the variable that the value came from. */
+function toNumber (given: unknown, source: string, command: CommandName, spec: OptionSpec | undefined): number | undefined {
   if (given === undefined) return undefined
   const value = String(given)
-  const number = Number(value)
-  if (value.trim() === '' || !Number.isFinite(number)) throw new UsageError(`--${option} must be a number, got "${value}"`, command)
-  if (number < least) throw new UsageError(`--${option} must be at least ${least}, got ${value}`, command)
+  const [number, form] = spec?.value === 'MS' ? [parseDuration(value), FORMS.duration] : [parseNumber(value), FORMS.number]
+  if (number === undefined) throw new UsageError(`${source} must be ${form}, got "${value}"`, command)
+  const least = spec?.least ?? -Infinity
+  if (number < least) throw new UsageError(`${source} must be at least ${least}, got ${value}`, command)
   return number
 }
 

@@ -4,6 +4,7 @@ import { runCommand } from './child.js'
 import { table, textField, toJson } from './output.js'
 import { MAX_WAITING } from '../recipes/cron/types.js'
 import { LinkedSignal } from '../async/signals.js'
+import { FORMS, parseTime } from '../values.js'
 import type { Delivery, Job, Missed, Overlap, Run, RunContext, Schedule, Skip, SkipReason } from '../recipes/cron/types.js'
 import type { Recipes } from '../recipes/recipes.js'
 import type { Parsed } from './args.js'
@@ -150,13 +151,9 @@ function scheduleOf (parsed: Parsed): Schedule {
   return every !== undefined ? { every } : { at: timeOf(at ?? '', parsed) }
 }
 
-/** Parses a time, which needs a time zone: local time may differ between this machine and the nodes. */
 function timeOf (text: string, parsed: Parsed): Date {
-  const time = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/i.test(text) ? new Date(text) : new Date(NaN)
-  if (Number.isNaN(time.getTime())) {
-    throw new UsageError(
-      `--at must be a time with a zone, such as 2030-01-01T00:00:00Z or 2030-01-01T09:30:00+02:00, got "${text}"`, 'cron add')
-  }
+  const time = parseTime(text)
+  if (time === undefined) throw new UsageError(`--at must be ${FORMS.time}, got "${text}"`, 'cron add')
   if (time.getTime() < Date.now() && (parsed.text('missed') ?? 'skip') === 'skip') {
     throw new UsageError(`${text} has passed: add --missed once to run the job anyway`, 'cron add')
   }

@@ -1,7 +1,15 @@
 import { lstat, stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
+import { dataPath } from '../storage/data-path.js'
+import type { Parsed } from './args.js'
 
 const DEFAULT_DATA_DIR = './raftmesh-data'
+
+/** Returns the data directory of a command. A shell does not replace the `~` in `--data=~/raft`, nor does a file of variables. */
+export async function dataDirOf (parsed: Parsed): Promise<string> {
+  const given = parsed.text('data')
+  return given === undefined ? await defaultDataDir() : dataPath(given)
+}
 
 /**
  * Returns the data directory of a command that names none. It must belong to this user. In a shared directory such as /tmp, another user

@@ -1,7 +1,13 @@
 import { commands, isCommand, subcommands } from './args.js'
 import { DASHES } from './option-specs.js'
+import { FORMS } from '../values.js'
 import type { CommandName } from './args.js'
 import type { CommandSpec } from './option-specs.js'
+
+const VALUE_NOTES = {
+  MS: FORMS.duration,
+  MULTIADDR: 'an address such as node1:4001, 10.0.0.7:4001, [::1]:4001 or /ip4/10.0.0.7/tcp/4001'
+}
 
 /** Returns the help for a command, for a group of commands or, without a topic, for all commands. */
 export function helpText (topic?: string): string {
@@ -30,11 +36,15 @@ function helpOn (command: CommandName): string {
     const left = `${short === undefined ? '    ' : `-${short}, `}--${name}${value === undefined ? '' : ` ${value}`}`
     return [left, env === undefined ? help : `${help} [${env}]`]
   })
+  const notes = Object.entries(VALUE_NOTES).flatMap(([name, note]) => {
+    return Object.values(spec.options).some(({ value }) => value === name) ? [`${name} is ${note}.`] : []
+  })
   const width = Math.max(...rows.map(([left]) => left?.length ?? 0))
   return [
     `raftmesh ${usage(command, spec, ['[options]'])}: ${spec.summary}`, '',
     'Options:',
-    ...rows.map(([left = '', right]) => `  ${left.padEnd(width)}   ${right}`)
+    ...rows.map(([left = '', right]) => `  ${left.padEnd(width)}   ${right}`),
+    ...notes.length === 0 ? [] : ['', ...notes]
   ].join('\n')
 }
 

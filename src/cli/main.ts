@@ -6,6 +6,8 @@ import { parseCommand } from './args.js'
 import { helpText } from './help.js'
 import { errorLines, exitCode } from './output.js'
 import { stopSignal } from './stop-signal.js'
+import { unknownVariables } from './environment.js'
+import { warningLine } from './warning-line.js'
 import type { Output } from './output.js'
 
 const output: Output = { out: line => { console.log(line) }, err: line => { console.error(line) } }
@@ -21,6 +23,7 @@ async function main (argv: readonly string[]): Promise<number> {
     output.out(await version())
     return 0
   }
+  for (const message of unknownVariables(process.env)) output.err(warningLine(message, parsed.flag('json')))
   if (parsed.command === 'keygen') return await (await import('./keys.js')).runKeygen(parsed, { output })
   if (parsed.command === 'completion') return (await import('./completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
   const signal = stopSignal(process, systemClock)

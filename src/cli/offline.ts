@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises'
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../service/api/validate.js'
 import { UsageError } from './args.js'
-import { defaultDataDir } from './data-dir.js'
+import { dataDirOf } from './data-dir.js'
 import { keyRing } from './keys.js'
 import { table, toJson } from './output.js'
 import type { Parsed } from './args.js'
@@ -17,7 +17,7 @@ export type OfflineCommand = 'id' | 'inspect' | 'migrate' | 'recover' | 'restore
 
 /** Runs a command on the data of a node that is not running. Returns the exit code. */
 export async function runOffline (parsed: Parsed, context: Context): Promise<number> {
-  const dataDir = parsed.text('data') ?? await defaultDataDir()
+  const dataDir = await dataDirOf(parsed)
   return await commands[parsed.command as OfflineCommand](dataDir, parsed, context)
 }
 

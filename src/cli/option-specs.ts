@@ -1,4 +1,4 @@
-/** An option of a command. `value` names its value in the help, and `least` is the minimum of a number. */
+/** An option of a command. `value` names its value in the help: `MS` makes it a duration. `least` is the minimum of a number. */
 export interface OptionSpec {
   type: 'string' | 'boolean'
   multiple?: boolean
@@ -38,7 +38,7 @@ export const reach = {
   },
   peer: {
     type: 'string', multiple: true, value: 'MULTIADDR', env: 'RAFTMESH_PEER', unless: 'data',
-    help: 'or use the node at this address, such as /ip4/10.0.0.1/tcp/4001 (repeatable)'
+    help: 'or use the node at this address, such as node1:4001 or /ip4/10.0.0.1/tcp/4001 (repeatable)'
   },
   timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 10000)' },
   json: { type: 'boolean', help: 'print JSON' }

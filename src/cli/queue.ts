@@ -2,6 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import { NOT_FOUND, runCommand } from './child.js'
 import { escapeLine, table, textField, toJson } from './output.js'
 import { LinkedSignal } from '../async/signals.js'
+import { parseNumber } from '../values.js'
 import type { QueueItem } from '../recipes/queue.js'
 import type { Recipes } from '../recipes/recipes.js'
 import type { Parsed } from './args.js'
@@ -51,7 +52,7 @@ export async function redriveItems (
 export async function discardItem (
   client: Recipes, { positionals: [, name = '', item = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
-  const removed = await client.queue(name).deadLetters.remove([item.trim() === '' ? NaN : Number(item)], { signal })
+  const removed = await client.queue(name).deadLetters.remove([parseNumber(item) ?? NaN], { signal })
   if (json) output.out(toJson({ removed }))
   else if (removed === 1) output.out(`item ${item} removed`)
   else output.err(`queue ${name} has no dead letter ${item}`)

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../async/clock.js'
 import { UnavailableError } from '../errors.js'
-import { defaultDataDir } from './data-dir.js'
+import { dataDirOf } from './data-dir.js'
 import type { Client } from '../service/api/api.js'
 import type { KeyRing } from '../keys/index.js'
 import type { Parsed } from './args.js'
@@ -24,7 +24,7 @@ export class NotRunningError extends UnavailableError { static override readonly
 export async function reachNode (parsed: Parsed, { signal }: { signal: AbortSignal }): Promise<ReachedNode> {
   const peers = parsed.list('peer')
   if (peers.length > 0) return await (await import('./remote-node.js')).RemoteNode.connect(parsed, { signal })
-  return await (await import('./local-node.js')).LocalNode.connect(parsed.text('data') ?? await defaultDataDir(), { signal })
+  return await (await import('./local-node.js')).LocalNode.connect(await dataDirOf(parsed), { signal })
 }
 
 /**
@@ -51,7 +51,7 @@ export async function reachStartingNode (
       if (isOver || !(error instanceof NotRunningError)) throw error
     }
     if (waits === 0 && !parsed.flag('json')) {
-      output.err(`raftmesh: waiting for the node on ${parsed.text('data') ?? await defaultDataDir()} to start`)
+      output.err(`raftmesh: waiting for the node on ${await dataDirOf(parsed)} to start`)
     }
     // Not with the system clock, whose timers do not keep the process alive.
     await pause(POLL_MS, undefined, { signal })

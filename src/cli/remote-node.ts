@@ -1,8 +1,7 @@
-import { multiaddr } from '@multiformats/multiaddr'
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../async/clock.js'
 import { LinkedSignal } from '../async/signals.js'
-import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../service/node/create-node.js'
 import { namedPeer, peerOfAddress } from '../service/peers/addresses.js'
 import { nameResolver } from '../service/peers/dns-names.js'
@@ -10,6 +9,7 @@ import { COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
 import { notHosted } from './local-node.js'
 import { requestConnection } from '../service/client/request-connection.js'
 import { readToken } from './token.js'
+import { checkAddress } from '../service/api/address.js'
 import type { Client, RaftNode } from '../service/api/api.js'
 import type { Parsed } from './args.js'
 import type { ReachedNode } from './reach.js'
@@ -35,7 +35,7 @@ export class RemoteNode implements ReachedNode {
   }
 
   static async connect (parsed: Parsed, { signal }: { signal: AbortSignal }): Promise<RemoteNode> {
-    const addresses = parsed.list('peer').map(parseAddress)
+    const addresses = parsed.list('peer').map(address => checkAddress(address, '--peer'))
     const operatorToken = await readToken(parsed)
     // Without a data directory and listening addresses, this node leaves no traces.
     const node = await createNode({ signal })
@@ -123,12 +123,4 @@ async function peersAt (node: RaftNode, address: Multiaddr, signal: AbortSignal)
   await Promise.any(dials)
   ending.limit(systemClock, OTHER_ADDRESSES_MS, () => new UnavailableError('another address of the name has responded'))
   return [...new Set((await Promise.allSettled(dials)).flatMap(dial => dial.status === 'fulfilled' ? [dial.value] : []))]
-}
-
-function parseAddress (address: string): Multiaddr {
-  try {
-    return multiaddr(address)
-  } catch (cause) {
-    throw new InvalidArgumentError(`"${address}" is not a multiaddr: use one such as /ip4/127.0.0.1/tcp/4001`, { cause })
-  }
 }

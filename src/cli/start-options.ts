@@ -7,7 +7,7 @@ export const startOptions = withEnvironment({
   namespace: { type: 'string', multiple: true, short: 'n', value: 'NS', help: 'join this namespace, such as /raft/demo (repeatable)' },
   listen: {
     type: 'string', multiple: true, short: 'l', value: 'MULTIADDR',
-    help: 'listen on this address, such as /ip4/0.0.0.0/tcp/4001 (repeatable; default /ip4/127.0.0.1/tcp/0, this machine only)'
+    help: 'listen on this address, such as 0.0.0.0:4001 (repeatable; default 127.0.0.1:0, this machine only)'
   },
   announce: {
     type: 'string', multiple: true, value: 'MULTIADDR',
@@ -21,6 +21,7 @@ export const startOptions = withEnvironment({
     help: 'connect to this node of the mesh (repeatable; the first node of a mesh needs none)'
   },
   data: { type: 'string', short: 'd', value: 'DIR', help: 'data directory (default ./raftmesh-data)' },
+  name: { type: 'string', value: 'NAME', help: 'name of this node in lists of members, logs and the dashboard (default: the host name)' },
   preset: { type: 'string', value: 'NAME', help: 'timeouts: local, regional (default) or global' },
   heartbeat: { type: 'string', value: 'MS', help: 'time between two heartbeats of a leader (default: from the preset)' },
   election: { type: 'string', value: 'MS', help: 'silence of a leader after which others may replace it (default: from the preset)' },
@@ -47,6 +48,7 @@ export const startOptions = withEnvironment({
     type: 'string', value: 'MS',
     help: 'remove a member when it has been unreachable for this long (default 86400000)'
   },
+  'max-connections': { type: 'string', value: 'N', help: 'number of connections at which only members are accepted (default 4096)' },
   admission: { type: 'string', value: 'HOW', help: 'who may join: open, key or allow-list (default: key with --key-file, otherwise open)' },
   'snapshot-interval': { type: 'string', value: 'MS', help: 'time between two snapshots (default 120000)' },
   'snapshot-threshold': { type: 'string', value: 'N', help: 'new log entries that make a snapshot worthwhile (default 8192)' },

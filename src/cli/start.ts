@@ -1,17 +1,20 @@
 import { KEEP_FAILED, resolveJoinOptions } from '../service/api/options.js'
-import { isLoopback, parseAddresses } from '../service/peers/addresses.js'
+import { isLoopback } from '../service/peers/addresses.js'
 import { splitWarning } from '../service/member/split-warning.js'
 import { checkNamespace } from '../service/api/validate.js'
 import { UsageError } from './args.js'
 import { onClusterFailure, whenNodeFails } from './failure.js'
 import { httpServerOptions } from './http.js'
 import { keyRing } from './keys.js'
-import { defaultDataDir } from './data-dir.js'
+import { dataDirOf } from './data-dir.js'
 import { errorText, toJson } from './output.js'
 import { readToken } from './token.js'
+import { parseBootstrap } from '../service/node/bootstrap-dialer.js'
+import { warningLine } from './warning-line.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../service/api/api.js'
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
 export async function runStart (parsed: Parsed, { signal, output }: { signal: AbortSignal, output: Output }): Promise<number> {
@@ -26,15 +29,19 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   resolveJoinOptions(options)
   const http = await httpServerOptions(parsed, namespaces)
 
-  const dataDir = parsed.text('data') ?? await defaultDataDir()
+  const dataDir = await dataDirOf(parsed)
   const tell = teller(output, parsed.flag('json'))
+  const connections = parsed.number('max-connections')
   const listen = parsed.list('listen')
   const announce = parsed.list('announce')
-  checkListen(parsed.list('join'), listen)
+  const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
+  checkListen(bootstrap, listen)
   const { createNode } = await import('../service/node/create-node.js')
   await using node = await createNode({
     dataDir,
-    bootstrap: parsed.list('join'),
+    name: parsed.text('name'),
+    bootstrap,
+    limits: connections === undefined ? undefined : { connections },
     mdns: parsed.flag('mdns'),
     signal,
     operatorToken: await readToken(parsed),
@@ -82,8 +89,8 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
 }
 
 /** createNode checks this too, but names its own options. */
-function checkListen (join: readonly string[], listen: readonly string[]): void {
-  const elsewhere = listen.length > 0 ? undefined : parseAddresses(join).find(address => !isLoopback(address))
+function checkListen (join: readonly Multiaddr[], listen: readonly string[]): void {
+  const elsewhere = listen.length > 0 ? undefined : join.find(address => !isLoopback(address))
   if (elsewhere === undefined) return
   throw new UsageError(`${elsewhere.toString()} is on another machine, whose nodes cannot reach this one, ` +
     'because it listens only on loopback: add --listen, such as --listen /ip4/0.0.0.0/tcp/4001', 'start')

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
+import { parseNumber } from '../values.js'
 import type { Caller } from './callers.js'
 import type { EventSource } from './event-stream.js'
 import type { GatewayContext } from './gateway-context.js'
@@ -114,7 +115,7 @@ export class PathParams {
 
   /** Returns a parameter that must be a number of 0 or more. */
   number (name: string): number {
-    const value = Number(this.text(name))
+    const value = parseNumber(this.text(name)) ?? NaN
     if (!Number.isSafeInteger(value) || value < 0) throw new InvalidArgumentError(`The ${name} in the path must be a number`)
     return value
   }

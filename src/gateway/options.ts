@@ -1,12 +1,13 @@
 import { BlockList, isIP } from 'node:net'
-import { checkBoolean, checkNumber, checkOptions, describe } from '../arguments.js'
+import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '../arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../service/api/validate.js'
+import type { InNumbers, Size } from '../values.js'
 
 /** Limits on what HTTP clients can make the gateway do. */
 export interface GatewayLimits {
   /** Maximum size of a request's body, in bytes. Default 8 MiB. */
-  body?: number | undefined
+  body?: Size | undefined
   /** Maximum number of requests at the same time, without event streams. Default 1,000. */
   requests?: number | undefined
   /** Maximum number of open event streams, such as watches. Default 4,000. */
@@ -45,7 +46,7 @@ export interface ResolvedGatewayOptions {
   readonly admin: boolean
   readonly proxies: BlockList
   readonly dashboard: boolean
-  readonly limits: Readonly<{ [K in keyof GatewayLimits]-?: number }>
+  readonly limits: InNumbers<GatewayLimits>
 }
 
 const MIN_SECRET = 32
@@ -73,7 +74,7 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
     proxies: parseProxies(options.proxies ?? []),
     dashboard: checkBoolean(options.dashboard, true, 'dashboard'),
     limits: {
-      body: limit('body', 8 << 20, 64 << 20),
+      body: checkSize(limits?.body, 8 << 20, 'limits.body', { min: 1, max: 64 << 20, integer: true }),
       requests: limit('requests', 1_000, 100_000),
       streams: limit('streams', 4_000, 100_000),
       failedLogins: limit('failedLogins', 20, 1_000_000)

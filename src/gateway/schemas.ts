@@ -1,6 +1,8 @@
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
+import { describe } from '../arguments.js'
+import { FORMS, parseDuration, parseNumber, parseSwitch } from '../values.js'
 import type { Row } from '../service/api/api.js'
 
 /**
@@ -61,22 +63,37 @@ export function toRowJson ({ key, value, createRevision, modRevision, version, l
 
 export const writtenSchema = z.object({ revision: z.int().describe('Revision at which the change took effect') })
 
+/** Returns a step that converts text with one of the shared parsers. Other values pass unchanged. */
+function fromText<T> (parse: (text: string) => T | undefined, form: string): (value: unknown, context: z.RefinementCtx) => unknown {
+  return (value, context) => {
+    const parsed = typeof value === 'string' ? parse(value) : value
+    if (parsed === undefined) context.addIssue({ code: 'custom', message: `must be ${form}, got ${describe(value)}` })
+    return parsed
+  }
+}
+
 /** How fresh a read must be; see docs/guide/kv.md. */
 export const readQuery = {
   consistency: z.enum(['linearizable', 'lease', 'bounded', 'stale']).optional().describe('How fresh the result must be'),
-  maxAge: z.coerce.number().min(0).optional().describe('Maximum age in ms, for bounded reads')
+  maxAge: z.preprocess(fromText(parseDuration, FORMS.duration), z.number().min(0)).optional()
+    .describe('Maximum age in ms, or a duration such as 10s, for bounded reads')
 }
 
-/** A number in a query. */
-export const queryNumber = (min: number, max: number = Number.MAX_SAFE_INTEGER): z.ZodCoercedNumber => {
-  return z.coerce.number().int().min(min).max(max)
+/** A number in a query. Give it a default with `prefault`: the description of the API omits a `default` after a conversion. */
+export const queryNumber = (min: number, max: number = Number.MAX_SAFE_INTEGER): z.ZodType<number> => {
+  return z.preprocess(fromText(parseNumber, FORMS.number), z.int().min(min).max(max))
 }
-/** A truth value in a query: `true` or `false`. */
-export const queryFlag = z.stringbool()
+/** A switch in a query, such as `true`, `yes` or `0`. */
+export const queryFlag = z.string().transform(fromText(parseSwitch, FORMS.switch)).pipe(z.boolean())
+
+/** A duration in a body: ms, or a text such as `10s`. `ms` checks the result. */
+export function durationSchema (ms = z.int()): z.ZodType<number, number | string> {
+  return z.union([ms, z.string()]).transform(fromText(parseDuration, FORMS.duration)).pipe(ms)
+}
 
 /** Longest wait in one request, in ms. Proxies often end requests after a minute. */
 const MAX_WAIT = 55_000
-export const waitSchema = z.int().min(0).max(MAX_WAIT).default(0)
+export const waitSchema = durationSchema(z.int().min(0).max(MAX_WAIT)).prefault(0)
 
 export function json (value: unknown, status = 200, headers: Record<string, string> = {}): Response {
   return Response.json(value, { status, headers })

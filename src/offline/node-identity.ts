@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { NotFoundError } from '../errors.js'
 import { diskError } from '../storage/disk-errors.js'
-import { loadNodeKey, NodeStore } from '../storage/index.js'
+import { loadNodeKey, NodeStore, storeDirectory } from '../storage/index.js'
 import { dataPath } from '../storage/data-path.js'
 import type { AbortOptions } from '../async/signals.js'
 
@@ -19,7 +19,7 @@ export async function openExistingStore (dataDir: string, options: AbortOptions 
 
 /** @throws NotFoundError if the directory has no database; the errors of `diskError` if it cannot be read */
 export async function checkDataDirectory (dataDir: string): Promise<void> {
-  await access(join(dataPath(dataDir), 'CURRENT')).catch((cause: NodeJS.ErrnoException) => {
+  await access(join(storeDirectory(dataPath(dataDir)), 'CURRENT')).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'ENOENT' && cause.code !== 'ENOTDIR') throw diskError(dataDir, cause)
     throw new NotFoundError(`${dataDir} has no data of a node: name its data directory`, { cause })
   })

@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { LockLostError } from '../errors.js'
-import { checkOptions, toBytes } from '../arguments.js'
+import { checkOptions, toBytes, warnOfIgnored } from '../arguments.js'
 import { byteString, copyOf, equalBytes } from '../bytes.js'
 import { ClosableIterator } from './closable-iterator.js'
 import { Line } from './line.js'
@@ -67,6 +67,7 @@ class HeldLeadership extends HeldPlace implements Leadership {
   }
 
   async proclaim (value: Value, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'proclaim')
     const bytes = toBytes(value, 'The value of a leader')
     // Proclamations are written one after the other, because each one compares the revision of the previous write.
     const writing = this.#proclaiming.then(async () => { await this.#write(bytes, options?.signal) })

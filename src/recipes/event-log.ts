@@ -1,5 +1,5 @@
 import { CompactedError } from '../errors.js'
-import { checkInteger, checkOptions, toBytes } from '../arguments.js'
+import { checkInteger, checkOptions, toBytes, warnOfIgnored } from '../arguments.js'
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from './closable-iterator.js'
 import { Listening } from './event-log-listening.js'
@@ -85,6 +85,7 @@ export class EventLog {
 
   /** Returns the index of the newest event. 0 if there never was one. */
   async lastIndex (options?: AbortOptions): Promise<number> {
+    warnOfIgnored(options, 'lastIndex')
     const { signal } = options ?? {}
     for await (const row of this.#context.kv.rows({ prefix: this.#keys.events, reverse: true, limit: LAST, keysOnly: true, signal })) {
       const index = indexOf(this.#keys, row)
@@ -108,9 +109,10 @@ export class EventLog {
 
   /** Deletes all events before an index. */
   async trim (before: number, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'trim')
     checkInteger(before, 0, Number.MAX_SAFE_INTEGER, 'before')
     // Never beyond the last event. Otherwise the next event would count as trimmed, and readers that are up to date would get an error.
-    await this.#trimThrough(Math.min(before - 1, await this.lastIndex(options)), options?.signal)
+    await this.#trimThrough(Math.min(before - 1, await this.lastIndex({ signal: options?.signal })), options?.signal)
   }
 
   /**
@@ -127,7 +129,7 @@ export class EventLog {
     checkOptions(options, ['after', 'signal'], 'the options of listen')
     const heard = await this.#context.live.subscribe(this.#keys.topic, { signal: options.signal })
     try {
-      const after = options.after ?? await this.lastIndex(options)
+      const after = options.after ?? await this.lastIndex({ signal: options.signal })
       return new Listening(heard, signal => this.follow({ after, signal }), options.signal)
     } catch (error) {
       await heard[Symbol.asyncDispose]()

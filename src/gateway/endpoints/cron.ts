@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import { NotFoundError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { bytesSchema, optionalBytes, queryNumber, toBytesFields } from '../schemas.js'
+import { bytesSchema, durationSchema, optionalBytes, queryNumber, toBytesFields } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
-import type { Job, Run, Schedule } from '../../index.js'
+import type { Job, Run } from '../../index.js'
 
 const tag = 'Cron jobs'
 
 const time = z.iso.datetime({ offset: true })
 const schedule = z.union([
   z.string().describe('A cron expression, such as "0 3 * * *"'),
-  z.strictObject({ every: z.int().min(1_000).describe('An interval in ms') }),
+  z.strictObject({ every: durationSchema(z.int().min(1_000)).describe('An interval in ms') }),
   z.strictObject({ at: time.describe('A single time') })
 ])
 
@@ -19,10 +19,10 @@ const settings = z.strictObject({
   timeZone: z.string().optional().describe('Time zone of a cron expression, such as Europe/Berlin. Default UTC'),
   delivery: z.enum(['at-most-once', 'at-least-once']),
   missed: z.enum(['skip', 'once', 'all']).optional(),
-  grace: z.int().optional(),
+  grace: durationSchema().optional(),
   overlap: z.enum(['skip', 'queue', 'allow']).optional(),
-  retries: z.strictObject({ max: z.int(), backoff: z.int(), maxBackoff: z.int() }).partial().optional(),
-  timeout: z.int().optional().describe('Longest duration of a run in ms'),
+  retries: z.strictObject({ max: z.int(), backoff: durationSchema(), maxBackoff: durationSchema() }).partial().optional(),
+  timeout: durationSchema().optional().describe('Longest duration of a run in ms'),
   history: z.int().optional().describe('Number of finished runs to keep'),
   paused: z.boolean().optional(),
   ...bytesSchema('data', 'Input for the workers')
@@ -57,10 +57,6 @@ const timeOf = (date: Date | undefined): string | undefined => {
   return date === undefined || Number.isNaN(date.getTime()) ? undefined : date.toISOString()
 }
 
-const toSchedule = (given: z.output<typeof schedule>): Schedule => {
-  return typeof given === 'object' && 'at' in given ? { at: new Date(given.at) } : given
-}
-
 export const cronEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'GET',
@@ -75,7 +71,7 @@ export const cronEndpoints: readonly Endpoint[] = [
     path: '/v1/cron/{name}',
     tag,
     summary: 'Read a job and its latest runs',
-    query: z.strictObject({ runs: queryNumber(0, 1_000).default(20).describe('Maximum number of runs') }),
+    query: z.strictObject({ runs: queryNumber(0, 1_000).prefault(20).describe('Maximum number of runs') }),
     answers: { 200: { description: 'The job', body: job.extend({ runs: z.array(run).describe('Newest first') }) } },
     handle: async ({ client, params, query, signal }) => {
       const name = params.text('name')
@@ -94,7 +90,7 @@ export const cronEndpoints: readonly Endpoint[] = [
     answers: { 200: { description: 'The job as it is now', body: job } },
     handle: async ({ client, params, body, signal }) => {
       const { schedule, data, dataBase64, ...rest } = body
-      const job = { ...rest, name: params.text('name'), schedule: toSchedule(schedule), data: optionalBytes({ data, dataBase64 }, 'data') }
+      const job = { ...rest, name: params.text('name'), schedule, data: optionalBytes({ data, dataBase64 }, 'data') }
       return toJobJson(await client.cron.add(job, { ifExists: 'update', signal }))
     }
   }),

@@ -57,7 +57,7 @@ export const eventEndpoints: readonly Endpoint[] = [
     query: z.strictObject({
       log,
       after: queryNumber(0).optional().describe('Only events after this index'),
-      limit: queryNumber(1, 10_000).default(100)
+      limit: queryNumber(1, 10_000).prefault(100)
     }),
     headers: resumes,
     answers: {

@@ -115,7 +115,7 @@ export const kvEndpoints: readonly Endpoint[] = [
     query: z.strictObject({
       ...bytesSchema('prefix', 'Only keys that begin with this'),
       ...bytesSchema('after', 'Only keys after this one: "next" of the page before'),
-      limit: queryNumber(1, 10_000).default(100),
+      limit: queryNumber(1, 10_000).prefault(100),
       values: queryFlag.default(false).describe('Also return the values'),
       reverse: queryFlag.default(false),
       ...readQuery

@@ -3,7 +3,7 @@ import { LeaseNotFoundError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { HttpError } from '../http-errors.js'
 import { listNames } from '../names.js'
-import { waitSchema } from '../schemas.js'
+import { durationSchema, waitSchema } from '../schemas.js'
 import { ownPrefix } from '../../recipes/names.js'
 import { WaitOverError } from '../../recipes/turns.js'
 import type { Endpoint } from '../endpoint.js'
@@ -12,7 +12,7 @@ import type { Client } from '../../service/api/api.js'
 const tag = 'Locks and leases'
 
 const lease = z.object({ id: z.int(), ttl: z.int().describe('How long the lease lasts without being renewed, in ms') })
-const ttl = z.int().default(10_000).describe('How long to hold without a renewal, in ms')
+const ttl = durationSchema().prefault(10_000).describe('How long to hold without a renewal, in ms')
 
 /** Returns who holds a lock and how many wait for it. The oldest key holds it. */
 async function lockState (client: Client, name: string, signal: AbortSignal): Promise<z.output<typeof state>> {

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { NotFoundError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { listNames } from '../names.js'
-import { bytesSchema, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
+import { bytesSchema, durationSchema, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
 import type { QueueEntry } from '../../index.js'
 
@@ -46,7 +46,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     query: z.strictObject({
       dead: queryFlag.default(false).describe('List the dead letters instead'),
       after: queryNumber(0).optional().describe('Only items after this sequence'),
-      limit: queryNumber(1, 1_000).default(20)
+      limit: queryNumber(1, 1_000).prefault(20)
     }),
     answers: { 200: { description: 'The numbers of items, and the items', body: length.extend({ items: z.array(item) }) } },
     handle: async ({ client, params, query: { dead, ...page }, signal }) => {
@@ -77,7 +77,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     summary: 'Take items. Acknowledge them before "visibility" is over, or hold them longer with PUT /v1/leases/{token}',
     body: z.strictObject({
       limit: z.int().min(1).max(100).default(1),
-      visibility: z.int().default(30_000).describe('How long the items are yours, in ms'),
+      visibility: durationSchema().prefault(30_000).describe('How long the items are yours, in ms'),
       wait: waitSchema.describe('How long to wait if the queue is empty, in ms')
     }),
     answers: {

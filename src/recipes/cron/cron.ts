@@ -1,5 +1,5 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
-import { checkInteger, checkOptions, withOwnBytes } from '../../arguments.js'
+import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../arguments.js'
 import { checkName } from '../names.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
 import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runsPrefix, seen, viewRun } from './rows.js'
@@ -83,12 +83,16 @@ export class Cron implements CronApi {
     throw found?.type === 'get' && found.row !== undefined ? otherVersion(name, version, found.row.version) : noJob(name)
   }
 
-  async get (name: string, { signal }: AbortOptions = {}): Promise<Job | undefined> {
+  async get (name: string, options: AbortOptions = {}): Promise<Job | undefined> {
+    warnOfIgnored(options, 'cron.get')
+    const { signal } = options
     const found = await this.#known(checkName(name, 'The name of a job'), signal)
     return found === undefined ? undefined : this.#view(name, found)
   }
 
-  async list ({ signal }: AbortOptions = {}): Promise<Job[]> {
+  async list (options: AbortOptions = {}): Promise<Job[]> {
+    warnOfIgnored(options, 'cron.list')
+    const { signal } = options
     const progress = new Map<string, Seen<Progress>>()
     const jobs: Job[] = []
     // Reads the progress first. A job that is added in between then lacks its progress and is left out.

@@ -93,6 +93,6 @@ export interface RemoteMembers {
   readonly configurationIndex: number
   /** Whether the group gives way to another one of the same name: see {@link ClusterStats.provisional}. */
   readonly provisional: boolean
-  /** All members, voters and learners. */
-  readonly members: ReadonlyArray<{ peer: PeerId, incarnation: string, voter: boolean, addresses: Multiaddr[] }>
+  /** All members, voters and learners. `name`: the name of the node, if the member that responds knows it. */
+  readonly members: ReadonlyArray<{ peer: PeerId, name?: string | undefined, incarnation: string, voter: boolean, addresses: Multiaddr[] }>
 }

@@ -7,6 +7,8 @@ import type { Duration } from '../../values.js'
 export interface Member {
   /** Peer id of the node. */
   readonly peer: PeerId
+  /** Name of the node, for people. Absent until this node has learned it, and if the member runs a version without names. */
+  readonly name?: string | undefined
   /** Identifies the data of the node. A node that lost its disk returns with a new incarnation, as a new member. */
   readonly incarnation: string
   /** Whether it votes. The other members are learners: they hold all data and serve reads. */

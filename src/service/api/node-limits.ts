@@ -10,7 +10,7 @@ const GIB = 2 ** 30
 
 const NAMES = [
   'frameBytes', 'partialBytes', 'streams', 'requests', 'requestBytes', 'controlQueueBytes', 'logQueueBytes', 'snapshots', 'joins',
-  'watches', 'scans'
+  'watches', 'scans', 'connections'
 ]
 
 /** @throws InvalidArgumentError */
@@ -35,6 +35,7 @@ export function resolveNodeLimits (own: NodeLimitOptions | undefined): NodeLimit
     snapshots: count('snapshots', 4, 64),
     joins: count('joins', 30, 10_000),
     watches: count('watches', 1_024, 1_000_000),
-    scans: count('scans', 16, 1_000_000)
+    scans: count('scans', 16, 1_000_000),
+    connections: count('connections', 4_096, 1_000_000)
   }
 }

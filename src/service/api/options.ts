@@ -208,7 +208,7 @@ export function resolveKeyRing (own: JoinOptions['encryptionKey']): KeyRing | un
 }
 
 /** The checked options of `raft`, with all defaults. */
-export interface ResolvedInit extends Pick<RaftInit, 'dataDir' | 'store' | 'entryPoints' | 'operatorToken'> {
+export interface ResolvedInit extends Pick<RaftInit, 'dataDir' | 'store' | 'entryPoints' | 'operatorToken' | 'name' | 'logger'> {
   readonly advertise: number
   readonly balanceLeaders: boolean
   readonly limits: NodeLimits
@@ -216,7 +216,9 @@ export interface ResolvedInit extends Pick<RaftInit, 'dataDir' | 'store' | 'entr
 
 /** @throws InvalidArgumentError */
 export function resolveInit (init: RaftInit = {}): ResolvedInit {
-  checkOptions(init, ['dataDir', 'store', 'advertise', 'balanceLeaders', 'limits', 'entryPoints', 'operatorToken'], 'the options of raft')
+  checkOptions(init, [
+    'dataDir', 'store', 'advertise', 'balanceLeaders', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger'
+  ], 'the options of raft')
   checkOperatorToken(init.operatorToken)
   if (init.dataDir !== undefined && init.store !== undefined) throw new InvalidArgumentError('raft takes dataDir or store, not both')
   if (init.dataDir !== undefined && (typeof init.dataDir !== 'string' || init.dataDir === '')) {

@@ -11,6 +11,7 @@ import { checkLeave, checkReady, encodeChanges, memberChanges } from '../member/
 import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/when-ready.js'
 import { checkPeer } from '../api/options.js'
+import { printableName } from '../api/node-name.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy } from '../access/policy-edits.js'
@@ -19,6 +20,7 @@ import { part } from '../protocol/requests.js'
 import { openSession } from '../kv/session.js'
 import { checkExpectedIndex } from '../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
+import { warnOfIgnored } from '../../arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
   SessionOptions, Verification, VerifyOptions
@@ -80,6 +82,7 @@ export class Client extends KvHandle implements ClientApi {
   protected get pollMs (): number { return Math.min(MAX_POLL_MS, this.init.options.attemptMs) }
 
   async apply (command: Uint8Array, options?: AbortOptions): Promise<Proposed> {
+    warnOfIgnored(options, 'apply', ['signal', 'timeoutMs'])
     if (!(command instanceof Uint8Array)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
     return await this.send('apply', new Uint8Array(command), false, options)
@@ -139,6 +142,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async barrier (options?: AbortOptions): Promise<number> {
+    warnOfIgnored(options, 'barrier')
     const { index, revision = 0 } = await this.#requests.request('barrier', { barrier: {} },
       (response, peer) => part(response.index, 'an index', peer), { signal: options?.signal })
     this.#barrierRevision = Math.max(this.#barrierRevision, revision)
@@ -151,6 +155,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async members (options?: AbortOptions): Promise<RemoteMembers> {
+    warnOfIgnored(options, 'members')
     const { members, clusterId, configurationIndex, leader, term, provisional } = await this.#requests.request('members', { members: {} },
       (response, peer) => part(response.memberList, 'a list of members', peer), options)
     return readable('a list of members', () => ({
@@ -159,13 +164,16 @@ export class Client extends KvHandle implements ClientApi {
       term,
       configurationIndex,
       provisional,
-      members: members.map(({ peer, addresses, incarnation, voter }) => {
-        return { peer: peerIdFromString(peer), incarnation, voter, addresses: parseAddresses(addresses) }
+      members: members.map(({ peer, name, addresses, incarnation, voter }) => {
+        const named = name === undefined ? {} : { name: printableName(name) }
+        return { peer: peerIdFromString(peer), ...named, incarnation, voter, addresses: parseAddresses(addresses) }
       })
     }))
   }
 
-  async stats ({ member, signal }: AbortOptions & { member?: PeerId | string } = {}): Promise<ClusterStats> {
+  async stats (options: AbortOptions & { member?: PeerId | string } = {}): Promise<ClusterStats> {
+    warnOfIgnored(options, 'stats', ['signal', 'member'])
+    const { member, signal } = options
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     const { json } = await this.#requests.request('stats', { stats: {} },
       (response, peer) => part(response.stats, 'its state', peer), { signal, at })
@@ -190,12 +198,14 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async policy (options?: AbortOptions): Promise<GroupPolicy> {
+    warnOfIgnored(options, 'policy')
     const { text } = await this.#requests.request('policy', { readPolicy: {} },
       (response, peer) => part(response.policy, 'a policy', peer), options)
     return readable('a policy', () => viewPolicy(decodePolicy(text)))
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
+    warnOfIgnored(options, 'backup')
     const { namespace, init: { options: { keys } } } = this
     return backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) })
   }
@@ -231,6 +241,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'transferLeadership')
     const transfer = to === undefined ? {} : { peer: checkPeer(to, 'to').toString() }
     await this.#administer('a transfer of leadership', { transfer }, readIndex, { signal: options?.signal, write: true })
   }
@@ -263,8 +274,9 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async joinVoter (options?: AbortOptions & { incarnation?: string }): Promise<void> {
+    warnOfIgnored(options, 'joinVoter', ['signal', 'incarnation'])
     for (let tries = 1; ; tries++) {
-      const { clusterId, configurationIndex } = await this.members(options)
+      const { clusterId, configurationIndex } = await this.members({ signal: options?.signal })
       const group = { clusterId: Uint8Array.from(Buffer.from(clusterId, 'hex')), configurationIndex }
       const join = await this.init.signJoin(group, options?.incarnation)
       try {
@@ -280,6 +292,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async exchangePeers (options?: AbortOptions): Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>> {
+    warnOfIgnored(options, 'exchangePeers')
     const { peers } = await this.#requests.request('exchangePeers', { exchangePeers: { peers: [], serving: false } },
       (response, peer) => part(response.peerList, 'a list of peers', peer), options)
     const found = await Promise.all(peers.map(async (info: PeerInfo) => {
