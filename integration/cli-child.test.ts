@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NOT_FOUND, runCommand } from '../src/cli/child.js'
 import type { Output } from '../src/cli/output.js'
 
@@ -85,6 +85,34 @@ describe('runCommand', () => {
   it('leaves background processes alone that the command left behind', async () => {
     expect(await run('sleep 60 > /dev/null & echo $! > "$PID_FILE"; exit 3')).toBe(3)
     expect(await isAlive(await written(pidFile))).toBe(true)
+  })
+})
+
+describe('runCommand on Windows', () => {
+  afterEach(() => { vi.unstubAllEnvs() })
+
+  /** Starts a command and ends it. The shell script `taskkill` stands in for the program of Windows. */
+  async function endWith (taskkill: string): Promise<{ code: number, pid: string }> {
+    await mkdir(join(directory, 'System32'))
+    await writeFile(join(directory, 'System32/taskkill.exe'), `#!/bin/sh\n${taskkill}\n`, { mode: 0o700 })
+    vi.stubEnv('SystemRoot', directory)
+    const ran = runCommand(['sh', '-c', 'echo $$ > "$PID_FILE"; exec sleep 60'], { env: { PID_FILE: pidFile }, until: [stop.signal], output, platform: 'win32' })
+    const pid = await written(pidFile)
+    stop.abort(new Error('enough'))
+    return { code: await ran, pid }
+  }
+
+  it('ends the tree of processes with taskkill', async () => {
+    const { code, pid } = await endWith('echo "$@" > "$SystemRoot/arguments"; kill -KILL "$2"')
+    expect(code).toBe(128 + 9)
+    expect(await written(join(directory, 'arguments'))).toBe(`/pid ${pid} /t /f`)
+    expect(errors).toEqual([])
+  })
+
+  it('reports a failure of taskkill, and still kills the command itself', async () => {
+    const { code, pid } = await endWith('echo "Access is denied." >&2; exit 1')
+    expect(code).toBe(128 + 9)
+    expect(errors).toEqual([`raftmesh: cannot end all processes of sh (pid ${pid}): Access is denied.`])
   })
 })
 

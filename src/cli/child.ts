@@ -1,5 +1,6 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { constants } from 'node:os'
+import { join } from 'node:path'
 import { systemClock } from '../async/clock.js'
 import { LinkedSignal } from '../async/signals.js'
 import type { Timer } from '../async/clock.js'
@@ -26,27 +27,31 @@ export interface CommandOptions {
   readonly graceMs?: number
   /** Called if the command does not exist or is not executable, so that a retry would not help. */
   readonly onMissing?: () => void
+  /** Default: that of this process. */
+  readonly platform?: NodeJS.Platform
 }
 
 /** All children share one exit listener. With one each, Node.js would warn of a leak. */
-const running = new Set<ProcessGroup>()
+const running = new Set<Processes>()
 process.on('exit', () => { for (const group of running) group.kill() })
 
 /**
  * Runs a command and returns its exit code, or 128 plus the number of the signal that ended it, like a shell. When a signal of `until`
  * aborts, the command and all processes that it has started get SIGTERM, then SIGKILL, and none of them is left when this resolves. They
  * also end with this process, unless it is killed with SIGKILL. Rejects if a signal has aborted before the start.
+ *
+ * Windows has no SIGTERM, so the processes are killed at once there.
  */
 export async function runCommand (
   [command = '', ...args]: readonly string[],
-  { env, until, output, input, graceMs = GRACE_MS, onMissing }: CommandOptions
+  { env, until, output, input, graceMs = GRACE_MS, onMissing, platform = process.platform }: CommandOptions
 ): Promise<number> {
   for (const signal of until) signal.throwIfAborted()
   using linked = new LinkedSignal(until)
   // Its own process group, so that signals reach everything that a shell has started. A terminal's Ctrl-C does not reach it, so we pass
-  // that on.
+  // that on. Windows has no such groups, and would open a new console.
   const child = spawn(command, args, {
-    detached: true,
+    detached: platform !== 'win32',
     stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
     env: { ...process.env, ...env }
   })
@@ -61,7 +66,9 @@ export async function runCommand (
       return NOT_FOUND
     })
   }
-  const group = new ProcessGroup(child.pid, graceMs)
+  const { pid } = child
+  const warn = (cause: string): void => { output.err(`raftmesh: cannot end all processes of ${command} (pid ${pid}): ${cause}`) }
+  const group = platform === 'win32' ? new WindowsProcessTree(child, warn) : new ProcessGroup(pid, graceMs, warn)
   running.add(group)
   linked.signal.addEventListener('abort', group.end, { once: true })
   try {
@@ -75,12 +82,38 @@ export async function runCommand (
 }
 
 /** A child process and everything that it has started. */
-class ProcessGroup {
+interface Processes {
+  /** Asks the processes to end, and kills them if they do not. */
+  readonly end: () => void
+  /** Kills the processes. It is synchronous, because it also runs when this process exits. */
+  kill: () => void
+  /** Call this when the child has ended. If it ended by itself, its background processes continue, as with a shell. */
+  over: () => Promise<void>
+}
+
+class WindowsProcessTree implements Processes {
+  constructor (private readonly child: ChildProcess, private readonly warn: (cause: string) => void) {}
+
+  readonly end = (): void => { this.kill() }
+
+  kill (): void {
+    // By its full path, because Windows would search the current directory first.
+    const taskkill = join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'taskkill.exe')
+    const { error, status, stderr } = spawnSync(taskkill, ['/pid', String(this.child.pid), '/t', '/f'], { encoding: 'utf8' })
+    if (status === 0) return
+    this.warn(error?.message ?? stderr.trim())
+    this.child.kill('SIGKILL')
+  }
+
+  async over (): Promise<void> {}
+}
+
+class ProcessGroup implements Processes {
   #ending = false
   #killed = false
   #timer: Timer | undefined
 
-  constructor (private readonly leader: number, private readonly graceMs: number) {}
+  constructor (private readonly leader: number, private readonly graceMs: number, private readonly warn: (cause: string) => void) {}
 
   readonly end = (): void => {
     this.#ending = true
@@ -93,7 +126,6 @@ class ProcessGroup {
     this.#signal('SIGKILL')
   }
 
-  /** Call this when the child has ended. If it ended by itself, its background processes continue, as with a shell. */
   async over (): Promise<void> {
     while (this.#ending && !this.#killed && this.#signal(0)) await new Promise(resolve => { setTimeout(resolve, LOOK_MS) })
     this.#timer?.cancel()
@@ -103,7 +135,9 @@ class ProcessGroup {
   #signal (signal: NodeJS.Signals | 0): boolean {
     try {
       return process.kill(-this.leader, signal)
-    } catch {
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException
+      if (code !== 'ESRCH' && signal !== 0) this.warn(message)
       return false
     }
   }
