@@ -122,6 +122,7 @@ async function openSocket (dataDir: string, { signal }: AbortOptions): Promise<{
 }
 
 function connectError (dataDir: string, error: NodeJS.ErrnoException): Error {
+  if (error instanceof InvalidArgumentError) return error
   const instead = 'or name a running one with --peer ADDRESS'
   if (error.code === 'ENOENT' || error.code === 'ECONNREFUSED') {
     return new NotRunningError(`No node runs on ${dataDir}: start one with raftmesh start --data ${dataDir}, ${instead}`)

@@ -1,9 +1,10 @@
 import { once } from 'node:events'
 import { constants } from 'node:fs'
-import { open, stat } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { Level } from 'level'
 import { StoreInUseError } from '../errors.js'
+import { directoryName } from './directory-name.js'
 import { diskError, levelCode } from './disk-errors.js'
 
 /** The exclusive right to use a data directory. The operating system ends it with its process or thread, also after `kill -9`. */
@@ -63,12 +64,12 @@ export function inUseError (path: string, cause: unknown): StoreInUseError {
 }
 
 async function lock (path: string): Promise<Release> {
-  if (process.platform === 'win32') return await bindName(`\\\\.\\pipe\\${await lockName(path)}`)
+  if (process.platform === 'win32') return await bindName(`\\\\.\\pipe\\${await directoryName(path)}`)
   const hasAbstractSockets = process.platform === 'linux' || process.platform === 'android'
   // While the directory is open, no new directory gets its inode number, even if this one is deleted.
   const directory = await open(path, hasAbstractSockets ? constants.O_RDONLY : constants.O_RDONLY | constants.O_NONBLOCK | O_EXLOCK)
   try {
-    const unbind = hasAbstractSockets ? await bindName(`\0${await lockName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
+    const unbind = hasAbstractSockets ? await bindName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
     return async () => {
       await unbind?.()
       await directory.close()
@@ -77,12 +78,6 @@ async function lock (path: string): Promise<Release> {
     await directory.close()
     throw error
   }
-}
-
-/** Returns a name that is the same for every path to the directory. */
-async function lockName (path: string): Promise<string> {
-  const { dev, ino } = await stat(path, { bigint: true })
-  return `raftmesh-data-${dev}-${ino}`
 }
 
 /** Binds a name that only one socket can have, and that has no file. The socket serves nothing. */

@@ -40,12 +40,13 @@ export class ControlSocket implements AsyncDisposable {
   static async open (init: ControlSocketInit): Promise<ControlSocket> {
     const path = await controlPath(init.dataDir)
     try {
-      await rm(path.path, { force: true })
+      if (path.isFile) await rm(path.path, { force: true })
       const control = new ControlSocket(init, path)
-      control.#server.listen(path.path)
+      // Without `exclusive`, the primary of Node's cluster module would bind the path, which may be valid only in this process.
+      control.#server.listen({ path: path.path, exclusive: true })
       await once(control.#server, 'listening')
       control.#server.on('error', error => { init.log.error('the control socket failed: %s', error.message) })
-      await chmod(path.path, 0o600)
+      if (path.isFile) await chmod(path.path, 0o600)
       return control
     } catch (error) {
       await path[Symbol.asyncDispose]()
