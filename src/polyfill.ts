@@ -1,7 +1,8 @@
-/**
- * Adds `Promise.withResolvers`, which libp2p 3 calls and Node 20 lacks. Import this module before anything that imports libp2p. A runtime
- * that has the function keeps its own.
- */
+// Adds functions that libp2p 3 calls and some runtimes lack. Import this module before anything that imports libp2p. A runtime that has a
+// function keeps its own.
+import { BroadcastChannel as NodeBroadcastChannel } from 'node:worker_threads'
+
+// Node 20 lacks this one.
 if (typeof Promise.withResolvers !== 'function') {
   Object.defineProperty(Promise, 'withResolvers', {
     configurable: true,
@@ -15,4 +16,12 @@ if (typeof Promise.withResolvers !== 'function') {
   })
 }
 
-export {}
+// libp2p's peer store opens a global BroadcastChannel and never closes it. Deno has `unref` only on its subclass in `node:worker_threads`,
+// so the channel would keep the process alive.
+if (typeof BroadcastChannel === 'function' && !('unref' in BroadcastChannel.prototype)) {
+  Object.defineProperty(BroadcastChannel.prototype, 'unref', {
+    configurable: true,
+    writable: true,
+    value: NodeBroadcastChannel.prototype.unref
+  })
+}
