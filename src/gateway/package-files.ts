@@ -2,6 +2,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+// In the built package, scripts/embed-files.js replaces this module with one that contains the files. Keep their exports the same.
+
 /**
  * Returns the content of a file of this package. `path` begins at the root of the package, whose distance differs between the sources, the
  * compiled code and a bundle.
