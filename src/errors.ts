@@ -25,6 +25,11 @@ export class RaftMeshError extends Error {
 export class InvalidArgumentError extends RaftMeshError { static override readonly name: string = 'InvalidArgumentError' }
 /** A namespace does not have the form `/raft/<segment>[/<segment>…]`, or is longer than 255 bytes. */
 export class InvalidNamespaceError extends InvalidArgumentError { static override readonly name: string = 'InvalidNamespaceError' }
+/**
+ * A JSON view found a value that is not JSON or does not match the schema. The message names the key, item, job or topic. If the schema
+ * refused the value, `cause` is the list of its issues.
+ */
+export class InvalidValueError extends InvalidArgumentError { static override readonly name: string = 'InvalidValueError' }
 /** A key or value is larger than its limit. */
 export class TooLargeError extends InvalidArgumentError { static override readonly name: string = 'TooLargeError' }
 

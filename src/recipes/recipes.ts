@@ -4,6 +4,7 @@ import type { CronApi } from './cron/types.js'
 import type { DoubleBarrier } from './double-barrier.js'
 import type { Election } from './election.js'
 import type { EventLog, EventLogOptions } from './event-log.js'
+import type { JsonView, StandardSchema } from './json-types.js'
 import type { Lock, LockOptions } from './lock.js'
 import type { Queue } from './queue.js'
 import type { Semaphore } from './semaphore.js'
@@ -34,6 +35,11 @@ export interface Recipes {
   config: (project: string, options?: ConfigOptions) => Config
   /** A log of events that all readers see in the same order, and of messages that only current listeners get. */
   eventLog: (name: string, options?: EventLogOptions) => EventLog
+  /**
+   * Returns a view of this handle in which values are JSON. With a schema, every value that is written or read is checked, and the types
+   * come from the schema. Without one, `T` is not checked at run time.
+   */
+  json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonView<T, Input>
   /** Scheduled jobs. */
   readonly cron: CronApi
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../async/clock.js'
 import type { KvAnswer, QueueCommand } from '../machine/kv-types.js'
+import type { JsonKeyValue, StandardSchema } from './json-types.js'
 import type { Recipes } from './recipes.js'
 import type { AbortOptions } from '../async/signals.js'
 
@@ -233,6 +234,8 @@ export interface Session extends KeyValue, Pick<Recipes, 'config' | 'eventLog'>,
   readonly id: number
   /** Aborts with SessionExpiredError when the session has ended or may have ended. */
   readonly signal: AbortSignal
+  /** Returns a view of this session in which values are JSON; see {@link Recipes.json}. */
+  json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonKeyValue<T, Input>
   /** Ends the session and deletes the keys of its lease. Other writes of the session stay. */
   close: (options?: AbortOptions) => Promise<void>
 }

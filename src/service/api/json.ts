@@ -1,25 +1,68 @@
 import { toString } from 'uint8arrays/to-string'
-import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
 
-export function parseJson (bytes: Uint8Array, what: string): unknown {
+/**
+ * What to do with a value that does not survive the conversion unchanged. `lenient` accepts what `JSON.parse` and `JSON.stringify` accept.
+ * `exact` refuses it.
+ */
+export type JsonMode = 'lenient' | 'exact'
+
+const FAILURE = { lenient: InvalidArgumentError, exact: InvalidValueError }
+const utf8 = new TextDecoder('utf-8', { fatal: true })
+/** An integer with fewer digits is always exact. */
+const LONG_INTEGER = /\d{16}/
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.eE+-]*/g
+
+/** Parses JSON in UTF-8. `what` begins the message of the error. */
+export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
   try {
-    return JSON.parse(toString(bytes))
+    if (mode === 'lenient') return JSON.parse(toString(bytes))
+    const text = utf8.decode(bytes)
+    const value: unknown = JSON.parse(text)
+    if (LONG_INTEGER.test(text)) refuseRounding(text)
+    return value
   } catch (cause) {
-    throw new InvalidArgumentError(`${what} is not JSON (${messageOf(cause)}): read it as bytes or text`, { cause })
+    const problem = cause instanceof RangeError ? 'cannot be read exactly' : 'is not JSON'
+    throw new FAILURE[mode](`${what} ${problem} (${messageOf(cause)}): read it as bytes or text`, { cause })
   }
 }
 
-export function formatJson (value: unknown, what: string): string {
-  let text: string | undefined
+/** Another program may have stored a 64-bit id. An update of any other field would write it back rounded. */
+function refuseRounding (json: string): void {
+  for (const [token] of json.matchAll(STRING_OR_NUMBER)) {
+    if (/^\d{16,}$/.test(token) && String(Number(token)) !== token) throw new RangeError(`${token} would become ${Number(token)}`)
+  }
+}
+
+/** Returns a value as JSON. `what` begins the message of the error. */
+export function formatJson (value: unknown, what: string, mode: JsonMode): string {
   try {
-    text = JSON.stringify(value) as string | undefined
+    const text = JSON.stringify(value, mode === 'exact' ? refuseChange : undefined) as string | undefined
+    // `JSON.stringify` returns undefined for undefined, functions and symbols.
+    if (text === undefined) throw new TypeError(`it is ${describeNonJson(value)}`)
+    return text
   } catch (cause) {
-    throw new InvalidArgumentError(`${what} cannot be written as JSON: ${messageOf(cause)}`, { cause })
+    throw new FAILURE[mode](`${what} cannot be written as JSON: ${messageOf(cause)}`, { cause })
   }
-  // `JSON.stringify` returns undefined for undefined, functions and symbols.
-  if (text === undefined) {
-    const type = typeof value === 'undefined' ? 'undefined' : `a ${typeof value}`
-    throw new InvalidArgumentError(`${what} cannot be written as JSON: it is ${type}`)
-  }
-  return text
+}
+
+/** A replacer for `JSON.stringify`. It takes the value from its holder, because the second argument is already the result of `toJSON`. */
+function refuseChange (this: Record<string, unknown>, key: string): unknown {
+  const value = this[key]
+  const found = describeNonJson(value)
+  if (found === undefined) return value
+  const where = key === '' ? 'it' : Array.isArray(this) ? `element ${key}` : `the property ${JSON.stringify(key)}`
+  throw new TypeError(`${where} is ${found}. Use only null, booleans, finite numbers, strings, arrays and plain objects`)
+}
+
+/** Describes a value that JSON has no form for. Returns undefined for other values, without a look at their parts. */
+function describeNonJson (value: unknown): string | undefined {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean' || Array.isArray(value)) return undefined
+  if (value === undefined) return 'undefined'
+  if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value)
+  if (typeof value !== 'object') return `a ${typeof value}`
+  // Not compared with Object.prototype, because a test runner may have made the object in another realm.
+  const prototype = Object.getPrototypeOf(value) as object | null
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return undefined
+  return `an instance of ${prototype.constructor?.name || 'a class'}`
 }

@@ -9,6 +9,7 @@ import {
 import { formatJson, parseJson } from '../api/json.js'
 import { readResult, readResultOf } from '../protocol/kv-results.js'
 import { checkTopic } from '../api/kv-limits.js'
+import { jsonView } from './json-view.js'
 import { holdLease } from './lease.js'
 import { leaseCalls } from './lease-calls.js'
 import type { KeptLeases } from './lease.js'
@@ -35,6 +36,7 @@ import type { DoubleBarrier } from '../../recipes/double-barrier.js'
 import type { ConfigOptions } from '../../recipes/config.js'
 import type { Election } from '../../recipes/election.js'
 import type { EventLogOptions } from '../../recipes/event-log.js'
+import type { JsonView, StandardSchema } from '../../recipes/json-types.js'
 import type { Lock, LockOptions } from '../../recipes/lock.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Semaphore } from '../../recipes/semaphore.js'
@@ -125,7 +127,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async setJson (key: Key, value: unknown, options?: SetOptions): Promise<Written> {
-    return await this.set(key, formatJson(value, 'The value'), options)
+    return await this.set(key, formatJson(value, 'The value', 'lenient'), options)
   }
 
   async delete (key: Key, options?: DeleteOptions): Promise<Deleted> {
@@ -169,7 +171,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async getJson<T = unknown> (key: Key, options?: ReadOptions): Promise<T | undefined> {
     const own = toKey(key)
     const value = await this.get(own, options)
-    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(own)}`) as T
+    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(own)}`, 'lenient') as T
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
@@ -267,6 +269,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   queue (name: string): Queue { return new Queue(this.recipes, name) }
   config (project: string, options?: ConfigOptions): Config { return new Config(this.recipes, project, options) }
   eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
+  json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
 
   /** The context for the recipes of this handle. */
   protected get recipes (): RecipeContext {

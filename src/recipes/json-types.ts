@@ -1,0 +1,152 @@
+import type { AbortOptions } from '../async/signals.js'
+import type { InvalidValueError } from '../errors.js'
+import type { AddOptions, CronApi, Job, JobOptions, NewJob, RunContext, RunOptions, Subscription, UpdateOptions } from './cron/types.js'
+import type { ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem } from './queue.js'
+import type {
+  Changes, Key, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, WatchOptions, WriteOptions, Written
+} from './types.js'
+
+/** The part of Standard Schema (https://standardschema.dev) that raftmesh uses. Schemas of zod, valibot and ArkType have it. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>
+    readonly types?: { readonly input: Input, readonly output: Output } | undefined
+  }
+}
+
+/** Result of a check by a schema. */
+export type SchemaResult<Output> = { readonly value: Output, readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] }
+
+/** One reason why a value does not match a schema. `path` leads to the part of the value that is wrong. */
+export interface SchemaIssue {
+  readonly message: string
+  readonly path?: ReadonlyArray<PropertyKey | { readonly key: PropertyKey }> | undefined
+}
+
+/** A value that was parsed and checked. An invalid value does not fail the scan, watch or list that contains it. */
+export interface JsonContent<T> {
+  /** Reading this property throws `error` if there is one. */
+  readonly value: T
+  /** Set if the value is not JSON or does not match the schema. */
+  readonly error: InvalidValueError | undefined
+}
+
+/** Like {@link JsonContent}, for jobs and messages, whose value is called `data`. */
+export interface JsonData<T> {
+  /** Reading this property throws `error` if there is one. */
+  readonly data: T
+  /** Set if the data is not JSON or does not match the schema. */
+  readonly error: InvalidValueError | undefined
+}
+
+/** A key as text and as bytes. */
+export interface JsonKey {
+  /** The key decoded as UTF-8. */
+  readonly key: string
+  /** The exact key, for keys that are not text. */
+  readonly keyBytes: Uint8Array
+}
+
+export interface JsonRow<T> extends Omit<Row, 'key' | 'value'>, JsonKey, JsonContent<T> {}
+export interface JsonReadResult<T> extends Omit<ReadResult, 'row'> { readonly row: JsonRow<T> | undefined }
+export interface JsonPage<T> extends Omit<Page, 'rows'> { readonly rows: ReadonlyArray<JsonRow<T>> }
+export type JsonScanOptions = Omit<ScanOptions, 'keysOnly'>
+export type JsonBatchOperation<T> = { type: 'set', key: Key, value: T, lease?: number | undefined } | { type: 'delete', key: Key }
+
+export type JsonWatchEvent<T> = JsonKey & (
+  | { readonly type: 'set', readonly revision: number, readonly row: JsonRow<T> }
+  | { readonly type: 'delete', readonly revision: number, readonly row?: undefined }
+)
+
+/** A watch whose values are parsed. It delivers every change, also one to an invalid value. */
+export interface JsonWatch<T> extends AsyncIterableIterator<JsonWatchEvent<T>>, AsyncDisposable {
+  /** All matching events before this revision have been delivered. */
+  readonly revision: number
+  /** Resolves with all events of one or more revisions. Waits until there is at least one event. */
+  nextBatch: () => Promise<ReadonlyArray<JsonWatchEvent<T>>>
+}
+
+export interface JsonLiveEvent<T> extends Omit<LiveEvent, 'data'>, JsonData<T> {}
+export interface JsonLiveSubscription<T> extends AsyncIterableIterator<JsonLiveEvent<T>>, AsyncDisposable {
+  /** Number of times that messages may have been lost. */
+  readonly missed: number
+}
+
+export interface JsonUpdateOptions extends WriteOptions {
+  /** Maximum number of calls of the function. Default 50, at most 10,000. */
+  maxAttempts?: number | undefined
+  /** Id of a lease to attach the key to. Default: the key keeps the lease that it has. */
+  lease?: number | undefined
+}
+
+/**
+ * Keys and topics of a handle, with JSON values. The methods work like those of the handle. Reads return `T`, and writes take `Input`. The
+ * two differ only if a schema has defaults or transformations: the input is stored, and each read applies the schema to it.
+ *
+ * A write throws InvalidValueError and writes nothing if the value does not match the schema, or if JSON would change it, as it does with
+ * undefined, NaN, a bigint, a Date or a Map.
+ */
+export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'keys'> {
+  set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>
+  /**
+   * Returns the value, or undefined if there is no such key.
+   *
+   * @throws InvalidValueError if the value is not JSON or does not match the schema
+   */
+  get: (key: Key, options?: ReadOptions) => Promise<T | undefined>
+  read: (key: Key, options?: ReadOptions) => Promise<JsonReadResult<T>>
+  /**
+   * Replaces a value with the result of `change`, and resolves with the new value. `change` gets undefined if there is no such key. If
+   * another write changes the key in between, `change` is called again, so it should have no side effects. If it throws, nothing is
+   * written.
+   *
+   * @throws ConflictError if other writes came in between `maxAttempts` times
+   * @throws UnknownOutcomeError if the response to the write was lost. The change was made once or not at all. The view of a session
+   * finds out which
+   */
+  update: (key: Key, change: (current: T | undefined) => Input | Promise<Input>, options?: JsonUpdateOptions) => Promise<T>
+  batch: (operations: ReadonlyArray<JsonBatchOperation<Input>>, options?: WriteOptions) => Promise<Written>
+  scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>
+  rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>
+  watch: (options?: WatchOptions) => Promise<JsonWatch<T>>
+  publish: (topic: string, data: Input, options?: AbortOptions) => Promise<number>
+  subscribe: (topic: string, options?: AbortOptions) => Promise<JsonLiveSubscription<T>>
+}
+
+/** Keys, topics, queues and scheduled jobs of a member or a client, with JSON values. */
+export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input> {
+  queue: (name: string) => JsonQueue<T, Input>
+  readonly cron: JsonCron<T, Input>
+}
+
+export interface JsonQueueEntry<T> extends Omit<QueueEntry, 'value'>, JsonContent<T> {}
+export interface JsonQueueItem<T> extends Omit<QueueItem, 'value'>, JsonContent<T> {}
+
+/** A queue whose items are JSON. */
+export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue, 'name' | 'taken' | 'length' | 'settings' | 'configure'> {
+  push: (value: Input, options?: PushOptions) => Promise<Pushed>
+  pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T>>>
+  /**
+   * Handles the valid items. An invalid item is reported as a warning and does not hold up the others. It returns to the queue when its
+   * visibility ends, and becomes a dead letter after `maxAttempts`.
+   */
+  consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: ConsumeOptions) => Promise<void>
+  peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>
+  readonly deadLetters: Omit<DeadLetters, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>> }
+}
+
+export interface JsonJob<T> extends Omit<Job, 'data'>, JsonData<T> {}
+export interface JsonRunContext<T> extends Omit<RunContext, 'data'> { readonly data: T }
+
+/** Scheduled jobs whose data is JSON. */
+export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history'> {
+  add: (job: Omit<NewJob, 'data'> & { readonly data: Input }, options?: AddOptions) => Promise<JsonJob<T>>
+  update: (name: string, changes: Changes<Omit<JobOptions, 'data'> & { data: Input }>, options?: UpdateOptions) => Promise<JsonJob<T>>
+  get: (name: string, options?: AbortOptions) => Promise<JsonJob<T> | undefined>
+  list: (options?: AbortOptions) => Promise<Array<JsonJob<T>>>
+  pause: (name: string, options?: UpdateOptions) => Promise<JsonJob<T>>
+  resume: (name: string, options?: UpdateOptions) => Promise<JsonJob<T>>
+  /** Starts a worker for a job. If the job's data is invalid, the run fails with InvalidValueError, and the handler is not called. */
+  run: (name: string, handler: (run: JsonRunContext<T>) => unknown, options?: RunOptions) => Promise<Subscription>
+}
