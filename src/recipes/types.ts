@@ -3,6 +3,7 @@ import type { KvAnswer, QueueCommand } from '../machine/kv-types.js'
 import type { JsonKeyValue, StandardSchema } from './json-types.js'
 import type { Recipes } from './recipes.js'
 import type { AbortOptions } from '../async/signals.js'
+import type { Duration } from '../values.js'
 
 /** A key: bytes, or a string for its UTF-8 bytes. Keys that begin with a zero byte are reserved: the recipes keep their state there. */
 export type Key = string | Uint8Array
@@ -37,7 +38,7 @@ export interface WriteOptions extends AbortOptions {
 export interface ReadOptions extends AbortOptions {
   consistency?: Consistency | undefined
   /** Maximum age in ms for `bounded` reads. Default 1,000. */
-  maxAge?: number | undefined
+  maxAge?: Duration | undefined
 }
 
 /**
@@ -184,7 +185,7 @@ export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposabl
 
 export interface LeaseOptions extends AbortOptions {
   /** Time to live in ms: how long the lease lasts without a keep-alive. Default 10,000; from 100 to 24 hours. */
-  ttl?: number | undefined
+  ttl?: Duration | undefined
 }
 
 /** A lease that this process keeps alive until it is revoked or lost. Keys attached to it are deleted when it ends. */
@@ -222,7 +223,7 @@ export interface LeaseOperations {
 
 export interface SessionOptions extends AbortOptions {
   /** How long the session lasts without a keep-alive, in ms. Default 10,000; from 100 to 24 hours. */
-  ttl?: number | undefined
+  ttl?: Duration | undefined
 }
 
 /**

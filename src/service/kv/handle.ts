@@ -1,7 +1,7 @@
 import { UnavailableError } from '../../errors.js'
 import { copyOf } from '../../bytes.js'
 import { handOver } from '../../free.js'
-import { checkNumber, checkOptions, checkSignal, toBytes, withOwnBytes } from '../../arguments.js'
+import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../arguments.js'
 import {
   spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact,
   toDelete, toDeleteRange, toKey, toSet, toText, toTxn
@@ -261,12 +261,34 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async lock (name: string, options?: LockOptions): Promise<Lock> { return await lock(this.recipes, name, options) }
   async tryLock (name: string, options?: LeaseOptions): Promise<Lock | undefined> { return await tryLock(this.recipes, name, options) }
-  semaphore (name: string, permits: number): Semaphore { return semaphore(this.recipes, name, permits) }
-  election (name: string): Election { return election(this.recipes, name) }
-  namedBarrier (name: string): NamedBarrier { return namedBarrier(this.recipes, name) }
-  doubleBarrier (name: string, count: number): DoubleBarrier { return doubleBarrier(this.recipes, name, count) }
+
+  semaphore (name: string, permits: number, options?: never): Semaphore {
+    refuseOptions(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
+    return semaphore(this.recipes, name, permits)
+  }
+
+  election (name: string, options?: never): Election {
+    refuseOptions(options, 'election', 'pass ttl, wait and signal to campaign()')
+    return election(this.recipes, name)
+  }
+
+  namedBarrier (name: string, options?: never): NamedBarrier {
+    refuseOptions(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
+    return namedBarrier(this.recipes, name)
+  }
+
+  doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
+    refuseOptions(options, 'doubleBarrier', 'pass ttl and signal to enter()')
+    return doubleBarrier(this.recipes, name, count)
+  }
+
   get cron (): CronApi { return new Cron(this.recipes) }
-  queue (name: string): Queue { return new Queue(this.recipes, name) }
+
+  queue (name: string, options?: never): Queue {
+    refuseOptions(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
+    return new Queue(this.recipes, name)
+  }
+
   config (project: string, options?: ConfigOptions): Config { return new Config(this.recipes, project, options) }
   eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
   json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
