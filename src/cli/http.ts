@@ -1,6 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
+import { tryDecodeText } from '../text-file.js'
 import { UsageError } from './args.js'
+import { readBytes, readText } from './input-file.js'
 import type { Parsed } from './args.js'
 import type { HttpServerOptions } from '../gateway/index.js'
 
@@ -40,21 +41,22 @@ function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly stri
 
 async function secretOf (parsed: Parsed): Promise<string | undefined> {
   const path = parsed.text('secret-file')
-  const secret = path === undefined ? process.env['RAFTMESH_SECRET'] : (await read(path, 'secret')).toString().trim()
-  return secret === '' ? undefined : secret
+  if (path === undefined) return process.env['RAFTMESH_SECRET'] || undefined
+  const secret = (await readText(path, 'the secret in')).trim()
+  // An empty file must not start a gateway that is open to everyone on this machine.
+  if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --secret-file`)
+  return secret
 }
 
 async function tlsOf (parsed: Parsed): Promise<HttpServerOptions['tls']> {
   const [cert, key] = [parsed.text('http-cert'), parsed.text('http-key')]
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--http-cert and --http-key belong together', 'start')
   if (cert === undefined || key === undefined) return undefined
-  return { cert: await read(cert, 'certificate'), key: await read(key, 'private key') }
+  return { cert: await readPem(cert, 'the certificate in'), key: await readPem(key, 'the private key in') }
 }
 
-async function read (path: string, what: string): Promise<Buffer> {
-  try {
-    return await readFile(path)
-  } catch (cause) {
-    throw new InvalidArgumentError(`Cannot read the ${what} in ${path}`, { cause })
-  }
+async function readPem (path: string, what: string): Promise<string | Buffer> {
+  const bytes = await readBytes(path, what)
+  // TLS skips the comments around a PEM block, so they may have any encoding.
+  return tryDecodeText(bytes) ?? bytes
 }

@@ -2,6 +2,7 @@ import { open, readFile } from 'node:fs/promises'
 import { EncryptionKeyError, InvalidArgumentError } from '../errors.js'
 import { generateEncryptionKey, KeyRing } from '../keys/index.js'
 import { openToOthers } from '../owner-only.js'
+import { tryDecodeText } from '../text-file.js'
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
 
@@ -36,20 +37,33 @@ async function writeKeyFile (path: string, key: string): Promise<void> {
 export async function keyRing (parsed: Parsed): Promise<KeyRing | undefined> {
   const path = parsed.text('key-file')
   if (path === undefined) return undefined
-  let text: string
+  let bytes: Buffer
   let problem: string | undefined
   try {
     problem = await openToOthers(path)
-    text = await readFile(path, 'utf8')
+    bytes = await readFile(path)
   } catch (cause) {
     throw new EncryptionKeyError(`Cannot read the key file ${path}`, { cause })
   }
   if (problem !== undefined) throw new EncryptionKeyError(`The key file ${problem}. If somebody else may have read it, rotate the key`)
-  const keys = text.split('\n').map(line => line.trim()).filter(line => line !== '')
+  const text = tryDecodeText(bytes)
+  if (text === undefined) {
+    throw new EncryptionKeyError(`The key file ${path} is not UTF-8 or UTF-16 text: write each key as one line of base64`)
+  }
+  const keys = text.split(/\r\n?|\n/).flatMap((line, i) => line.trim() === '' ? [] : [checkKey(line, i + 1, path)])
   if (keys.length === 0) throw new EncryptionKeyError(`The key file ${path} is empty: make a key with raftmesh keygen --out FILE`)
   try {
     return new KeyRing({ keys })
   } catch (cause) {
-    throw new EncryptionKeyError(`The key file ${path} contains an invalid key: ${(cause as Error).message}`, { cause })
+    throw new EncryptionKeyError(`The key file ${path} cannot be used: ${(cause as Error).message}`, { cause })
+  }
+}
+
+function checkKey (key: string, line: number, path: string): string {
+  try {
+    new KeyRing(key)
+    return key
+  } catch (cause) {
+    throw new EncryptionKeyError(`The key file ${path} contains an invalid key in line ${line}: ${(cause as Error).message}`, { cause })
   }
 }

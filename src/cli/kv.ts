@@ -1,7 +1,8 @@
-import { readFile } from 'node:fs/promises'
-import { buffer, text } from 'node:stream/consumers'
-import { InvalidArgumentError } from '../errors.js'
+import { buffer } from 'node:stream/consumers'
+import { InvalidArgumentError, messageOf } from '../errors.js'
+import { JsonSource } from '../json-source.js'
 import { UsageError } from './args.js'
+import { readTextOrInput } from './input-file.js'
 import { escapeLine, table, textField, toJson } from './output.js'
 import type { Handler } from './context.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../recipes/types.js'
@@ -62,7 +63,7 @@ export const listKeys: Handler = async (client, parsed, { signal, output, json }
 
 /** Runs a transaction from a file. The exit code tells whether its conditions held. */
 export const runTxn: Handler = async (client, { positionals: [, file = ''] }, { signal, output, json }) => {
-  const txn = parseTxn(file === '-' ? await text(process.stdin) : await readText(file))
+  const txn = parseTxn(await readTextOrInput(file, 'the transaction'))
   const { revision, succeeded, results } = await client.txn(txn, { signal })
   const plain = results.map(plainResult)
   if (json) output.out(toJson({ revision, succeeded, results: plain }))
@@ -73,16 +74,12 @@ export const runTxn: Handler = async (client, { positionals: [, file = ''] }, { 
   return succeeded ? 0 : 1
 }
 
-async function readText (path: string): Promise<string> {
-  return await readFile(path, 'utf8').catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${path}`, { cause }) })
-}
-
 function parseTxn (json: string): Txn {
   try {
-    return JSON.parse(json) as Txn
+    return JsonSource.parse(json) as Txn
   } catch (cause) {
     const example = '{"compare":[{"key":"k","version":1}],"then":[{"type":"delete","key":"k"}]}'
-    throw new InvalidArgumentError(`A transaction is JSON such as ${example}`, { cause })
+    throw new InvalidArgumentError(`${messageOf(cause)}. A transaction is JSON such as ${example}`, { cause })
   }
 }
 

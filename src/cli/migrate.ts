@@ -1,9 +1,9 @@
-import { readFile } from 'node:fs/promises'
 import { systemClock } from '../async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
 import { migrateNode, migrationReport } from '../offline/migrate.js'
 import { checkReport } from '../offline/migration/report.js'
 import { UsageError } from './args.js'
+import { readText } from './input-file.js'
 import { keyRing } from './keys.js'
 import { table, toJson } from './output.js'
 import type { Parsed } from './args.js'
@@ -51,10 +51,7 @@ function followed (parsed: Parsed): Record<string, string> {
 }
 
 async function readReport (path: string): Promise<MigrationReport> {
-  const bytes = await readFile(path).catch((cause: unknown) => {
-    throw new InvalidArgumentError(`Cannot read the report ${path}`, { cause })
-  })
-  const text = decodeText(bytes).trim()
+  const text = (await readText(path, 'the report')).trim()
   let value: unknown
   try {
     value = JSON.parse(text)
@@ -65,13 +62,6 @@ async function readReport (path: string): Promise<MigrationReport> {
     throw new InvalidArgumentError(`The report ${path} is not JSON: ${advice}, and add nothing to it`, { cause })
   }
   return checkReport(value, `The file ${path}`)
-}
-
-/** Decodes UTF-8, or UTF-16 as `>` writes it in PowerShell, with or without a byte order mark. The text must begin with ASCII. */
-function decodeText (bytes: Buffer): string {
-  const start = bytes.length < 2 ? undefined : bytes.readUInt16BE()
-  if (start === 0xfffe || bytes[1] === 0) return new TextDecoder('utf-16le').decode(bytes)
-  return new TextDecoder(start === 0xfeff || bytes[0] === 0 ? 'utf-16be' : 'utf-8').decode(bytes)
 }
 
 function reportText (dataDir: string, { peer, namespaces }: MigrationReport): string {

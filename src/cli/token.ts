@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
 import { openToOthers } from '../owner-only.js'
+import { tryDecodeText } from '../text-file.js'
 import type { Parsed } from './args.js'
 
 /** Reads the operator token of --token-file. Returns undefined without the option. */
@@ -12,9 +13,19 @@ export async function readToken (parsed: Parsed): Promise<string | undefined> {
     if (problem !== undefined) {
       throw new InvalidArgumentError(`The token file ${problem}. If somebody else may have read it, use another token`)
     }
-    return (await readFile(path, 'utf8')).trim()
+    return tokenIn(await readFile(path), path)
   } catch (cause) {
     if (cause instanceof InvalidArgumentError) throw cause
     throw new InvalidArgumentError(`Cannot read the token file ${path}`, { cause })
   }
+}
+
+function tokenIn (bytes: Buffer, path: string): string {
+  const text = tryDecodeText(bytes)
+  if (text?.trim() === '') throw new InvalidArgumentError(`The token file ${path} is empty: make a token with raftmesh keygen --out FILE`)
+  if (text !== undefined) return text.trim()
+  // Not refused, because a running node may have its token from the same bytes.
+  process.emitWarning(`The token file ${path} is not UTF-8 or UTF-16, so some of its bytes do not count: ` +
+    'make a new token with raftmesh keygen --out FILE', { type: 'RaftMeshWarning', code: 'RAFTMESH_TOKEN_BYTES' })
+  return bytes.toString().trim()
 }

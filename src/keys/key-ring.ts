@@ -3,6 +3,7 @@ import { fromString } from 'uint8arrays/from-string'
 import { toString } from 'uint8arrays/to-string'
 import { EncryptionKeyError } from '../errors.js'
 import { copyOf, hex } from '../bytes.js'
+import { tryDecodeText } from '../text-file.js'
 import { deriveKey, KEY_BYTES } from './derive.js'
 
 /**
@@ -17,6 +18,8 @@ export interface KeyRingInit { readonly keys: readonly Secret[], readonly curren
 const KEY_ID_BYTES = 8
 const MAX_KEYS = 16
 const NO_SALT = new Uint8Array(0)
+/** A key as text. 43 characters of base64 are 32 bytes. */
+const KEY_TEXT = /^[A-Za-z0-9+/_-]{43,}={0,2}$/
 
 /** A secret and its id. The id is derived from the secret without revealing it, so nodes with the same secret agree on the id. */
 export class EncryptionKey {
@@ -102,6 +105,7 @@ export class KeyRing {
     if (this.#keys.size === MAX_KEYS) {
       throw new EncryptionKeyError(`A key ring holds at most ${MAX_KEYS} keys: drop one that no node seals with any more`)
     }
+    if (typeof secret !== 'string') warnIfText(secret, key.id)
     this.#keys.set(key.id, key)
     return key
   }
@@ -118,6 +122,19 @@ export class KeyRing {
 /** Returns a new random secret as base64url text, for a file or a setting. */
 export function generateEncryptionKey (): string { return toString(randomBytes(KEY_BYTES), 'base64url') }
 
+/** Ids of the keys that had their warning. A program may pass the same key to thousands of namespaces. */
+const warned = new Set<string>()
+
+/** Warns of a key file that was read without an encoding. The bytes stay the key, because data may be sealed with them already. */
+function warnIfText (bytes: Uint8Array, id: string): void {
+  if (warned.has(id) || !KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
+  warned.add(id)
+  process.emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +
+    'These bytes are another key than the text, which --key-file uses. For a new namespace, pass the text: readFile(path, \'utf8\'). ' +
+    'If this key is in use already, keep it and pass bytes.toString(\'base64\'), which is the same key',
+  { type: 'RaftMeshWarning', code: 'RAFTMESH_KEY_BYTES' })
+}
+
 function secretBytes (secret: Secret): Uint8Array {
   const bytes = typeof secret === 'string' ? decodeBase64(secret.trim()) : Uint8Array.from(secret)
   if (bytes.length < KEY_BYTES) {
@@ -128,6 +145,9 @@ function secretBytes (secret: Secret): Uint8Array {
 }
 
 function decodeBase64 (text: string): Uint8Array {
+  if (text.includes('\0')) {
+    throw new EncryptionKeyError('The encryption key has zero bytes, as a UTF-16 file has when it is read as UTF-8: save the file as UTF-8')
+  }
   if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) {
     throw new EncryptionKeyError('An encryption key must be bytes or base64 text: make one with `raftmesh keygen`')
   }
