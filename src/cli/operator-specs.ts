@@ -19,8 +19,14 @@ export const operatorCommands = {
   },
   import: {
     positionals: ['NS', 'FILE'],
-    summary: 'write existing data: lines of JSON such as {"key":"k","value":"v"}, or a directory of files. Can be repeated',
-    options: { prefix: { type: 'string', value: 'PREFIX', help: 'put this before each key' }, ...reach }
+    summary: 'write existing data: JSON lines or array, an export of etcd or Consul, or a directory (FILE - reads standard input)',
+    options: {
+      prefix: { type: 'string', value: 'PREFIX', help: 'put this before each key' },
+      format: { type: 'string', value: 'FORMAT', help: 'plain, such as {"key":"k","value":"v"}, etcd or consul (default: recognized)' },
+      encoding: { type: 'string', value: 'NAME', help: 'encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252' },
+      'ignore-field': { type: 'string', multiple: true, value: 'NAME', help: 'leave out this field of the entries (repeatable)' },
+      ...reach
+    }
   },
   restore: {
     positionals: ['FILE'],
