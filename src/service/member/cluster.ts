@@ -1,4 +1,3 @@
-import { TypedEventEmitter } from 'main-event'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../bytes.js'
 import { backupStream } from '../../backup/backup.js'
@@ -16,6 +15,7 @@ import { KvHandle } from '../kv/handle.js'
 import { ownAnswer } from '../kv/own-answer.js'
 import { openSession } from '../kv/session.js'
 import { connectionsTo, emptyStats, viewMembers, viewStats } from '../protocol/group-view.js'
+import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { NotMemberError } from '../protocol/retry.js'
 import { checkVerify } from '../protocol/verification.js'
@@ -41,7 +41,7 @@ import type { SnapshotReader } from '../../backup/backup.js'
 import type { AtRest, SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
-import type { EventHandler } from 'main-event'
+import type { EventHandler, TypedEventEmitter } from 'main-event'
 
 /** The member behind the handle: its parts, its storage and the end of its life. */
 export interface ClusterHost extends MemberParts {
@@ -197,7 +197,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   members (): Member[] {
     const { member: { group }, membership } = this.host
-    return group === undefined ? [] : viewMembers(group, membership.addressesOf)
+    return group === undefined ? [] : viewMembers(group, membership.addressesOf, this.host.node.names)
   }
 
   async addVoter (...change: Parameters<ClusterApi['addVoter']>): Promise<void> { await this.#changes.addVoter(...change) }
@@ -287,7 +287,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   addEventListener<T extends keyof ClusterEvents> (
     type: T, listener: EventHandler<ClusterEvents[T]> | null, options?: ListenerOptions
   ): void {
-    this.#events ??= new TypedEventEmitter<ClusterEvents>()
+    this.#events ??= new GuardedEmitter<ClusterEvents>(this.host.log)
     this.#events.addEventListener(type, listener, options)
   }
 
