@@ -5,6 +5,7 @@ import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '..
 import { utf8Bytes } from '../bytes.js'
 import { openToOthers } from '../owner-only.js'
 import { adoptLogs } from './adopt-logs.js'
+import { dataPath } from './data-path.js'
 import { firstKey } from './delete-range.js'
 import { inUseError, lockDirectory } from './directory-lock.js'
 import { damagedDirectory, describe, diskError, levelCode } from './disk-errors.js'
@@ -85,8 +86,9 @@ export class NodeStore implements AsyncDisposable {
   /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
   static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
-    await createDirectory(resolve(dataDir))
-    const path = await prepareStoreDirectory(resolve(dataDir))
+    const given = resolve(dataPath(dataDir))
+    await createDirectory(given)
+    const path = await prepareStoreDirectory(given)
     const lock = await lockDirectory(path)
     let level: RootLevel | undefined
     let journal: Journal | undefined
