@@ -1,3 +1,6 @@
+import { performance } from 'node:perf_hooks'
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
+
 /** A running timer. */
 export interface Timer { cancel: () => void }
 
@@ -16,6 +19,21 @@ export interface Clock {
 /** Longest time that Node's timers can wait. With a longer one, they fire after 1 ms. */
 const LONGEST_MS = 2 ** 31 - 1
 
+/** Node's own timers. Fake timers replace the global ones, but not these bindings. */
+export const realTimers = { setTimeout, clearTimeout, setImmediate, performance }
+let timers: typeof realTimers = globalThis
+let realTimerUsers = 0
+
+/**
+ * Makes {@link systemClock} ignore fake timers until the result is disposed. Only its wall time still follows a fake `Date`. Sockets and
+ * disks work in real time, so nodes would stall under timers that stand still, and lose their leases under timers that jump.
+ */
+export function useRealTimers (): Disposable {
+  realTimerUsers++
+  timers = realTimers
+  return { [Symbol.dispose]: () => { if (--realTimerUsers === 0) timers = globalThis } }
+}
+
 /** A class and not a closure, so that a timer that has fired keeps nothing in memory. A node may have thousands of them. */
 class SystemTimer implements Timer {
   #handle: NodeJS.Timeout | undefined
@@ -27,12 +45,12 @@ class SystemTimer implements Timer {
   }
 
   cancel (): void {
-    clearTimeout(this.#handle)
+    timers.clearTimeout(this.#handle)
     this.#handle = this.#fire = undefined
   }
 
   #wait (ms: number): void {
-    this.#handle = setTimeout(() => {
+    this.#handle = timers.setTimeout(() => {
       if (ms > LONGEST_MS) {
         this.#wait(ms - LONGEST_MS)
         return
@@ -46,12 +64,12 @@ class SystemTimer implements Timer {
 }
 
 export const systemClock: Clock = {
-  now: () => performance.now(),
+  now: () => timers.performance.now(),
   wall: () => Date.now(),
   setTimer: (ms, fire) => new SystemTimer(ms, fire),
   setImmediate (fire) {
     const call = { fire, isCancelled: false }
-    if (immediates.push(call) === 1) setImmediate(runImmediates)
+    if (immediates.push(call) === 1) timers.setImmediate(runImmediates)
     return { cancel: () => { call.isCancelled = true } }
   }
 }
@@ -74,7 +92,7 @@ function runImmediates (): void {
   } finally {
     // After an error, the others still run.
     if (done < calls.length) {
-      if (immediates.length === 0) setImmediate(runImmediates)
+      if (immediates.length === 0) timers.setImmediate(runImmediates)
       immediates.unshift(...calls.slice(done))
     }
   }

@@ -1,0 +1,4 @@
+import '../polyfill.js'
+
+export { testMesh } from './mesh.js'
+export type { TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestNodeOptions, TestWaitOptions } from './types.js'

@@ -1,0 +1,236 @@
+import { setMaxListeners } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { checkNumber, checkOptions, describe } from '../arguments.js'
+import { useRealTimers } from '../async/clock.js'
+import { LinkedSignal } from '../async/signals.js'
+import { ClosedError, InvalidArgumentError, UnknownNamespaceError } from '../errors.js'
+import { checkNamespace } from '../service/api/validate.js'
+import { createNode } from '../service/node/create-node.js'
+import { runDueJobs } from './due-jobs.js'
+import { checkTimersRun } from './fake-timers.js'
+import { Member } from './member.js'
+import { Network } from './network.js'
+import { joinOptionsOf, resolveMeshOptions } from './options.js'
+import { allFinished, waitFor } from './wait.js'
+import type { Client, ClientOptions, Cluster, JoinOptions, RaftNode } from '../service/api/api.js'
+import type { ResolvedMeshOptions } from './options.js'
+import type { TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestWaitOptions } from './types.js'
+import type { Check, WaitLimits } from './wait.js'
+import type { PrivateKey } from '@libp2p/interface'
+
+const WAIT_MS = 10_000
+
+/** A namespace that all nodes have joined. */
+interface Joined {
+  readonly options: TestJoinOptions
+  readonly founders: string[]
+  readonly encryptionKey: JoinOptions['encryptionKey']
+}
+
+/**
+ * Starts real nodes in this process, and resolves when they have joined a namespace and elected a leader. Close the mesh at the end of the
+ * test. If the start fails, nothing keeps running and no file is left.
+ *
+ * While a mesh is open, the timeouts of all raftmesh nodes in the process follow real time, also under fake timers.
+ *
+ * @throws InvalidArgumentError for a wrong option; the errors of `createNode` and {@link TestMesh.join}
+ *
+ * @example
+ *
+ * ```ts
+ * await using mesh = await testMesh({ nodes: 3 })
+ * await mesh.at(0).cluster.set('key', 'value')
+ * ```
+ */
+export async function testMesh (options: TestMeshOptions = {}): Promise<TestMesh> {
+  const resolved = resolveMeshOptions(options)
+  const keys = await Promise.all(Array.from({ length: resolved.nodes }, async () => await generateKeyPair('Ed25519')))
+  const mesh = new Mesh(await mkdtemp(join(tmpdir(), 'raftmesh-test-')), keys, resolved)
+  try {
+    options.signal?.throwIfAborted()
+    await allFinished(mesh.nodes.map(async member => { await member.start() }))
+    await mesh.join(mesh.namespace, options.join, options.signal)
+    return mesh
+  } catch (error) {
+    await mesh.close()
+    throw error
+  }
+}
+
+class Mesh implements TestMesh {
+  readonly namespace: string
+  readonly nodes: readonly Member[]
+  readonly #network = new Network()
+  readonly #joined = new Map<string, Joined>()
+  readonly #clientNodes: Array<Promise<RaftNode>> = []
+  readonly #closing = new AbortController()
+  readonly #realTimers = useRealTimers()
+  #closed: Promise<void> | undefined
+
+  constructor (readonly directory: string, keys: readonly PrivateKey[], { namespace, node }: ResolvedMeshOptions) {
+    const { signal } = this.#closing
+    const network = this.#network
+    setMaxListeners(0, signal)
+    this.namespace = namespace
+    this.nodes = keys.map((privateKey, index) => {
+      const peerId = peerIdFromPrivateKey(privateKey)
+      const options = {
+        ...node,
+        balanceLeaders: node.balanceLeaders ?? false,
+        dataDir: join(directory, String(index)),
+        privateKey,
+        libp2p: { connectionGater: network.gaterOf(peerId), connectionMonitor: { enabled: false } }
+      }
+      const joins = (): Array<[string, JoinOptions]> => [...this.#joined].map(([name, { options, founders }]) => {
+        return [name, withDefaults(joinOptionsOf(options, index), founders)]
+      })
+      return new Member({ index, peerId, namespace, options, network, joins, signal })
+    })
+  }
+
+  at (index: number): TestNode {
+    const member = Number.isInteger(index) ? this.nodes[index] : undefined
+    if (member !== undefined) return member
+    throw new InvalidArgumentError(`The test mesh has no node ${describe(index)}: use an index from 0 to ${this.nodes.length - 1}`)
+  }
+
+  async join (namespace: string, options: TestJoinOptions = {}, signal?: AbortSignal): Promise<Cluster[]> {
+    checkNamespace(namespace)
+    const nodes = this.nodes.map(({ node }) => node)
+    const own = nodes.map((_, index) => joinOptionsOf(options, index))
+    const founders = nodes.filter((_, index) => own[index].role !== 'learner').map(({ peerId }) => peerId.toString())
+    if (founders.length === 0) throw new InvalidArgumentError(`All nodes would be learners of ${namespace}: make at least one a voter`)
+    using linked = new LinkedSignal([signal, this.#closing.signal, ...own.map(each => each.signal)])
+    setMaxListeners(0, linked.signal)
+    const clusters: Cluster[] = []
+    try {
+      await allFinished(nodes.map(async (node, index) => {
+        clusters[index] = await node.join(namespace, { ...withDefaults(own[index], founders), signal: linked.signal })
+      }))
+      this.#joined.set(namespace, { options, founders, encryptionKey: own[0].encryptionKey })
+      await this.leader({ namespace, signal: linked.signal })
+      return clusters
+    } catch (error) {
+      if (clusters.length > 0) this.#joined.delete(namespace)
+      await allFinished(clusters.map(async cluster => { await cluster.close() }))
+      throw error
+    }
+  }
+
+  async client (options: ClientOptions & { namespace?: string | undefined } = {}): Promise<Client> {
+    if (typeof options !== 'object' || options === null) {
+      throw new InvalidArgumentError(`The options of client must be an object such as { namespace }, got ${describe(options)}`)
+    }
+    const { namespace = this.namespace, ...own } = options
+    await checkTimersRun()
+    const { encryptionKey } = this.#find(namespace)
+    const starting = createNode({ libp2p: { connectionMonitor: { enabled: false } } })
+    this.#clientNodes.push(starting)
+    const node = await starting
+    await this.#network.add(node)
+    this.#closing.signal.throwIfAborted()
+    return node.client(namespace, { encryptionKey, peers: this.nodes.map(({ peerId }) => peerId), ...own })
+  }
+
+  async leader (options?: TestWaitOptions): Promise<TestNode> {
+    return await this.#waiting(options, 'leader', async (namespace, limits) => await this.#leader(namespace, limits))
+  }
+
+  async runDueJobs (options?: TestWaitOptions): Promise<void> {
+    await this.#waiting(options, 'runDueJobs', async (namespace, limits) => {
+      await runDueJobs((await this.#leader(namespace, limits)).joined(namespace), limits)
+    })
+  }
+
+  async partition (...sides: ReadonlyArray<readonly TestNode[]>): Promise<void> {
+    this.#closing.signal.throwIfAborted()
+    if (sides.length === 0 || !sides.every(side => Array.isArray(side) && side.every(node => this.nodes.includes(node as Member)))) {
+      throw new InvalidArgumentError('Each side of a partition must be an array of nodes of this mesh, as in partition([mesh.at(0)])')
+    }
+    const named = sides.flat()
+    const twice = named.find((node, i) => named.indexOf(node) !== i)
+    if (twice !== undefined) throw new InvalidArgumentError(`The partition names node ${twice.index} twice: put it on one side`)
+    const rest = this.nodes.filter(node => !named.includes(node))
+    await this.#network.partition([...sides, rest].map(side => side.map(({ index }) => this.nodes[index].peerId)))
+  }
+
+  async heal (): Promise<void> {
+    this.#closing.signal.throwIfAborted()
+    await this.#network.partition([])
+  }
+
+  async close (): Promise<void> {
+    this.#closed ??= this.#closeOnce()
+    await this.#closed
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  async #closeOnce (): Promise<void> {
+    this.#closing.abort(new ClosedError('The test mesh is closed: start a new one with testMesh()'))
+    using _ = this.#realTimers
+    try {
+      await allFinished([
+        ...this.#clientNodes.map(async starting => {
+          const node = await starting
+          this.#network.remove(node)
+          await node.stop()
+        }),
+        ...this.nodes.map(async member => { await member.stop() })
+      ])
+    } finally {
+      await rm(this.directory, { recursive: true, force: true })
+    }
+  }
+
+  #find (namespace: string): Joined {
+    this.#closing.signal.throwIfAborted()
+    const joined = this.#joined.get(namespace)
+    if (joined !== undefined) return joined
+    throw new UnknownNamespaceError(`The test mesh has not joined ${describe(namespace)}: call mesh.join() first`)
+  }
+
+  /** Checks the options of a method that waits, and runs it with a signal that also aborts when the mesh closes. */
+  async #waiting<T> (
+    options: TestWaitOptions | undefined, method: string, task: (namespace: string, limits: WaitLimits) => Promise<T>
+  ): Promise<T> {
+    checkOptions(options, ['namespace', 'timeout', 'signal'], `the options of ${method}`)
+    const { namespace = this.namespace, timeout, signal } = options ?? {}
+    this.#find(namespace)
+    const timeoutMs = checkNumber(timeout, WAIT_MS, 'timeout', { min: 0, max: Number.MAX_SAFE_INTEGER })
+    await checkTimersRun()
+    using linked = new LinkedSignal([signal, this.#closing.signal])
+    return await task(namespace, { timeoutMs, signal: linked.signal })
+  }
+
+  async #leader (namespace: string, limits: WaitLimits): Promise<Member> {
+    return await waitFor(`${namespace} has no leader with a majority`, limits, () => this.#findLeader(namespace))
+  }
+
+  #findLeader (namespace: string): Check<Member> {
+    const handles = this.nodes.map(member => member.isRunning ? member.node.raft.joined(namespace) : undefined)
+    const leader = this.nodes.find(({ index, peerId }) => {
+      if (handles[index]?.isLeader() !== true) return false
+      const members = handles[index].members()
+      const reached = this.nodes.filter(other => {
+        const state = handles[other.index]?.state() ?? 'closed'
+        return !['closed', 'failed', 'removed'].includes(state) && this.#network.reaches(peerId, other.peerId)
+      })
+      const voters = members.filter(({ voter }) => voter)
+      return voters.filter(({ peer }) => reached.some(other => other.peerId.equals(peer))).length > voters.length / 2 &&
+        reached.every(other => handles[other.index]?.leader()?.equals(peerId) === true)
+    })
+    if (leader !== undefined) return { value: leader }
+    const states = this.nodes.map(({ index }) => `node ${index}: ${handles[index]?.state() ?? 'stopped'}`)
+    return { missing: `${states.join(', ')}. Start more nodes, or heal the partition` }
+  }
+}
+
+function withDefaults (own: JoinOptions, founders: string[]): JoinOptions {
+  const { preset = 'local', bootstrap = {} } = own
+  return { ...own, preset, bootstrap: bootstrap.mode === undefined ? { ...bootstrap, mode: 'founders', founders } : bootstrap }
+}

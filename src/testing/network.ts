@@ -1,0 +1,58 @@
+import { allFinished } from './wait.js'
+import type { RaftNode } from '../service/api/api.js'
+import type { ConnectionGater, PeerId } from '@libp2p/interface'
+
+/** The connections between the nodes of a test mesh, and its partition. */
+export class Network {
+  readonly #nodes = new Set<RaftNode>()
+  /** Side of each peer id. Peers without one, such as clients, reach everybody. */
+  #sides = new Map<string, number>()
+
+  reaches (from: PeerId, to: PeerId): boolean {
+    const [a, b] = [this.#sides.get(from.toString()), this.#sides.get(to.toString())]
+    return a === undefined || b === undefined || a === b
+  }
+
+  /** Returns the gater that makes a node obey the partition. */
+  gaterOf (self: PeerId): ConnectionGater {
+    const deny = (peer: PeerId): boolean => !this.reaches(self, peer)
+    return { denyDialPeer: deny, denyInboundUpgradedConnection: deny, denyOutboundUpgradedConnection: deny }
+  }
+
+  /** Connects a node that has started to all that it may reach. */
+  async add (node: RaftNode): Promise<void> {
+    // A connection may pass the gater just before the partition begins, and open after it.
+    node.libp2p.addEventListener('connection:open', () => { this.#cut(node) })
+    const others = [...this.#nodes]
+    this.#nodes.add(node)
+    await allFinished(others.map(async other => { await this.#connect(node, other) }))
+  }
+
+  remove (node: RaftNode): void { this.#nodes.delete(node) }
+
+  /** Closes the connections between different sides, and opens those within each side. No sides: heals the network. */
+  async partition (sides: ReadonlyArray<readonly PeerId[]>): Promise<void> {
+    this.#sides = new Map(sides.flatMap((side, i) => side.map(peer => [peer.toString(), i] as const)))
+    const nodes = [...this.#nodes]
+    for (const node of nodes) this.#cut(node)
+    await allFinished(nodes.flatMap((node, i) => nodes.slice(0, i).map(async other => { await this.#connect(node, other) })))
+  }
+
+  #cut ({ libp2p, peerId }: RaftNode): void {
+    for (const connection of libp2p.getConnections()) {
+      if (!this.reaches(peerId, connection.remotePeer)) connection.abort(new Error('The test has partitioned the network'))
+    }
+  }
+
+  async #connect (a: RaftNode, b: RaftNode): Promise<void> {
+    // The nodes of clients do not listen.
+    const [from, to] = b.addresses().length > 0 ? [a, b] : [b, a]
+    const isWanted = (): boolean => this.#nodes.has(a) && this.#nodes.has(b) && this.reaches(a.peerId, b.peerId)
+    if (to.addresses().length === 0 || !isWanted()) return
+    try {
+      await from.libp2p.dial(to.addresses())
+    } catch (error) {
+      if (isWanted()) throw error
+    }
+  }
+}
