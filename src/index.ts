@@ -17,6 +17,8 @@ export type {
   Run, RunContext, RunHandler, RunOptions, RunState, Schedule, Skip, SkipReason, Subscription, UpdateOptions as CronUpdateOptions
 } from './recipes/cron/types.js'
 export type { DoubleBarrier } from './recipes/double-barrier.js'
+export type * from './recipes/json-types.js'
+export { InvalidValueError } from './errors.js'
 export type { Election, Leader, Leadership } from './recipes/election.js'
 export type { Lock, LockOptions } from './recipes/lock.js'
 export type { Held } from './recipes/place.js'
