@@ -20,6 +20,7 @@ const layers = {
   service: ['raft', 'keys', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes', 'backup'],
   offline: ['raft', 'keys', 'storage', 'wire', 'machine', 'formation', 'recipes', 'backup', 'service'],
   gateway: ['machine', 'engine', 'recipes', 'service'],
+  testing: ['recipes', 'service'],
   cli: ['raft', 'keys', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes', 'backup', 'service', 'offline', 'gateway']
 }
 
