@@ -131,7 +131,7 @@ describe('a test mesh', () => {
     await using lock = await client.lock('held')
     const ticks: string[] = []
     await client.cron.add({ name: 'daily', schedule: '30 7 * * *', delivery: 'at-most-once' })
-    await using _ = await client.cron.run('daily', ({ tick }) => { ticks.push(tick.toISOString()) })
+    await client.cron.run('daily', ({ tick }) => { ticks.push(tick.toISOString()) })
     await mesh.runDueJobs()
     expect(ticks).toEqual([])
     await vi.advanceTimersByTimeAsync(30 * 60_000)

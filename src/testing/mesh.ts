@@ -172,7 +172,6 @@ class Mesh implements TestMesh {
 
   async #closeOnce (): Promise<void> {
     this.#closing.abort(new ClosedError('The test mesh is closed: start a new one with testMesh()'))
-    using _ = this.#realTimers
     try {
       await allFinished([
         ...this.#clientNodes.map(async starting => {
@@ -183,6 +182,7 @@ class Mesh implements TestMesh {
         ...this.nodes.map(async member => { await member.stop() })
       ])
     } finally {
+      this.#realTimers[Symbol.dispose]()
       await rm(this.directory, { recursive: true, force: true })
     }
   }
