@@ -3,8 +3,6 @@ import { toJson } from './output.js'
 import type { Handler } from './context.js'
 import type { BackupHeader } from '../backup/backup-file.js'
 
-export { importData } from './import.js'
-
 /** Writes a backup to a new file. */
 export const takeBackup: Handler = async (client, { positionals: [, path = ''] }, { signal, output, json }) => {
   let header: BackupHeader | undefined

@@ -28,6 +28,11 @@ export const operatorCommands = {
       ...reach
     }
   },
+  export: {
+    positionals: ['NS', 'FILE'],
+    summary: 'write keys and values to a new file, as the lines of JSON that import reads (FILE - is standard output)',
+    options: { prefix: { type: 'string', value: 'PREFIX', help: 'only keys that start with this' }, ...reach }
+  },
   restore: {
     positionals: ['FILE'],
     summary: 'make a new group from a backup, on a node that is not running',

@@ -3,8 +3,6 @@ import { toBytes } from '../arguments.js'
 import type { AbortOptions } from '../async/signals.js'
 import type { KeyValue, Value } from './types.js'
 
-export { parseEntries } from './parse-entries.js'
-
 export interface ImportedEntry { readonly key: string | Uint8Array, readonly value: Value }
 
 export interface ImportOptions extends AbortOptions {
