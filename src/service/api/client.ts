@@ -41,6 +41,8 @@ export interface ClientOptions {
 /**
  * A handle on a namespace for a process that is not a member. It finds the members and the leader, and tries again when one of them fails.
  *
+ * Calls wait for as long as a member responds that the group is still forming, unless the option `timeouts.request` is set.
+ *
  * When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
  */
 export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable {

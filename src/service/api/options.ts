@@ -47,6 +47,8 @@ export interface ResolvedJoinOptions {
   readonly leaseReads: boolean
   readonly repair: boolean
   readonly keepsFailed?: boolean
+  /** Whether the program has set `bootstrap.timeout`. */
+  readonly hasBootstrapTimeout?: boolean
   readonly keys?: KeyRing
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
@@ -115,6 +117,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     leaseReads,
     repair: checkBoolean(options.repair, true, 'repair'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
+    ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),
