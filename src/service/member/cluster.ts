@@ -1,4 +1,5 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { warnOfIgnored } from '../../arguments.js'
 import { copyOf } from '../../bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './availability.js'
@@ -99,6 +100,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   makeScheduler (sight: NodePresence): CronScheduler { return new CronScheduler(this.recipes, sight) }
 
   async apply (command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
+    warnOfIgnored(options, 'apply', ['signal', 'forward', 'timeoutMs'])
     checkCommand(command, this.host.options.limits)
     if (this.host.options.machine === undefined) {
       throw new InvalidArgumentError(`${this.namespace} has the built-in KV: use set, delete or batch; ` +
@@ -160,6 +162,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   async barrier (options?: AbortOptions): Promise<number> {
+    warnOfIgnored(options, 'barrier')
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
     const index = await this.host.operations.barrier(this.#requestOptions(options))
     // The program reads its own state machine next, and that is about to be closed and reset.
@@ -178,6 +181,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
+    warnOfIgnored(options, 'backup')
     const { namespace, host: { snapshots, options: { keys } } } = this
     const takeSnapshot = async (): Promise<SnapshotReader> => {
       if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
@@ -191,6 +195,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   state (): ClusterState { return this.#member.state }
 
   async waitForLeader (options?: AbortOptions): Promise<PeerId> {
+    warnOfIgnored(options, 'waitForLeader')
     // No timeout: a group that is forming may take longer than any one request should.
     return await this.#member.whenLeader(Infinity, options?.signal)
   }
@@ -208,6 +213,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   async removeServer (...change: Parameters<ClusterApi['removeServer']>): Promise<void> { await this.#changes.removeServer(...change) }
 
   async joinVoter (options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'joinVoter')
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
     const { timeoutMs, signal } = this.#requestOptions(options)
     this.host.membership.insist()
@@ -229,6 +235,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
     await this.host.operations.transfer(peer, this.#requestOptions(options))
@@ -279,6 +286,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   async close (options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'close')
     await this.host.close(options)
   }
 
