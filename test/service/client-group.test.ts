@@ -2,6 +2,8 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { ForeignClusterError, NoLeaderError } from '../../src/errors.js'
+import { Deadlines } from '../../src/async/deadlines.js'
+import { FormingNotice } from '../../src/service/peers/forming-notice.js'
 import { hex } from '../../src/bytes.js'
 import { MemberState } from '../../src/service/member/member-state.js'
 import { Client } from '../../src/service/client/client.js'
@@ -42,13 +44,14 @@ async function makePeer (group?: Uint8Array): Promise<Peer> {
   return new Peer(peerIdFromPrivateKey(await generateKeyPair('Ed25519')), group)
 }
 
-function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions): { clock: ManualClock, client: Client, routing: ClientRouting } {
+function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions, warn?: (message: string) => void): { clock: ManualClock, client: Client, routing: ClientRouting } {
   const clock = new ManualClock()
   let routing: ClientRouting | undefined
   const client = new Client({
     namespace: '/raft/t',
     clusterId,
     options: resolveClientOptions(options),
+    formingNotice: warn === undefined ? undefined : new FormingNotice(new Deadlines(clock), warn),
     clock,
     random: () => 0.5,
     newId: () => '0123456789abcdef',
@@ -124,6 +127,23 @@ describe('the group of a client', () => {
     const { clock, client } = setup([a])
     await run(clock, client.set('k', 'v'))
     expect(a.written).toHaveLength(1)
+  })
+
+  it('can form for longer than a request may take, and the client says once that it waits', async () => {
+    const a = await makePeer()
+    const warn = vi.fn()
+    const { clock, client } = setup([a], undefined, undefined, warn)
+    const written = client.set('k', 'v')
+    await clock.advance(120_000)
+    a.group = groupA
+    await run(clock, written)
+    expect(a.written).toHaveLength(1)
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('/raft/t has not formed yet on peer')]])
+  })
+
+  it('is not waited for beyond the timeout if no peer responds', async () => {
+    const { clock, client } = setup([], undefined, undefined, () => {})
+    await expect(run(clock, client.set('k', 'v'))).rejects.toThrow(/set in \/raft\/t gave up after 10000 ms, nothing was written/)
   })
 
   it('can still be forming: the client waits for it', async () => {

@@ -47,6 +47,29 @@ class Leases {
   }
 }
 
+describe('a lease whose grant took longer than its ttl', () => {
+  function late (): Leases {
+    const leases = new Leases()
+    leases.grant = async () => {
+      await leases.clock.advance(5_000)
+      return { id: 7, ttl: 3_000 }
+    }
+    return leases
+  }
+
+  it('is renewed first, and its ttl counts from the sending of that request', async () => {
+    const leases = late()
+    leases.answer = async () => { await leases.clock.advance(400) }
+    expect((await leases.hold(3_000)).remaining()).toBe(2_600)
+  })
+
+  it('is lost if it cannot be renewed', async () => {
+    const leases = late()
+    leases.answer = async () => { throw new LeaseNotFoundError('it has expired') }
+    expect((await leases.hold(3_000)).signal.reason).toBeInstanceOf(LeaseLostError)
+  })
+})
+
 describe('a held lease', () => {
   it('is kept alive three times in its ttl, as long as keep-alives succeed', async () => {
     const leases = new Leases()
@@ -153,7 +176,7 @@ describe('a held lease', () => {
 
   it('refuses an invalid ttl before it sends a request', async () => {
     const leases = new Leases()
-    for (const ttl of [0, 99, 86_400_001, 1.5, NaN, '1000']) await expect(leases.hold(ttl as number)).rejects.toBeInstanceOf(InvalidArgumentError)
+    for (const ttl of [0, 99, 86_400_001, 1.5, NaN, 'soon']) await expect(leases.hold(ttl as number)).rejects.toBeInstanceOf(InvalidArgumentError)
     expect((await leases.hold()).ttl).toBe(10_000)
   })
 })

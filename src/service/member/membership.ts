@@ -149,9 +149,13 @@ export class Membership {
   }
 
   async form (signal: AbortSignal): Promise<FormationOutcome> {
-    const { member, node } = this.init
+    const { member, node, options } = this.init
     this.#leaveSlot = await node.forming.enter(member.namespace, signal)
-    const outcome = await this.#started.run({ signal })
+    // Only groups with the built-in KV can merge, should another group turn up after all.
+    const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
+    const isUnknown = mayHurry && await node.isUnknown()
+    const waiting = node.formingNotice?.begin(() => this.notFormed)
+    const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
     if (outcome.kind === 'join') {
       for (const peer of outcome.via) this.peers.candidates.add(peer)
       // Set before the state changes, because from then on members of that group serve this node's callers.
