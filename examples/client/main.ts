@@ -19,7 +19,7 @@ async function client (address: string, namespace: string): Promise<void> {
 
   // After a barrier, even a local ("stale") read on that member returns everything that was committed before.
   console.log('barrier at index', await kv.barrier())
-  console.log('motto:', new TextDecoder().decode(await kv.get('motto')))
+  console.log('motto:', await kv.getText('motto'))
 
   // A write has three outcomes: done (it resolved), refused (it never happens), unknown (it may have happened).
   try {

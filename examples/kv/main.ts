@@ -33,9 +33,8 @@ async function run (): Promise<void> {
   await prices.batch([{ type: 'set', key: 'pears', value: '0.55' }, { type: 'delete', key: 'apples' }])
 
   // Reads on any member return everything that was acknowledged before.
-  const text = (value?: Uint8Array): string => value === undefined ? 'nothing' : new TextDecoder().decode(value)
-  console.log('inventory has apples:', text(await inventory.get('apples')))
-  console.log('prices, read at another node, has apples:', text(await pricesAtC.get('apples')))
+  console.log('inventory has apples:', await inventory.getText('apples') ?? 'nothing')
+  console.log('prices, read at another node, has apples:', await pricesAtC.getText('apples') ?? 'nothing')
   console.log('prices has keys:', await prices.keys())
   console.log('members of prices:', prices.members().length, prices.leader() === undefined ? 'without a leader' : 'and a leader')
 }

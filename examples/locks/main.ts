@@ -34,12 +34,12 @@ async function takingTurns (members: readonly Cluster[]): Promise<void> {
       check(++inside === 1, 'one at a time')
       console.log(`worker ${worker} has the lock, token ${lock.token}`)
       order.push(lock.token)
-      await cluster.set('balance', String(Number(new TextDecoder().decode(await cluster.get('balance'))) + 1))
+      await cluster.set('balance', String(Number(await cluster.getText('balance')) + 1))
       inside--
     }
   }))
   check(order.every((token, i) => i === 0 || token > (order[i - 1] ?? 0)), 'tokens rise')
-  const balance = new TextDecoder().decode(await members[0]?.get('balance'))
+  const balance = await members[0]?.getText('balance')
   check(balance === '6', `six payments make 6, not ${balance}`)
   console.log(`six payments, one at a time: balance ${balance}`)
 }

@@ -8,8 +8,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNode } from '../../src/index.js'
 
-const text = (value: Uint8Array): string => new TextDecoder().decode(value)
-
 async function main (dataDir: string): Promise<void> {
   await using server = await createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })
   const cluster = await server.raft.join('/raft/shop', { preset: 'local', bootstrap: { mode: 'force' } })
@@ -17,22 +15,22 @@ async function main (dataDir: string): Promise<void> {
   await using visitor = await createNode({ bootstrap: server.addresses() })
   await using client = visitor.raft.client('/raft/shop')
 
-  const orders = cluster.queue('orders')
+  const orders = cluster.json<string>().queue('orders')
   for (const order of ['apples', 'pears', 'plums']) await orders.push(order, { id: `order-${order}` })
   const again = await orders.push('pears', { id: 'order-pears' })
   console.log(`pushed again: item ${again.sequence}, ${again.fresh ? 'a new one' : 'the existing one'}`)
 
   // The first worker takes an item for 300 ms and never acknowledges it, as if it had died.
-  const [lost] = await client.queue('orders').pop({ visibility: 300 })
+  const [lost] = await client.json<string>().queue('orders').pop({ visibility: 300 })
   if (lost === undefined) throw new Error('The queue is empty')
-  console.log(`taken but not finished: ${text(lost.value)}`)
+  console.log(`taken but not finished: ${lost.value}`)
 
   // The second worker handles all items.
   const stop = new AbortController()
   const done: string[] = []
   await orders.consume(item => {
-    console.log(`done: ${text(item.value)}, attempt ${item.attempts}`)
-    if (done.push(text(item.value)) === 3) stop.abort()
+    console.log(`done: ${item.value}, attempt ${item.attempts}`)
+    if (done.push(item.value) === 3) stop.abort()
   }, { signal: stop.signal })
 
   const late = await lost.ack().then(() => 'accepted', (error: Error) => `refused (${error.name})`)

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'v
 import { z } from 'zod'
 import { defer } from '../../src/async/deferred.js'
 import { ConflictError, InvalidArgumentError, InvalidValueError, UnknownOutcomeError } from '../../src/errors.js'
+import { openSession } from '../../src/service/kv/session.js'
 import { job, led } from '../recipes/cron/support.js'
 import type { Led } from '../recipes/cron/support.js'
 import type { SimClient } from '../recipes/support/client.js'
@@ -161,6 +162,16 @@ describe('update', () => {
     other.fate = () => 'unanswered'
     await expect(world.run(other.json<number>().update('n', increment))).rejects.toThrow(UnknownOutcomeError)
     expect(await world.run(kv.getJson('n'))).toBe(1)
+  })
+
+  it('learns the outcome of such a write in a session', async () => {
+    const context = { clock: world.clock, random: () => 0.5, log: () => {}, signal: new AbortController().signal }
+    const limits = { pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000 }
+    const session = await world.run(openSession({ handle: other, context, newId: () => '1'.repeat(16), ...limits, send: other.propose.bind(other) }))
+    other.fate = what => what === 'txn' && other.sent.get('txn') === 1 ? 'unanswered' : 'done'
+    expect(await world.run(session.json<number>().update('n', increment))).toBe(1)
+    expect([other.sent.get('txn'), await world.run(kv.getJson('n'))]).toEqual([2, 1])
+    await world.run(session.close())
   })
 
   it('gives up after maxAttempts', async () => {
