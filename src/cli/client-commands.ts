@@ -131,15 +131,15 @@ function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
 function membersText (
   namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers, { faultTolerance, unreachable = [] }: Availability
 ): string {
-  const rows = members.map(({ peer, voter, incarnation, addresses }) => [
+  const rows = members.map(({ peer, name = '-', voter, incarnation, addresses }) => [
     peer.toString(), voter ? 'voter' : 'learner',
     unreachable.includes(peer.toString()) ? 'unreachable' : leader?.equals(peer) === true ? 'leader' : '',
-    incarnation, addresses.map(String).join(' ')
+    incarnation, name, addresses.map(String).join(' ')
   ])
   return [
     `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
       `may fail: ${toleranceText(faultTolerance)}`,
-    table([['PEER', 'ROLE', '', 'INCARNATION', 'ADDRESSES'], ...rows])
+    table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows])
   ].join('\n')
 }
 

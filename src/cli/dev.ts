@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '../service/node/create-node.js'
 import { serveHttp } from '../gateway/index.js'
 import { onClusterFailure } from './failure.js'
+import { commandLogger } from './logger.js'
 import { errorText } from './output.js'
 import type { HttpServer } from '../gateway/index.js'
 import type { Cluster, RaftNode } from '../service/api/api.js'
@@ -25,7 +26,8 @@ export async function runDev (parsed: Parsed, { signal: stop, output }: Context)
   try {
     const start = async (name: string): Promise<void> => {
       const bootstrap = nodes[0]?.addresses() ?? []
-      nodes.push(await createNode({ dataDir: join(directory, name), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap, signal }))
+      const [dataDir, listen] = [join(directory, name), ['/ip4/127.0.0.1/tcp/0']]
+      nodes.push(await createNode({ name: `node-${name}`, logger: commandLogger(), dataDir, listen, bootstrap, signal }))
     }
     await start('a')
     await Promise.all([start('b'), start('c')])

@@ -444,7 +444,7 @@ export class Group {
     const poisoned = error instanceof StorePoisonedError
     const failure = poisoned ? error : groupFailure(this.namespace, error)
     this.failure = failure
-    this.#host.log.error('%s failed: %s', this.namespace, error.stack ?? error.message)
+    this.#host.log('%s failed: %s', this.namespace, error.stack ?? error.message)
     this.snapshots.installs.fail(failure)
     if (!poisoned) {
       // The node and its links stay, so nothing else would tell the members of a quiet group. No other message leaves.

@@ -1,3 +1,4 @@
+import { mainAddress } from '../service/peers/describe-node.js'
 import type { GatewayNode } from './gateway-context.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
 import type { Client, Cluster, ClusterStats } from '../service/api/api.js'
@@ -6,6 +7,9 @@ import type { Clock } from '../async/clock.js'
 /** One member of a group, as it last described itself. */
 export interface MemberView {
   readonly peer: string
+  /** Name of the node. Absent if it is not known, like `address`. */
+  readonly name?: string | undefined
+  readonly address?: string | undefined
   readonly voter: boolean
   /** Whether it has answered within the last seconds. Absent while it is not known. */
   readonly answers?: boolean | undefined
@@ -94,10 +98,11 @@ export class MeshView {
     return {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, needsDecision,
       otherGroups: otherGroups.length,
-      members: cluster.members().map(({ peer, voter, self }) => {
-        const name = peer.toString()
-        const facts = self ? { answers: true, ...toFacts(own) } : this.#ask(namespace, name)
-        return { peer: name, voter, behind: behindLeader(leading, name), ...facts }
+      members: cluster.members().map(member => {
+        const { name, voter, self } = member
+        const peer = member.peer.toString()
+        const facts = self ? { answers: true, ...toFacts(own) } : this.#ask(namespace, peer)
+        return { peer, name, address: mainAddress(member), voter, behind: behindLeader(leading, peer), ...facts }
       })
     }
   }

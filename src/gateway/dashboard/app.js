@@ -1,7 +1,7 @@
 import { LoginNeeded, request } from './api.js'
 import { cron } from './cron.js'
 import { act, el, render } from './dom.js'
-import { plural } from './format.js'
+import { plural, setNames } from './format.js'
 import { keys } from './keys.js'
 import { overview, problemOf } from './overview.js'
 import { queues } from './queues.js'
@@ -77,6 +77,7 @@ function drawHeader () {
 
 function onMesh (mesh) {
   app.mesh = mesh
+  setNames(mesh.namespaces.flatMap(({ members }) => members))
   app.peers = [...new Set(mesh.namespaces.flatMap(({ members }) => members.map(({ peer }) => peer)))].sort()
   app.events = [...app.events, ...mesh.events].slice(-MAX_EVENTS)
   for (const { namespace, commitIndex } of mesh.namespaces) {

@@ -2,8 +2,27 @@
 
 const COLOURS = 8
 
+/** The labels of the nodes that have a name, by peer id. */
+let labels = new Map()
+
+/** Takes the names of the members of all namespaces. Nodes on one host have the same name by default, so those get the end of their id. */
+export function setNames (members) {
+  const names = new Map(members.filter(({ name }) => name !== undefined).map(({ peer, name }) => [peer, name]))
+  const isShared = name => [...names.values()].filter(other => other === name).length > 1
+  labels = new Map([...names].map(([peer, name]) => [peer, isShared(name) ? `${name} ${endOf(peer)}` : name]))
+}
+
 /** Peer ids all begin alike, so their ends tell them apart. */
-export const shortPeer = peer => peer === undefined ? '–' : peer.slice(-6)
+const endOf = peer => peer.slice(-6)
+
+/** Returns the name of a node, or the end of its peer id. */
+export const shortPeer = peer => peer === undefined ? '–' : labels.get(peer) ?? endOf(peer)
+
+/** Returns the label of a node in at most `most` characters. It keeps the end, where names such as `orders-web-2` differ. */
+export function fittedPeer (peer, most) {
+  const label = shortPeer(peer)
+  return label.length <= most ? label : label.endsWith(endOf(peer)) ? endOf(peer) : `…${label.slice(1 - most)}`
+}
 
 /** All namespaces begin with `/raft/`, so pictures leave it out. */
 export const shortNamespace = namespace => namespace.replace(/^\/raft\//, '')

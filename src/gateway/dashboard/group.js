@@ -47,7 +47,7 @@ function drawActions (app, { peer, voter, answers }) {
 export function drawMembers (app) {
   const { group, peers, mayChange, isAdmin } = app
   const hasActions = mayChange && isAdmin
-  const headings = ['Node', 'Role', 'Entries', 'Log on disk', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])]
+  const headings = ['Node', 'Address', 'Role', 'Entries', 'Log on disk', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])]
   return el('section', { class: 'card' },
     el('h2', null, 'Members', el('span', { class: 'note' }, group.namespace)),
     el('div', { class: 'scroll' }, el('table', null,
@@ -56,6 +56,7 @@ export function drawMembers (app) {
         const role = roleOf(member, group.leader)
         return el('tr', { 'data-key': member.peer },
           el('td', { title: member.peer }, el('i', { class: `dot ${colourOf(member.peer, peers)}` }), shortPeer(member.peer)),
+          el('td', { class: 'note' }, member.address ?? '–'),
           el('td', null, el('span', { class: `pill ${role === 'leader' ? 'lead' : role === 'no answer' ? 'bad' : ''}` }, role)),
           el('td', { class: 'lag' }, drawLag(member)),
           el('td', null, bytes(member.logBytes)),

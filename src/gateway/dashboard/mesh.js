@@ -1,5 +1,5 @@
 import { svg } from './dom.js'
-import { colourOf, shortPeer } from './format.js'
+import { colourOf, fittedPeer, shortPeer } from './format.js'
 
 const RADIUS = 37
 /** A phone gets a smaller picture, so that its text stays readable. `x`: half of the width that the nodes use. */
@@ -21,6 +21,8 @@ function positions (peers, { width, height, x }) {
 }
 
 const MAX_LEADS = 22
+/** Number of characters that fit into the circle of a node. */
+const MAX_NAME = 8
 
 /** Names what a node leads, as far as there is room. `namespaces`: without `/raft/`. */
 function leadsText (namespaces) {
@@ -63,10 +65,10 @@ function drawNode ({ peer, at: { x, y, isUpper }, member, isLeader, peers, leads
   const [first, second] = isUpper ? [-RADIUS - 32, -RADIUS - 15] : [RADIUS + 24, RADIUS + 41]
   const label = { outside: 'not a member', down: 'no answer', leader: 'leader', follower: 'follower', learner: 'learner' }[state]
   return svg('g', { class: `node ${state} ${colourOf(peer, peers)}`, transform: `translate(${x} ${y})` },
-    svg('title', null, `${peer}: ${label}${leads.length === 0 ? '' : `, leads ${leads.join(', ')}`}`),
+    svg('title', null, `${shortPeer(peer)} (${peer}): ${label}${leads.length === 0 ? '' : `, leads ${leads.join(', ')}`}`),
     isLeader && svg('circle', { r: RADIUS + 8, class: 'halo' }),
     svg('circle', { r: RADIUS, class: 'disc' }),
-    svg('text', { y: 5, class: 'name' }, shortPeer(peer)),
+    svg('text', { y: 5, class: 'name' }, fittedPeer(peer, MAX_NAME)),
     svg('text', { y: isUpper && leads.length === 0 ? second : first, class: 'role' }, label),
     leads.length > 0 && svg('text', { y: second, class: 'leads' }, `leads ${leadsText(leads)}`))
 }

@@ -9,6 +9,7 @@ const force = z.boolean().default(false).describe('Accept that no voter may fail
 
 const member = z.object({
   peer: z.string(),
+  name: z.string().optional().describe('Name of the node, for people. Absent if it is not known'),
   incarnation: z.string(),
   voter: z.boolean(),
   leader: z.boolean(),
@@ -29,8 +30,9 @@ export const memberEndpoints: readonly Endpoint[] = [
       return {
         clusterId,
         term,
-        members: members.map(({ peer, incarnation, voter, addresses }) => {
-          return { peer: peer.toString(), incarnation, voter, leader: leader?.equals(peer) === true, addresses: addresses.map(String) }
+        members: members.map(({ peer, name, incarnation, voter, addresses }) => {
+          const isLeader = leader?.equals(peer) === true
+          return { peer: peer.toString(), name, incarnation, voter, leader: isLeader, addresses: addresses.map(String) }
         })
       }
     }

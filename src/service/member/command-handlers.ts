@@ -205,11 +205,15 @@ const barrier: Handler<unknown> = async (host, _body, options, { by }) => {
   return { index: await host.operations.latest(options) }
 }
 
-/** A peer without the right to read gets only the leader and itself, because a member that was removed must be able to find that out. */
-const members: Handler<unknown> = async ({ member, membership }, _body, options, { by }) => {
+/**
+ * A peer without the right to read gets only the leader and itself, without names, because a member that was removed must be able to find
+ * that out.
+ */
+const members: Handler<NonNullable<Request['members']>> = async ({ member, membership, node }, { name }, options, { by, peer: from }) => {
   const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
+  if (name !== undefined && membership.access.isMember(from)) node.names?.heard(from, name)
+  if (membership.access.mayRead(by)) return { memberList: memberList(membership, group, node.names) }
   const list = memberList(membership, group)
-  if (membership.access.mayRead(by)) return { memberList: list }
   return { memberList: { ...list, members: list.members.filter(({ peer }) => peer === by || peer === list.leader) } }
 }
 

@@ -10,6 +10,7 @@ import type { OtherGroupsPorts } from './other-groups.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { BookedMembers } from '../peers/address-book.js'
 import type { NodeContext } from '../peers/node-context.js'
+import type { NameSource } from '../peers/node-names.js'
 import type { Presence } from '../peers/peer-exchange.js'
 import type { RequestAction } from '../protocol/leader-call.js'
 import type { GroupHandle } from '../../engine/index.js'
@@ -32,7 +33,7 @@ export interface NamespacePeersInit {
 }
 
 /** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `service/peers/`. */
-export class NamespacePeers implements Presence, OtherGroupsPorts {
+export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly candidates: Candidates
   readonly otherGroups: OtherGroups
   readonly #booked: BookedMembers | undefined
@@ -64,6 +65,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts {
     this.#stopWatching?.()
     this.otherGroups.close()
     this.init.node.exchange.leave(this)
+    this.init.node.names?.leave(this)
     this.#place?.close()
     this.#booked?.leave()
   }
@@ -113,7 +115,15 @@ export class NamespacePeers implements Presence, OtherGroupsPorts {
   groupChanged (): void { this.init.node.exchange.changed(this) }
 
   /** The group has these members now. Their addresses are kept on disk. */
-  setMembers (group: GroupHandle): void { this.#booked?.set(memberPeers(group)) }
+  setMembers (group: GroupHandle): void {
+    this.#booked?.set(memberPeers(group))
+    this.init.node.names?.want(this)
+  }
+
+  /** See {@link NameSource}. */
+  async exchangeNames (peer: string, name: string, signal: AbortSignal): ReturnType<NameSource['exchangeNames']> {
+    return part((await this.request(peer, { members: { name } }, signal)).memberList, 'a list of members', peerIdOf(peer)).members
+  }
 
   addressesOf (peer: string): Multiaddr[] {
     const { self, components, addressBook } = this.init.node

@@ -57,11 +57,10 @@ export class Repair {
 
   /** Waits until the group can do without the damaged data, and sets that aside. The storage then opens as that of a new member. */
   async run (): Promise<void> {
-    const { member, node, log } = this.init
+    const { member, node } = this.init
     const stopped = `${this.damage.message}. This member has stopped, and repairs itself once the other voters have a majority without it`
     member.damage = stopped
-    log.error('%s', stopped)
-    node.warn?.(stopped)
+    node.warn?.(stopped, 'repair')
     this.#report(stopped)
     const rejoin = await this.#whenDispensable(why => {
       const detail = `${stopped} (${why}). Start them, or, if they are lost for good, run "raftmesh recover" on a node that is not damaged`

@@ -5,12 +5,13 @@ import { messageOf } from '../../errors.js'
 import { logInfo } from '../../log.js'
 import { peerIdOf } from '../../wire/index.js'
 import { printableName } from '../api/node-name.js'
-import { isLoopback } from './addresses.js'
+import { describeNode } from './describe-node.js'
 import type { AddressBook } from './address-book.js'
 import type { Clock } from '../../async/clock.js'
 import type { DebugLog } from '../../log.js'
 import type { Libp2pEvents, PeerId } from '@libp2p/interface'
 import type { AddressManager, ConnectionManager } from '@libp2p/interface-internal'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import type { TypedEventTarget } from 'main-event'
 
 /** Maximum number of peers whose names are kept. Beyond it, the oldest is forgotten. */
@@ -39,6 +40,8 @@ export interface NodeNamesInit {
   readonly addressBook: Pick<AddressBook, 'addressesOf'> | undefined
   readonly clock: Clock
   readonly log: DebugLog
+  /** Called when a member's name is new, or has changed. */
+  readonly onName?: (named: { peer: PeerId, name: string, addresses: Multiaddr[] }) => void
 }
 
 /** `isOwn`: the peer itself has answered. Otherwise another member has passed the name on. */
@@ -69,12 +72,7 @@ export class NodeNames {
 
   /** Returns a peer for the log: its name, address and id, or only its id. */
   readonly describe = (peer: string): string => {
-    const name = this.nameOf(peer)
-    if (name === undefined) return peer
-    const { components, addressBook } = this.init
-    const addresses = this.#isSelf(peer) ? components.addressManager.getAddresses() : addressBook?.addressesOf(peer) ?? []
-    const address = addresses.find(address => !isLoopback(address)) ?? addresses.at(0)
-    return `${name} (${address === undefined ? '' : `${address.toString().replace(`/p2p/${peer}`, '')}/p2p/`}${peer})`
+    return describeNode({ peer, name: this.nameOf(peer), addresses: this.#addressesOf(peer) })
   }
 
   /** Call this when the members of a namespace may have changed. */
@@ -96,9 +94,12 @@ export class NodeNames {
   }
 
   #note (peer: string, known: Known): void {
-    const isNews = known.name !== undefined && known.name !== this.#known.get(peer)?.name
+    const { name } = known
+    const before = this.#known.get(peer)?.name
     keep(this.#known, peer, known)
-    if (isNews) logInfo(this.init.log, '%s is a member', peer)
+    if (name === undefined || name === before) return
+    logInfo(this.init.log, '%s is a member', peer)
+    this.init.onName?.({ peer: peerIdOf(peer), name, addresses: this.#addressesOf(peer) })
   }
 
   #start (peer: string): void {
@@ -137,6 +138,11 @@ export class NodeNames {
       if (name !== undefined && members.has(peer) && !this.#known.has(peer)) this.#note(peer, { name: printableName(name), isOwn: false })
     }
     return true
+  }
+
+  #addressesOf (peer: string): Multiaddr[] {
+    const { components, addressBook } = this.init
+    return this.#isSelf(peer) ? components.addressManager.getAddresses() : addressBook?.addressesOf(peer) ?? []
   }
 
   #isSelf (peer: string): boolean { return peer === this.init.components.peerId.toString() }

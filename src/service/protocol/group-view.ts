@@ -54,7 +54,7 @@ interface MemberSource {
 }
 
 /** Returns the members as this node knows them, for a response to a peer. */
-export function memberList (host: MemberSource, group: GroupHandle): MemberList {
+export function memberList (host: MemberSource, group: GroupHandle, names?: Names): MemberList {
   const { configurationIndex, configurationPending, term, leader } = group.status()
   return {
     clusterId: group.clusterId,
@@ -63,8 +63,8 @@ export function memberList (host: MemberSource, group: GroupHandle): MemberList 
     term,
     provisional: host.provisional,
     ...(leader === undefined ? {} : { leader: peerPart(leader) }),
-    members: viewMembers(group, host.addressesOf).map(({ peer, incarnation, voter, addresses }) => {
-      return { peer: peer.toString(), incarnation, voter, addresses: addresses.map(String) }
+    members: viewMembers(group, host.addressesOf, names).map(({ peer, name, incarnation, voter, addresses }) => {
+      return { peer: peer.toString(), ...(name === undefined ? {} : { name }), incarnation, voter, addresses: addresses.map(String) }
     })
   }
 }
