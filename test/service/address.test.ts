@@ -1,0 +1,42 @@
+import { multiaddr } from '@multiformats/multiaddr'
+import { describe, expect, it } from 'vitest'
+import { checkAddress } from '../../src/service/api/address.js'
+import { resolveClientOptions } from '../../src/service/api/options.js'
+import { parseBootstrap } from '../../src/service/node/bootstrap-dialer.js'
+
+const PEER = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
+
+describe('checkAddress', () => {
+  it.each([
+    ['node1:4001', '/dns/node1/tcp/4001'],
+    ['raft-0.raft.default.svc.:4001', '/dns/raft-0.raft.default.svc./tcp/4001'],
+    ['app_node_1:4001', '/dns/app_node_1/tcp/4001'],
+    ['10.0.0.7:4001', '/ip4/10.0.0.7/tcp/4001'],
+    [' 0.0.0.0:0\r', '/ip4/0.0.0.0/tcp/0'],
+    ['[::1]:4001', '/ip6/::1/tcp/4001'],
+    ['[fe80::1%eth0]:4001', '/ip6zone/eth0/ip6/fe80::1/tcp/4001'],
+    [`node1:4001/p2p/${PEER}`, `/dns/node1/tcp/4001/p2p/${PEER}`],
+    ['/dns4/node1/tcp/4001/ws', '/dns4/node1/tcp/4001/ws'],
+    [multiaddr('/ip4/10.0.0.7/tcp/1'), '/ip4/10.0.0.7/tcp/1']
+  ])('reads %j', (given, expected) => { expect(checkAddress(given, 'listen').toString()).toBe(expected) })
+
+  it.each([
+    ['', 'it is empty'], ['node1', 'does not end with a port'], ['node1:0x10', 'does not end with a port'], ['node1:65536', 'highest port'],
+    [':4001', 'no host'], ['::1:4001', 'square brackets'], ['http://node1:4001', 'a URL'], ['a:1,b:2', 'a list'],
+    ['10.0.0.256:1', 'neither'], ['10.0.7:1', 'neither'], ['010.0.0.7:1', 'neither'], ['my node:1', 'neither'],
+    ['node1:1/p2p/bob', 'not a multiaddr'], [4001, 'not a multiaddr'], [undefined, 'not a multiaddr']
+  ])('refuses %j and names the cause', (given, cause) => { expect(() => checkAddress(given, 'listen')).toThrow(cause) })
+})
+
+describe('lists of addresses', () => {
+  it('have no bootstrap address for a trailing comma or an empty variable', () => {
+    const parse = (text: string): string[] => parseBootstrap(text.split(','), error => { throw error }).map(String)
+    expect(parse('127.0.0.1:4001, node2:4001,')).toEqual(['/ip4/127.0.0.1/tcp/4001', '/dns/node2/tcp/4001'])
+    expect(parse('')).toEqual([])
+  })
+
+  it('name the peers of a client as text', () => {
+    expect(resolveClientOptions({ peers: [`node1:4001/p2p/${PEER}`, PEER] }).peers.map(String)).toEqual([`/dns/node1/tcp/4001/p2p/${PEER}`, PEER])
+    expect(() => resolveClientOptions({ peers: ['node1:4001'] })).toThrow('node1:4001 in peers names no peer id')
+  })
+})
