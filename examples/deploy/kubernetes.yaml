@@ -1,5 +1,6 @@
 # Three nodes with a disk each. Before: raftmesh keygen --out orders.key
 #                                      kubectl create secret generic orders-key --from-file=orders.key
+# Build the image from the Containerfile, push it to your registry, and put that registry before both image names below.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,6 +12,7 @@ spec:
   selector: { app: raftmesh }
   ports: [{ name: raft, port: 4001 }]
 ---
+# Limits evictions, such as those of kubectl drain. It does not apply to updates or to kubectl delete.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -26,8 +28,10 @@ metadata:
 spec:
   serviceName: raftmesh
   replicas: 3
-  # None of the first nodes can be ready alone. An update still replaces one pod at a time, and waits until it is ready.
+  # No pod can be ready alone, so all must start together: the first time, and after all of them were down.
   podManagementPolicy: Parallel
+  # With Parallel, a RollingUpdate can delete a pod while another one is down. Replace the pods with the script in docs/operations.md.
+  updateStrategy: { type: OnDelete }
   selector: { matchLabels: { app: raftmesh } }
   template:
     metadata: { labels: { app: raftmesh } }
@@ -37,19 +41,19 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
-        # Otherwise each start would open the data directory to the group, and the node refuses to use such a directory.
+        # Otherwise each mount would open all files to the group, until the node has started.
         fsGroupChangePolicy: OnRootMismatch
       initContainers:
         # Kubernetes lets the group read secrets. The node accepts only a key that nobody else can read.
         - name: key
-          image: raftmesh
+          image: raftmesh:0.1.0
           command: ["install", "-m", "600", "/secret/orders.key", "/run/raftmesh/orders.key"]
           volumeMounts:
             - { name: secret, mountPath: /secret }
             - { name: key, mountPath: /run/raftmesh }
       containers:
         - name: raftmesh
-          image: raftmesh
+          image: raftmesh:0.1.0
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: RAFTMESH_NAMESPACE, value: /raft/orders }
@@ -59,8 +63,8 @@ spec:
             - { name: RAFTMESH_EXPECT, value: "3" }
             - { name: RAFTMESH_KEY_FILE, value: /run/raftmesh/orders.key }
           ports: [{ name: raft, containerPort: 4001 }]
-          # An update waits until the group can lose a pod again. So if one pod is missing, none is ready. A Service for your own programs needs
-          # publishNotReadyAddresses, too, or it would then have no pods.
+          # Evictions and the update script wait until the group can lose a pod again. So if one pod is missing, none is ready. A Service
+          # for your own programs needs publishNotReadyAddresses, too, or it would then have no pods.
           readinessProbe:
             exec: { command: ["raftmesh", "ready", "/raft/orders", "--timeout", "5000"] }
             periodSeconds: 10

@@ -77,7 +77,8 @@ const handlers: Readonly<Record<ClientCommand, Handler>> = {
   role: setRole,
 
   backup: async (client, parsed, context) => await (await import('./backup.js')).takeBackup(client, parsed, context),
-  import: async (client, parsed, context) => await (await import('./backup.js')).importData(client, parsed, context),
+  import: async (client, parsed, context) => await (await import('./import.js')).importData(client, parsed, context),
+  export: async (client, parsed, context) => await (await import('./export.js')).exportData(client, parsed, context),
 
   lock: async (client, parsed, context) => await (await import('./lock.js')).runLock(client, parsed, context),
 

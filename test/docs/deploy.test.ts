@@ -29,6 +29,21 @@ describe('the files for deployments', () => {
     for (const parsed of found) parsed.number('timeout')
   })
 
+  it('tag the image with the version of the package', async () => {
+    const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
+    for (const name of await readdir(`${root}examples/deploy`)) {
+      const images = [...(await readFile(`${root}examples/deploy/${name}`, 'utf8')).matchAll(/(?:image:| -t) (\S+)/g)].map(([, image]) => image)
+      expect(new Set(images), name).toEqual(new Set([`raftmesh:${version}`]))
+    }
+  })
+
+  it('let Kubernetes start all pods together, and replace none by itself', async () => {
+    const manifest = await readFile(`${root}examples/deploy/kubernetes.yaml`, 'utf8')
+    expect(manifest).toMatch(/^ {2}podManagementPolicy: Parallel$/m)
+    expect(manifest).toMatch(/^ {2}publishNotReadyAddresses: true$/m)
+    expect(manifest).toMatch(/^ {2}updateStrategy: \{ type: OnDelete \}$/m)
+  })
+
   it('have settings that a node accepts', async () => {
     const page = await readFile(`${root}docs/operations.md`, 'utf8')
     const lines = /^```ini\n(RAFTMESH_[^]*?)^```$/m.exec(page)?.[1]?.trim().split('\n') ?? []
