@@ -160,8 +160,8 @@ class EntryParser {
 
 /** Recognizes the array that Consul writes. It refuses other entries from an export, because a script may have decoded them. */
 function formatOf ({ line, fields }: ParsedObject, isInArray: boolean): EntryFormat {
-  const isConsul = /^\d+$/.test(fields.get('flags') ?? '')
-  if (isConsul && isInArray) return 'consul'
+  if (isInArray && /^\d+$/.test(fields.get('flags') ?? '')) return 'consul'
+  const isConsul = fields.has('flags')
   if (!isConsul && !fields.has('create_revision') && !fields.has('mod_revision')) return 'plain'
   const [tool, format] = isConsul ? ['Consul', 'consul'] : ['etcd', 'etcd']
   throw new InvalidArgumentError(`Line ${line} looks like an entry of ${tool}, whose values are base64: ` +

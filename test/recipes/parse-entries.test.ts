@@ -98,6 +98,10 @@ it.each([['consul', consul], ['etcd', kvs]] as const)('needs the format for line
   await expectEntries(linesOf(entries), pairs, { format })
 })
 
+it('needs the format for an export of Consul that a script has changed, even if the flags are ignored', async () => {
+  await expectRefusal(JSON.stringify(consul.map(entry => ({ ...entry, flags: '0' }))), '--format consul', { ignoreFields: ['flags'] })
+})
+
 it('refuses bytes that are no text, unless their encoding is named', async () => {
   const file = Buffer.from('{"key":"a","value":"1"}\n{"key":"b","value":"5 \x80 f\xfcr"}\n', 'latin1')
   await expectRefusal(file, /Line 2 is not UTF-8.*--encoding/)
