@@ -56,7 +56,7 @@ describe('limits.connections', () => {
     // This member does not listen, so the server cannot dial it.
     const memberOptions = { dataDir: join(directory, 'b'), listen: [], bootstrap: server.addresses() }
     const member = await start(memberOptions)
-    const options = { bootstrap: { mode: 'founders', founders: [server.peerId, member.peerId] } } as const
+    const options = { bootstrap: { mode: 'founders' as const, founders: [server.peerId, member.peerId] } }
     const [cluster] = await Promise.all([server.join(NS, options), member.join(NS, options)])
     await cluster.set('before', '1')
     await member.stop()

@@ -62,8 +62,8 @@ describe('the option logger', () => {
     const cluster = await member('a', { name: 'web-1', logger: own }, alone)
     await own.has(/^info raftmesh web-1: \/raft\/logged: the leader is web-1 \(\/ip4\/127.0.0.1\/tcp\/\d+\/p2p\/12D3\w+\), in term \d+$/m)
 
-    await cluster.cron.add('report', { every: 1_000 })
-    await using _subscription = await cluster.cron.subscribe('report', fail)
+    await cluster.cron.add({ name: 'report', schedule: '* * * * * *', delivery: 'at-most-once' })
+    await using _subscription = await cluster.cron.run('report', fail)
     const client = (await start({ name: 'worker', logger: remote })).client(NS)
     await client.queue('mail').push('x')
     const stop = new AbortController()
@@ -117,7 +117,7 @@ describe('without a logger', () => {
 
   it('a failed group is a warning with its cause', async () => {
     const warnings = recordWarnings()
-    const machine = { apply: fail, snapshot: () => new Uint8Array(0), restore: () => {} }
+    const machine = { apply: fail, snapshot: fail, restore: fail }
     const cluster = await member('a', {}, { ...alone, machine })
     await expect(cluster.apply(Uint8Array.of(1))).rejects.toThrow()
     await expect.poll(() => warnings('RAFTMESH_GROUP_FAILED'), wait).toEqual([expect.stringMatching(/\/raft\/logged.*out of paper/s)])

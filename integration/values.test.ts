@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { serveHttp } from '../src/gateway/index.js'
-import { createNode, inspectNode } from '../src/index.js'
+import { createNode } from '../src/index.js'
+import { inspectNode } from '../src/offline/inspect.js'
 import { HttpCaller } from './http-caller.js'
 import type { HttpServer } from '../src/gateway/index.js'
 import type { Cluster, RaftNode } from '../src/index.js'
@@ -91,7 +92,7 @@ describe('a running node', () => {
 
   it('listens on localhost:port, and announces host:port', async () => {
     await using local = await createNode({ listen: ['localhost:0'] })
-    expect(local.addresses().map(String)).toEqual([expect.stringMatching(/^\/ip[46]\/(127\.0\.0\.1|::1)\/tcp\/[1-9]/)])
+    expect((await node.libp2p.dial(local.addresses())).remotePeer.toString()).toBe(local.peerId.toString())
     await using announcing = await createNode({ listen: ['127.0.0.1:0'], announce: ['[::1]:4001'] })
     expect(announcing.addresses().map(String)).toEqual([`/ip6/::1/tcp/4001/p2p/${announcing.peerId.toString()}`])
   })

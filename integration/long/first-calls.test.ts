@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNode, ExactlyOnce, MembershipError, NoLeaderError, openCommandSession, UnavailableError } from '../../src/index.js'
+import { createNode, ExactlyOnce, MembershipError, NoLeaderError, NotAuthorizedError, openCommandSession, UnavailableError } from '../../src/index.js'
 import { LocalNodes } from '../local-nodes.js'
 import type { Client, Cluster, JoinOptions, RaftNode, StateMachine } from '../../src/index.js'
 
@@ -90,7 +90,7 @@ const calls: Record<string, Call> = {
     let onRun = (): void => {}
     const ran = new Promise<void>(resolve => { onRun = resolve })
     const [subscription] = await Promise.all([
-      handle.cron.run(name, () => { onRun() }, { ttl }), handle.cron.add({ name, schedule: '* * * * * *' })
+      handle.cron.run(name, () => { onRun() }, { ttl }), handle.cron.add({ name, schedule: '* * * * * *', delivery: 'at-least-once' })
     ])
     await ran
     await subscription.close()
@@ -118,6 +118,8 @@ const calls: Record<string, Call> = {
 
 /** Calls that would disturb others, or need another state machine. Each has a group of its own. */
 const APART = ['command session', 'verify', 'authorize', 'setRole', 'promote', 'removeServer', 'transferLeadership']
+/** A client has the role `write`. The group refuses these calls, which it can do only once it has formed. */
+const FOR_ADMINS = ['backup', 'verify', 'authorize', 'setRole', 'promote', 'removeServer', 'transferLeadership']
 const rows = Object.keys(calls).flatMap(call => ['member', 'client'].map(side => {
   const name = `${call.replaceAll(' ', '-')}-${side}`
   return { call, side, name, namespace: `/raft/${APART.includes(call) ? name : 'shared'}` }
@@ -160,7 +162,9 @@ describe('while a founder is late', { timeout: 60_000 }, () => {
     await joinAll(late)
   })
 
-  it.each(rows)('$call works as the first call of a $side', async ({ name }) => { expect(await outcomes.get(name)).toBeUndefined() })
+  it.each(rows)('$call is answered as the first call of a $side', async ({ call, side, name }) => {
+    expect(await outcomes.get(name)).toEqual(side === 'client' && FOR_ADMINS.includes(call) ? expect.any(NotAuthorizedError) : undefined)
+  })
 
   it('joinVoter works as the first call of a member', async () => { expect(await joinedVoter).toBeUndefined() })
 

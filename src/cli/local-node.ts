@@ -8,6 +8,7 @@ import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '.
 import { resolveClientOptions } from '../service/api/options.js'
 import { Client } from '../service/client/client.js'
 import { controlPath } from '../service/node/control-address.js'
+import { storeDirectory } from '../storage/store-directory.js'
 import { SocketStream } from '../wire/index.js'
 import { requestConnection } from '../service/client/request-connection.js'
 import { NotRunningError } from './reach.js'
@@ -112,7 +113,7 @@ async function openSocket (dataDir: string, { signal }: AbortOptions): Promise<{
   limit.signal.throwIfAborted()
   let socket: Socket | undefined
   try {
-    await using control = await controlPath(dataDir)
+    await using control = await controlPath(storeDirectory(dataDir))
     socket = connect(control.path)
     return { socket, greeting: await readGreeting(socket, limit.signal) }
   } catch (error) {

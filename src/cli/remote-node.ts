@@ -6,6 +6,7 @@ import { createNode } from '../service/node/create-node.js'
 import { namedPeer, peerOfAddress } from '../service/peers/addresses.js'
 import { nameResolver } from '../service/peers/dns-names.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
+import { commandLogger } from './logger.js'
 import { notHosted } from './local-node.js'
 import { requestConnection } from '../service/client/request-connection.js'
 import { readToken } from './token.js'
@@ -38,7 +39,7 @@ export class RemoteNode implements ReachedNode {
     const addresses = parsed.list('peer').map(address => checkAddress(address, '--peer'))
     const operatorToken = await readToken(parsed)
     // Without a data directory and listening addresses, this node leaves no traces.
-    const node = await createNode({ signal })
+    const node = await createNode({ signal, logger: commandLogger() })
     try {
       const limit = AbortSignal.any([signal, AbortSignal.timeout(parsed.number('timeout') ?? CONNECT_MS)])
       return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken)

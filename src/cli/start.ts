@@ -1,10 +1,12 @@
 import { KEEP_FAILED, resolveJoinOptions } from '../service/api/options.js'
 import { isLoopback } from '../service/peers/addresses.js'
+import { describeNode, mainAddress } from '../service/peers/describe-node.js'
 import { splitWarning } from '../service/member/split-warning.js'
 import { checkNamespace } from '../service/api/validate.js'
 import { UsageError } from './args.js'
 import { onClusterFailure, whenNodeFails } from './failure.js'
 import { httpServerOptions } from './http.js'
+import { commandLogger } from './logger.js'
 import { keyRing } from './keys.js'
 import { dataDirOf } from './data-dir.js'
 import { errorText, toJson } from './output.js'
@@ -38,6 +40,7 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   checkListen(bootstrap, listen)
   const { createNode } = await import('../service/node/create-node.js')
   await using node = await createNode({
+    logger: commandLogger(),
     dataDir,
     name: parsed.text('name'),
     bootstrap,
@@ -54,6 +57,10 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   // Before the namespaces are joined, so that /ready can tell that they are not.
   await using web = http === undefined ? undefined : await (await import('../gateway/index.js')).serveHttp(node, http)
   if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
+  node.addEventListener('name', ({ detail }) => {
+    tell('name', { peer: detail.peer.toString(), name: detail.name, addresses: detail.addresses.map(String) },
+      () => [`member ${describeNode(detail)}`])
+  })
   node.addEventListener('bootstrap', ({ detail: { address, connected, failures, error } }) => {
     if (connected || failures === 1) {
       tell('bootstrap', { address, connected, error: error?.message },
@@ -151,12 +158,14 @@ function report (cluster: Cluster, tell: Tell): void {
     tell('state', { namespace, state, previous }, () => [`${namespace}: ${previous} → ${state}`])
   })
   cluster.addEventListener('leader', ({ detail: { leader, term } }) => {
-    tell('leader', { namespace, leader: leader?.toString() ?? null, term },
-      () => [`${namespace}: ${leader === undefined ? 'no leader' : `leader ${leader.toString()}`}, term ${term}`])
+    const member = cluster.members().find(({ peer }) => peer.equals(leader))
+    const named = member?.name === undefined ? '' : `: ${member.name} at ${mainAddress(member) ?? 'an unknown address'}`
+    tell('leader', { namespace, leader: leader?.toString() ?? null, name: member?.name, term },
+      () => [`${namespace}: ${leader === undefined ? 'no leader' : `leader ${leader.toString()}`}, term ${term}${named}`])
   })
   cluster.addEventListener('members', ({ detail: { members } }) => {
-    tell('members', { namespace, members: members.map(m => ({ peer: m.peer.toString(), voter: m.voter })) },
-      () => [`${namespace}: members ${members.map(m => `${m.peer.toString()}${m.voter ? '' : ' (learner)'}`).join(', ')}`])
+    tell('members', { namespace, members: members.map(m => ({ peer: m.peer.toString(), name: m.name, voter: m.voter })) },
+      () => [`${namespace}: members ${members.map(m => `${describeNode(m)}${m.voter ? '' : ' (learner)'}`).join(', ')}`])
   })
   cluster.addEventListener('split', ({ detail: { clusterId, otherGroups } }) => {
     tell('split', { namespace, clusterId, otherGroups }, () => [otherGroups.length > 0

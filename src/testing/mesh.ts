@@ -21,8 +21,14 @@ import type { ResolvedMeshOptions } from './options.js'
 import type { TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestWaitOptions } from './types.js'
 import type { Check, WaitLimits } from './wait.js'
 import type { PrivateKey } from '@libp2p/interface'
+import type { Libp2pOptions } from 'libp2p'
 
 const WAIT_MS = 10_000
+/**
+ * The mesh connects all nodes itself, so it needs no DHT, which would take a quarter of the time of a start. The DHT and the monitor also
+ * repeat their work on global timers, thousands of times if a test advances fake timers by a day.
+ */
+const LIBP2P: Libp2pOptions = { services: { dht: () => ({}) }, connectionMonitor: { enabled: false } }
 
 /** A namespace that all nodes have joined. */
 interface Joined {
@@ -83,7 +89,7 @@ class Mesh implements TestMesh {
         balanceLeaders: node.balanceLeaders ?? false,
         dataDir: join(directory, String(index)),
         privateKey,
-        libp2p: { connectionGater: network.gaterOf(peerId), connectionMonitor: { enabled: false } }
+        libp2p: { ...LIBP2P, connectionGater: network.gaterOf(peerId) }
       }
       const joins = (): Array<[string, JoinOptions]> => [...this.#joined].map(([name, { options, founders }]) => {
         return [name, withDefaults(joinOptionsOf(options, index), founders)]
@@ -128,7 +134,7 @@ class Mesh implements TestMesh {
     const { namespace = this.namespace, ...own } = options
     await checkTimersRun()
     const { encryptionKey } = this.#find(namespace)
-    const starting = createNode({ libp2p: { connectionMonitor: { enabled: false } } })
+    const starting = createNode({ libp2p: LIBP2P })
     this.#clientNodes.push(starting)
     const node = await starting
     await this.#network.add(node)

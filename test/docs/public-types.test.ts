@@ -1,6 +1,6 @@
 import ts from 'typescript'
 import { describe, expect, it } from 'vitest'
-import { program, root } from './program.js'
+import { checkedEntries, program, root } from './program.js'
 
 /** Internal types that users only pass on, and never need to name: the parts of a node's store, and the context of recipes. */
 const opaque = new Set(['JournaledStore', 'OrderedDatastore', 'RecipeContext'])
@@ -11,10 +11,12 @@ const target = (symbol: ts.Symbol): ts.Symbol => (symbol.flags & ts.SymbolFlags.
 const isOurs = (symbol: ts.Symbol): boolean => symbol.declarations?.some(declaration => declaration.getSourceFile().fileName.startsWith(`${root}src/`)) === true
 
 function exportedSymbols (): Set<ts.Symbol> {
-  const index = whole.getSourceFile(`${root}src/index.ts`)
-  const module = index === undefined ? undefined : checker.getSymbolAtLocation(index)
-  if (module === undefined) throw new Error('src/index.ts exports nothing')
-  return new Set(checker.getExportsOfModule(module).map(target))
+  return new Set(checkedEntries.flatMap(path => {
+    const index = whole.getSourceFile(path)
+    const module = index === undefined ? undefined : checker.getSymbolAtLocation(index)
+    if (module === undefined) throw new Error(`${path} exports nothing`)
+    return checker.getExportsOfModule(module).map(target)
+  }))
 }
 
 /** Calls `visit` for each node of the declarations that a user of the package can see. */
@@ -35,7 +37,7 @@ function referredTo (node: ts.Node): ts.Symbol | undefined {
   return symbol === undefined ? undefined : target(symbol)
 }
 
-/** Returns the types that the exported declarations mention but `src/index.ts` does not export, so that users could not name them. */
+/** Returns the types that the exported declarations mention but no entry point exports, so that users could not name them. */
 function hiddenTypes (): string[] {
   const exported = exportedSymbols()
   const found = new Set<string>()

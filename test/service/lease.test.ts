@@ -12,7 +12,7 @@ class Leases {
   readonly sent: number[] = []
   readonly revoked: number[] = []
   readonly logged: string[] = []
-  grant: LeaseOperations['grant'] = async options => ({ id: 7, ttl: options?.ttl ?? 0 })
+  grant: LeaseOperations['grant'] = async options => ({ id: 7, ttl: Number(options?.ttl ?? 0) })
   answer: (signal: AbortSignal | undefined) => Promise<void> = async () => {}
   revoke: (id: number) => Promise<void> = async () => {}
 

@@ -166,6 +166,8 @@ export interface RaftEvents {
    * Stop the node and end the process, so that a supervisor restarts it.
    */
   'failed': CustomEvent<Error>
+  /** This node has learned the name of a node that shares a group with it, or that name has changed. `members()` has it from now on. */
+  'name': CustomEvent<{ peer: PeerId, name: string, addresses: Multiaddr[] }>
 }
 
 /** Events of a {@link RaftNode}, by name. The data is in `event.detail`. */

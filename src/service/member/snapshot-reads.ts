@@ -12,7 +12,7 @@ import type { GroupStorage, SnapshotManifest } from '../../storage/index.js'
 
 export interface SnapshotReadsInit {
   readonly member: MemberState
-  readonly operations: Pick<MemberOperations, 'readIndex'>
+  readonly operations: Pick<MemberOperations, 'barrier'>
   readonly clock: Clock
   readonly storage: () => GroupStorage | undefined
 }
@@ -37,7 +37,7 @@ export class SnapshotReads {
     if (this.#held.size >= MAX_HELD) {
       throw new BusyError(`${MAX_HELD} backups of ${member.namespace} are being read from this member: try again in a minute`)
     }
-    await operations.readIndex(false, options)
+    await operations.barrier(options)
     const limit = timeLimit(clock, options.timeoutMs)
     const group = member.group
     await group?.snapshot({ signal: options.signal === undefined ? limit : AbortSignal.any([limit, options.signal]) })

@@ -180,6 +180,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
       onChange: status => { this.safeDispatchEvent('bootstrap', { detail: status }) }
     })
     this.raft.addEventListener('failed', ({ detail }) => { this.safeDispatchEvent('failed', { detail }) })
+    this.raft.addEventListener('name', ({ detail }) => { this.safeDispatchEvent('name', { detail }) })
     if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.#onDiscovery)
     this.#dialer.start()
   }

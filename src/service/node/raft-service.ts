@@ -170,7 +170,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
             this.safeDispatchEvent('failed', { detail: failure })
           }
         })
-      const names = new NodeNames({ name: logger.name, components, addressBook, clock, log })
+      const names = new NodeNames({
+        name: logger.name, components, addressBook, clock, log, onName: detail => { this.safeDispatchEvent('name', { detail }) }
+      })
       logger.describePeer = names.describe
       const openings = new TaskLimit(OPENINGS)
       const balancer = engine === undefined || !this.#init.balanceLeaders

@@ -1,0 +1,57 @@
+import { execFile } from 'node:child_process'
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const guide = await readFile(join(root, 'docs/guide/testing-your-program.md'), 'utf8')
+/** The first line of each example is a comment with the name of its file. */
+const examples = [...guide.matchAll(/^```(?:ts|js)\n(\/\/ (\S+)\n[^]*?)^```$/mg)].map(([, code, name]) => ({ name, code }))
+
+/** vitest loads an installed package with Node itself. It must do the same with the link to this checkout. */
+const config = "export default { test: { include: ['*.test.ts'], server: { deps: { external: [/\\/dist\\/src\\//] } } } }"
+
+let project: string
+
+beforeAll(async () => {
+  project = await mkdtemp(join(tmpdir(), 'raftmesh-testing-guide-'))
+  for (const folder of ['node_modules', 'tmp']) await mkdir(join(project, folder))
+  await symlink(root, join(project, 'node_modules/raftmesh'), 'junction')
+  await symlink(join(root, 'node_modules/vitest'), join(project, 'node_modules/vitest'), 'junction')
+  await writeFile(join(project, 'vitest.config.mjs'), config)
+  for (const { name, code } of examples) await writeFile(join(project, name), code)
+})
+
+afterAll(async () => { await rm(project, { recursive: true }) })
+
+/** Runs Node in the project until it ends by itself, and checks that no mesh has left a file. Returns the output. */
+async function run (...args: string[]): Promise<string> {
+  const temporary = join(project, 'tmp')
+  const env = { ...process.env, NO_COLOR: '1', TMPDIR: temporary, TEMP: temporary }
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project, env }).catch((error: Error & { stdout: string }) => {
+    throw new Error(`${error.message}\n${error.stdout}`)
+  })
+  expect((await readdir(temporary)).filter(name => name.startsWith('raftmesh'))).toEqual([])
+  return stdout
+}
+
+const countTests = (ending: string): number => examples.filter(({ name }) => name.endsWith(ending)).flatMap(({ code }) => code.match(/^test\(/mg) ?? []).length
+
+describe('the examples in the guide to testing', () => {
+  it('all have a file name', () => {
+    expect(examples).toHaveLength(guide.match(/^```(?:ts|js)$/mg)?.length ?? NaN)
+  })
+
+  it('pass as printed with vitest', async () => {
+    const output = await run('node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '30000')
+    expect(output).toMatch(new RegExp(`Tests +${countTests('.ts')} passed`))
+  })
+
+  it('pass as printed with node:test', async () => {
+    const files = examples.map(({ name }) => name).filter(name => name.endsWith('.mjs'))
+    expect(await run('--test', '--test-reporter', 'tap', ...files)).toContain(`# pass ${countTests('.mjs')}\n`)
+  })
+})
