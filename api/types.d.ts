@@ -69,7 +69,7 @@ declare module 'raftmesh' {
     static readonly name: string;
   }
   export interface BootstrapOptions {
-    timeout?: number | undefined;
+    timeout?: Duration | undefined;
     threshold?: number | undefined;
     mode?: 'auto' | 'expect' | 'join' | 'force' | 'founders' | undefined;
     expect?: number | undefined;
@@ -120,11 +120,11 @@ declare module 'raftmesh' {
   }
   export interface ClientOptions {
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
-    peers?: Array<PeerId | Multiaddr> | undefined;
+    peers?: Array<PeerId | Multiaddr | string> | undefined;
     trust?: 'named' | 'any' | undefined;
     timeouts?: {
-      request?: number | undefined;
-      attempt?: number | undefined;
+      request?: Duration | undefined;
+      attempt?: Duration | undefined;
     } | undefined;
     operatorToken?: string | undefined;
   }
@@ -369,10 +369,12 @@ declare module 'raftmesh' {
   export type Consistency = 'linearizable' | 'lease' | 'bounded' | 'stale';
   export interface ConsumeOptions extends AbortOptions {
     concurrency?: number | undefined;
-    visibility?: number | undefined;
-    backoff?: number | undefined;
+    visibility?: Duration | undefined;
+    backoff?: Duration | undefined;
   }
   export interface CreateNodeOptions extends AbortOptions {
+    name?: string | undefined;
+    logger?: Logger | undefined;
     dataDir?: string | undefined;
     listen?: Array<string | Multiaddr> | undefined;
     announce?: Array<string | Multiaddr> | undefined;
@@ -431,6 +433,7 @@ declare module 'raftmesh' {
     enter: (options?: LeaseOptions) => Promise<AbortSignal>;
     leave: (options?: AbortOptions) => Promise<void>;
   }
+  export type Duration = number | string;
   export interface Election {
     readonly name: string;
     campaign: (value: Value, options?: TurnOptions) => Promise<Leadership>;
@@ -446,6 +449,7 @@ declare module 'raftmesh' {
   export class EncryptionKeyError extends RaftMeshError {
     static readonly name: string;
   }
+  export type EntryFormat = 'plain' | 'etcd' | 'consul';
   export interface EntryPoint {
     readonly address: string;
     readonly peer?: string | undefined;
@@ -517,8 +521,8 @@ declare module 'raftmesh' {
   }
   export interface HistoryOptions {
     revisions?: number | undefined;
-    age?: number | undefined;
-    bytes?: number | undefined;
+    age?: Duration | undefined;
+    bytes?: Size | undefined;
   }
   export interface ImportOptions extends AbortOptions {
     readonly onProgress?: ((written: number) => void) | undefined;
@@ -533,14 +537,22 @@ declare module 'raftmesh' {
   export class InvalidNamespaceError extends InvalidArgumentError {
     static readonly name: string;
   }
-  export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'retries' | 'data' | 'timeout'>> {
+  export class InvalidValueError extends InvalidArgumentError {
+    static readonly name: string;
+  }
+  export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout'>> {
     readonly name: string;
     readonly schedule: string | {
       readonly every: number;
     } | {
       readonly at: Date;
     };
-    readonly retries: Complete<Retries>;
+    readonly grace: number;
+    readonly retries: {
+      readonly max: number;
+      readonly backoff: number;
+      readonly maxBackoff: number;
+    };
     readonly data: Uint8Array;
     readonly timeout?: number | undefined;
     readonly version: number;
@@ -554,13 +566,13 @@ declare module 'raftmesh' {
     readonly timeZone?: string | undefined;
     readonly delivery: Delivery;
     readonly missed?: Missed | undefined;
-    readonly grace?: number | undefined;
+    readonly grace?: Duration | undefined;
     readonly overlap?: Overlap | undefined;
     readonly retries?: Retries | undefined;
     readonly data?: Value | undefined;
     readonly history?: number | undefined;
     readonly paused?: boolean | undefined;
-    readonly timeout?: number | undefined;
+    readonly timeout?: Duration | undefined;
   }
   export interface JoinOptions extends AbortOptions {
     bootstrap?: BootstrapOptions | undefined;
@@ -572,8 +584,8 @@ declare module 'raftmesh' {
     machine?: StateMachine | undefined;
     role?: 'voter' | 'learner' | undefined;
     maxVoters?: number | undefined;
-    replaceAfter?: number | undefined;
-    removeAfter?: number | undefined;
+    replaceAfter?: Duration | undefined;
+    removeAfter?: Duration | undefined;
     leaseReads?: boolean | undefined;
     repair?: boolean | undefined;
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
@@ -582,6 +594,105 @@ declare module 'raftmesh' {
     clusterId?: string | undefined;
     onSplit?: OnSplit | undefined;
   }
+  export type JsonBatchOperation<T> = {
+    type: 'set';
+    key: Key;
+    value: T;
+    lease?: number | undefined;
+  } | {
+    type: 'delete';
+    key: Key;
+  };
+  export interface JsonContent<T> {
+    readonly value: T;
+    readonly error: InvalidValueError | undefined;
+  }
+  export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history'> {
+    add: (job: Omit<NewJob, 'data'> & {
+      readonly data: Input;
+    }, options?: CronAddOptions) => Promise<JsonJob<T>>;
+    update: (name: string, changes: Changes<Omit<JobOptions, 'data'> & {
+      data: Input;
+    }>, options?: CronUpdateOptions) => Promise<JsonJob<T>>;
+    get: (name: string, options?: AbortOptions) => Promise<JsonJob<T> | undefined>;
+    list: (options?: AbortOptions) => Promise<Array<JsonJob<T>>>;
+    pause: (name: string, options?: CronUpdateOptions) => Promise<JsonJob<T>>;
+    resume: (name: string, options?: CronUpdateOptions) => Promise<JsonJob<T>>;
+    run: (name: string, handler: (run: JsonRunContext<T>) => unknown, options?: RunOptions) => Promise<Subscription>;
+  }
+  export interface JsonData<T> {
+    readonly data: T;
+    readonly error: InvalidValueError | undefined;
+  }
+  export interface JsonJob<T> extends Omit<Job, 'data'>, JsonData<T> {
+  }
+  export interface JsonKey {
+    readonly key: string;
+    readonly keyBytes: Uint8Array;
+  }
+  export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'keys'> {
+    set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>;
+    get: (key: Key, options?: ReadOptions) => Promise<T | undefined>;
+    read: (key: Key, options?: ReadOptions) => Promise<JsonReadResult<T>>;
+    update: (key: Key, change: (current: T | undefined) => Input | Promise<Input>, options?: JsonUpdateOptions) => Promise<T>;
+    batch: (operations: ReadonlyArray<JsonBatchOperation<Input>>, options?: WriteOptions) => Promise<Written>;
+    scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>;
+    rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>;
+    watch: (options?: WatchOptions) => Promise<JsonWatch<T>>;
+    publish: (topic: string, data: Input, options?: AbortOptions) => Promise<number>;
+    subscribe: (topic: string, options?: AbortOptions) => Promise<JsonLiveSubscription<T>>;
+  }
+  export interface JsonLiveEvent<T> extends Omit<LiveEvent, 'data'>, JsonData<T> {
+  }
+  export interface JsonLiveSubscription<T> extends AsyncIterableIterator<JsonLiveEvent<T>>, AsyncDisposable {
+    readonly missed: number;
+  }
+  export interface JsonPage<T> extends Omit<Page, 'rows'> {
+    readonly rows: ReadonlyArray<JsonRow<T>>;
+  }
+  export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue, 'name' | 'taken' | 'length' | 'settings' | 'configure'> {
+    push: (value: Input, options?: PushOptions) => Promise<Pushed>;
+    pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T>>>;
+    consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: ConsumeOptions) => Promise<void>;
+    peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>;
+    readonly deadLetters: Omit<DeadLetters, 'list'> & {
+      list: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>;
+    };
+  }
+  export interface JsonQueueEntry<T> extends Omit<QueueEntry, 'value'>, JsonContent<T> {
+  }
+  export interface JsonQueueItem<T> extends Omit<QueueItem, 'value'>, JsonContent<T> {
+  }
+  export interface JsonReadResult<T> extends Omit<ReadResult, 'row'> {
+    readonly row: JsonRow<T> | undefined;
+  }
+  export interface JsonRow<T> extends Omit<Row, 'key' | 'value'>, JsonKey, JsonContent<T> {
+  }
+  export interface JsonRunContext<T> extends Omit<RunContext, 'data'> {
+    readonly data: T;
+  }
+  export type JsonScanOptions = Omit<ScanOptions, 'keysOnly'>;
+  export interface JsonUpdateOptions extends WriteOptions {
+    maxAttempts?: number | undefined;
+    lease?: number | undefined;
+  }
+  export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input> {
+    queue: (name: string) => JsonQueue<T, Input>;
+    readonly cron: JsonCron<T, Input>;
+  }
+  export interface JsonWatch<T> extends AsyncIterableIterator<JsonWatchEvent<T>>, AsyncDisposable {
+    readonly revision: number;
+    nextBatch: () => Promise<ReadonlyArray<JsonWatchEvent<T>>>;
+  }
+  export type JsonWatchEvent<T> = JsonKey & ({
+    readonly type: 'set';
+    readonly revision: number;
+    readonly row: JsonRow<T>;
+  } | {
+    readonly type: 'delete';
+    readonly revision: number;
+    readonly row?: undefined;
+  });
   export type Key = string | Uint8Array;
   export interface KeyRange {
     key?: Key | undefined;
@@ -672,7 +783,7 @@ declare module 'raftmesh' {
     }>>;
   }
   export interface LeaseOptions extends AbortOptions {
-    ttl?: number | undefined;
+    ttl?: Duration | undefined;
   }
   export interface LeaseStatus {
     readonly id: number;
@@ -681,16 +792,16 @@ declare module 'raftmesh' {
     readonly keys: readonly Uint8Array[];
   }
   export interface LeaveOptions extends AbortOptions {
-    timeout?: number | undefined;
+    timeout?: Duration | undefined;
     force?: boolean | undefined;
   }
   export interface LimitOptions {
-    key?: number | undefined;
-    value?: number | undefined;
-    command?: number | undefined;
+    key?: Size | undefined;
+    value?: Size | undefined;
+    command?: Size | undefined;
     batch?: number | undefined;
-    uncommitted?: number | undefined;
-    append?: number | undefined;
+    uncommitted?: Size | undefined;
+    append?: Size | undefined;
   }
   export interface LinkCounters {
     sends: number;
@@ -759,12 +870,19 @@ declare module 'raftmesh' {
     readonly value: Uint8Array;
     readonly publisher: string;
   };
+  export interface Logger {
+    debug: (message: string) => void;
+    info: (message: string) => void;
+    warn: (message: string) => void;
+    error: (message: string) => void;
+  }
   export type MachineKind = 'built-in' | 'own';
   export class MalformedFrameError extends RaftMeshError {
     static readonly name: string;
   }
   export interface Member {
     readonly peer: PeerId;
+    readonly name?: string | undefined;
     readonly incarnation: string;
     readonly voter: boolean;
     readonly leader: boolean;
@@ -836,17 +954,18 @@ declare module 'raftmesh' {
     static readonly name: string;
   }
   export interface NodeLimitOptions {
-    frameBytes?: number | undefined;
-    partialBytes?: number | undefined;
+    frameBytes?: Size | undefined;
+    partialBytes?: Size | undefined;
     streams?: number | undefined;
     requests?: number | undefined;
-    requestBytes?: number | undefined;
-    controlQueueBytes?: number | undefined;
-    logQueueBytes?: number | undefined;
+    requestBytes?: Size | undefined;
+    controlQueueBytes?: Size | undefined;
+    logQueueBytes?: Size | undefined;
     snapshots?: number | undefined;
     joins?: number | undefined;
     watches?: number | undefined;
     scans?: number | undefined;
+    connections?: number | undefined;
   }
   export interface NodeStats {
     readonly commands: CommandServerStats;
@@ -915,6 +1034,11 @@ declare module 'raftmesh' {
     readonly age: number;
     readonly next: Uint8Array | undefined;
   }
+  export interface ParseEntriesOptions {
+    readonly format?: EntryFormat | undefined;
+    readonly encoding?: string | undefined;
+    readonly ignoreFields?: readonly string[] | undefined;
+  }
   export interface PeekOptions extends AbortOptions {
     limit?: number | undefined;
     after?: number | undefined;
@@ -929,8 +1053,8 @@ declare module 'raftmesh' {
     cancelMerge: (clusterId: string, options?: ChangeOptions) => Promise<void>;
   }
   export interface PopOptions extends AbortOptions {
-    visibility?: number | undefined;
-    wait?: number | undefined;
+    visibility?: Duration | undefined;
+    wait?: Duration | undefined;
     limit?: number | undefined;
   }
   export type Preset = 'local' | 'regional' | 'global';
@@ -1006,8 +1130,15 @@ declare module 'raftmesh' {
   }
   export interface RaftEvents {
     'failed': CustomEvent<Error>;
+    'name': CustomEvent<{
+      peer: PeerId;
+      name: string;
+      addresses: Multiaddr[];
+    }>;
   }
   export interface RaftInit {
+    name?: string | undefined;
+    logger?: Logger | undefined;
     limits?: NodeLimitOptions | undefined;
     dataDir?: string | undefined;
     store?: NodeStore | undefined;
@@ -1040,7 +1171,7 @@ declare module 'raftmesh' {
   }
   export interface ReadOptions extends AbortOptions {
     consistency?: Consistency | undefined;
-    maxAge?: number | undefined;
+    maxAge?: Duration | undefined;
   }
   export interface ReadResult {
     readonly row: Row | undefined;
@@ -1048,7 +1179,7 @@ declare module 'raftmesh' {
     readonly age: number;
   }
   export interface ReadyOptions extends AbortOptions {
-    timeout?: number | undefined;
+    timeout?: Duration | undefined;
     onProgress?: ((missing: string) => void) | undefined;
   }
   export interface Recipes {
@@ -1061,6 +1192,7 @@ declare module 'raftmesh' {
     queue: (name: string) => Queue;
     config: (project: string, options?: ConfigOptions) => Config;
     eventLog: (name: string, options?: EventLogOptions) => EventLog;
+    json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonView<T, Input>;
     readonly cron: CronApi;
   }
   export interface ReleaseOptions extends AbortOptions {
@@ -1074,6 +1206,7 @@ declare module 'raftmesh' {
     readonly provisional: boolean;
     readonly members: ReadonlyArray<{
       peer: PeerId;
+      name?: string | undefined;
       incarnation: string;
       voter: boolean;
       addresses: Multiaddr[];
@@ -1093,8 +1226,8 @@ declare module 'raftmesh' {
   }
   export interface Retries {
     readonly max?: number | undefined;
-    readonly backoff?: number | undefined;
-    readonly maxBackoff?: number | undefined;
+    readonly backoff?: Duration | undefined;
+    readonly maxBackoff?: Duration | undefined;
   }
   export type Role = 'none' | 'read' | 'write' | 'admin';
   export interface RoleOptions extends ChangeOptions {
@@ -1139,9 +1272,21 @@ declare module 'raftmesh' {
     reverse?: boolean | undefined;
   }
   export type Schedule = string | {
-    readonly every: number;
+    readonly every: Duration;
   } | {
-    readonly at: Date | number;
+    readonly at: Date | number | string;
+  };
+  export interface SchemaIssue {
+    readonly message: string;
+    readonly path?: ReadonlyArray<PropertyKey | {
+      readonly key: PropertyKey;
+    }> | undefined;
+  }
+  export type SchemaResult<Output> = {
+    readonly value: Output;
+    readonly issues?: undefined;
+  } | {
+    readonly issues: readonly SchemaIssue[];
   };
   export type Secret = Uint8Array | string;
   export interface Semaphore {
@@ -1153,10 +1298,11 @@ declare module 'raftmesh' {
   export interface Session extends KeyValue, Pick<Recipes, 'config' | 'eventLog'>, AsyncDisposable {
     readonly id: number;
     readonly signal: AbortSignal;
+    json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonKeyValue<T, Input>;
     close: (options?: AbortOptions) => Promise<void>;
   }
   export interface SessionCommandOptions extends AbortOptions {
-    timeout?: number | undefined;
+    timeout?: Duration | undefined;
   }
   export class SessionExpiredError extends RaftMeshError {
     readonly outcome: Outcome;
@@ -1164,7 +1310,7 @@ declare module 'raftmesh' {
     constructor(message: string, outcome?: Outcome, options?: ErrorOptions);
   }
   export interface SessionOptions extends AbortOptions {
-    ttl?: number | undefined;
+    ttl?: Duration | undefined;
   }
   export interface SetAside {
     readonly clusterId: string;
@@ -1176,6 +1322,7 @@ declare module 'raftmesh' {
     version?: number | undefined;
     lease?: number | undefined;
   }
+  export type Size = number | string;
   export interface Skip {
     readonly reason: SkipReason;
     readonly from: Date;
@@ -1191,7 +1338,7 @@ declare module 'raftmesh' {
     readonly configurationIndex: number;
   }
   export interface SnapshotOptions {
-    interval?: number | undefined;
+    interval?: Duration | undefined;
     threshold?: number | undefined;
     trailing?: number | undefined;
     retain?: number | undefined;
@@ -1202,6 +1349,16 @@ declare module 'raftmesh' {
     readonly other: Uint8Array;
   }
   export type SplitFunction = (conflict: SplitConflict) => Uint8Array | undefined | Promise<Uint8Array | undefined>;
+  export interface StandardSchema<Input = unknown, Output = Input> {
+    readonly '~standard': {
+      readonly version: 1;
+      readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+      readonly types?: {
+        readonly input: Input;
+        readonly output: Output;
+      } | undefined;
+    };
+  }
   export interface StateMachine {
     apply: (commands: readonly Command[]) => Uint8Array[] | Promise<Uint8Array[]>;
     snapshot: () => AsyncIterable<Uint8Array>;
@@ -1241,9 +1398,9 @@ declare module 'raftmesh' {
     } & WriteOptions) => Promise<number>;
   }
   export interface TimeoutOptions {
-    heartbeat?: number | undefined;
-    election?: number | undefined;
-    request?: number | undefined;
+    heartbeat?: Duration | undefined;
+    election?: Duration | undefined;
+    request?: Duration | undefined;
   }
   export interface Timer {
     cancel: () => void;
@@ -1255,7 +1412,7 @@ declare module 'raftmesh' {
     static readonly name: string;
   }
   export interface TurnOptions extends LeaseOptions {
-    wait?: number | undefined;
+    wait?: Duration | undefined;
   }
   export interface Txn {
     compare?: readonly Comparison[] | undefined;
@@ -1315,7 +1472,7 @@ declare module 'raftmesh' {
     verify: (options?: VerifyOptions) => Promise<Verification>;
   }
   export interface VerifyOptions extends AbortOptions {
-    timeout?: number | undefined;
+    timeout?: Duration | undefined;
   }
   export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
     readonly revision: number;
@@ -1352,8 +1509,8 @@ declare module 'raftmesh' {
     clock?: Clock | undefined;
   }): Promise<CommandSession>;
   export function openNodeStore(dataDir: string, options?: NodeStoreOptions): Promise<NodeStore>;
-  export function parseEntries(source: AsyncIterable<Uint8Array | string>): AsyncGenerator<ImportedEntry>;
-  export const presets: Readonly<Record<Preset, Readonly<Complete<TimeoutOptions>>>>;
+  export function parseEntries(source: AsyncIterable<Uint8Array | string>, options?: ParseEntriesOptions): AsyncGenerator<ImportedEntry>;
+  export const presets: Readonly<Record<Preset, Readonly<Record<keyof TimeoutOptions, number>>>>;
   export function raft(init?: RaftInit): (components: RaftComponents) => Raft;
   export function restoreGroup(source: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored>;
 }
@@ -1362,6 +1519,7 @@ declare module 'raftmesh/gateway' {
   import type { IncomingMessage } from 'node:http';
   import type { ServerResponse } from 'node:http';
   import { RaftNode } from 'raftmesh';
+  import { Size } from 'raftmesh';
   export {};
   export interface Gateway extends AsyncDisposable {
     readonly listener: (request: IncomingMessage, response: ServerResponse) => void;
@@ -1371,7 +1529,7 @@ declare module 'raftmesh/gateway' {
     close: () => void;
   }
   export interface GatewayLimits {
-    body?: number | undefined;
+    body?: Size | undefined;
     requests?: number | undefined;
     streams?: number | undefined;
     failedLogins?: number | undefined;
@@ -1399,4 +1557,53 @@ declare module 'raftmesh/gateway' {
   }
   export function gateway(node: GatewayNode, options?: GatewayOptions): Gateway;
   export function serveHttp(node: GatewayNode, { host, port, tls, ...options }?: HttpServerOptions): Promise<HttpServer>;
+}
+
+declare module 'raftmesh/testing' {
+  import { AbortOptions } from 'raftmesh';
+  import { Client } from 'raftmesh';
+  import { ClientOptions } from 'raftmesh';
+  import { Cluster } from 'raftmesh';
+  import { CreateNodeOptions } from 'raftmesh';
+  import { JoinOptions } from 'raftmesh';
+  import { RaftNode } from 'raftmesh';
+  export {};
+  export type TestJoinOptions = JoinOptions | ((index: number) => JoinOptions);
+  export interface TestMesh extends AsyncDisposable {
+    readonly namespace: string;
+    readonly nodes: readonly TestNode[];
+    readonly directory: string;
+    at: (index: number) => TestNode;
+    client: (options?: ClientOptions & {
+      namespace?: string | undefined;
+    }) => Promise<Client>;
+    join: (namespace: string, options?: TestJoinOptions) => Promise<Cluster[]>;
+    leader: (options?: TestWaitOptions) => Promise<TestNode>;
+    partition: (...sides: ReadonlyArray<readonly TestNode[]>) => Promise<void>;
+    heal: () => Promise<void>;
+    runDueJobs: (options?: TestWaitOptions) => Promise<void>;
+    close: () => Promise<void>;
+  }
+  export interface TestMeshOptions extends AbortOptions {
+    nodes?: number | undefined;
+    namespace?: string | undefined;
+    join?: TestJoinOptions | undefined;
+    node?: TestNodeOptions | undefined;
+  }
+  export interface TestNode {
+    readonly index: number;
+    readonly isRunning: boolean;
+    readonly node: RaftNode;
+    readonly cluster: Cluster;
+    joined: (namespace: string) => Cluster;
+    stop: () => Promise<void>;
+    start: () => Promise<void>;
+    restart: () => Promise<void>;
+  }
+  export type TestNodeOptions = Omit<CreateNodeOptions, 'dataDir' | 'listen' | 'announce' | 'bootstrap' | 'mdns' | 'privateKey' | 'libp2p' | 'signal'>;
+  export interface TestWaitOptions extends AbortOptions {
+    namespace?: string | undefined;
+    timeout?: number | undefined;
+  }
+  export function testMesh(options?: TestMeshOptions): Promise<TestMesh>;
 }

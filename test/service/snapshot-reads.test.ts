@@ -13,7 +13,7 @@ it('keeps a snapshot until the last of several backups has read it, and no longe
   const group = { clusterId: new Uint8Array(32), snapshot: async () => {} }
   const reads = new SnapshotReads({
     member: { namespace: '/raft/kv', group } as unknown as SnapshotReadsInit['member'],
-    operations: { readIndex: async () => 1 },
+    operations: { barrier: async () => 1 },
     clock: new ManualClock(),
     storage: () => storage
   })
