@@ -63,7 +63,7 @@ describe('the option logger', () => {
     await own.has(/^info raftmesh web-1: \/raft\/logged: the leader is web-1 \(\/ip4\/127.0.0.1\/tcp\/\d+\/p2p\/12D3\w+\), in term \d+$/m)
 
     await cluster.cron.add({ name: 'report', schedule: '* * * * * *', delivery: 'at-most-once' })
-    await using _subscription = await cluster.cron.run('report', fail)
+    const subscription = await cluster.cron.run('report', fail)
     const client = (await start({ name: 'worker', logger: remote })).client(NS)
     await client.queue('mail').push('x')
     const stop = new AbortController()
@@ -71,7 +71,7 @@ describe('the option logger', () => {
     await remote.has(/^error raftmesh worker: \/raft\/logged: .*item \d+ of queue mail, on attempt 1: Error: out of paper\n +at /m)
     await own.has(/^error .*cron job report .*out of paper/m)
     stop.abort()
-    await consuming
+    await Promise.all([consuming, subscription.close()])
     expect(warnings('RAFTMESH_HANDLER_FAILED')).toEqual([])
   })
 
@@ -80,7 +80,6 @@ describe('the option logger', () => {
     const cluster = await member('a', { logger }, alone)
     const removed = vi.fn()
     cluster.addEventListener('state', fail)
-    // oxlint-disable-next-line typescript/no-misused-promises
     cluster.addEventListener('state', async () => { await Promise.reject(new Error('later')) })
     cluster.addEventListener('state', removed)
     cluster.removeEventListener('state', removed)

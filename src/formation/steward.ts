@@ -115,9 +115,9 @@ export class Steward implements AsyncDisposable {
 
   /**
    * Handles a verified join request (see `verifyJoin`). Resolves once a committed configuration contains the node, as a voter or a learner.
-   * Rejects with NotLeaderError (which names the leader), RemovedError (an operator removed the node), MembershipError (the node is too old,
-   * or must retry), NotAuthorizedError, BusyError or ClosedError. Retries are safe. A learner also uses them to say that it still wants a
-   * vote.
+   * Rejects with NotLeaderError (which names the leader), RemovedError (an operator removed the node), MembershipError (the node is too
+   * old, or must retry), NotAuthorizedError, BusyError or ClosedError. Retries are safe. A learner also uses them to say that it still
+   * wants a vote.
    *
    * A request is valid only while the configuration that it names is in force. Otherwise somebody could replay an old request of a node
    * that was removed since, and bring back an incarnation that must never return.
