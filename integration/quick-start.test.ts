@@ -11,7 +11,7 @@ let directory: string
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-quick-start-'))
-  // `npm install ../raftmesh` creates the same link.
+  // A link is enough here. `long/install.test.ts` runs the same programs from a real install.
   await mkdir(join(directory, 'node_modules'))
   await symlink(root, join(directory, 'node_modules/raftmesh'))
 })

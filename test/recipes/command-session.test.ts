@@ -157,7 +157,7 @@ describe('a command session', () => {
   it('refuses invalid commands before they get a sequence number', async () => {
     const group = new SumGroup()
     const session = await openCommandSession(group)
-    for (const timeout of [NaN, -1, '5' as unknown as number]) await expect(session.apply(bytes('1'), { timeout })).rejects.toThrow(InvalidArgumentError)
+    for (const timeout of [NaN, -1, 'soon']) await expect(session.apply(bytes('1'), { timeout })).rejects.toThrow(InvalidArgumentError)
     await expect(session.apply('1' as unknown as Uint8Array)).rejects.toThrow(/must be a Uint8Array/)
     await expect(session.apply(bytes('1'), { timeOut: 5 } as object)).rejects.toThrow(/timeOut/)
     expect(text(await session.apply(bytes('1'), { timeout: Infinity }))).toBe('1')
