@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { InvariantError } from '../../src/raft/assert.js'
 import { CoreWorld } from './core-world.js'
 import type { RunOptions } from './core-world.js'
 import { Violation } from './oracle.js'
@@ -74,7 +75,7 @@ function hunt (options: RunOptions): { seed: number, error: Error } | undefined 
       new CoreWorld(seed, options).run()
     } catch (error) {
       if (error instanceof Violation && error.oracle !== 'progress after healing') return { seed, error }
-      if (error instanceof Error && error.name === 'InvariantError') return { seed, error }
+      if (error instanceof InvariantError) return { seed, error }
       // A bug can also stop all progress, but that alone does not count here.
       if (!(error instanceof Violation)) throw error
     }

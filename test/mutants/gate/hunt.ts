@@ -52,5 +52,5 @@ async function firstFailure (worker: WorkerProcess, suite: string, from: number,
 
 function catcher ({ kind, message }: SeedFailure): string | undefined {
   if (kind === 'Violation') return message.slice(0, message.indexOf(':'))
-  return kind === 'InvariantError' ? 'an assertion' : undefined
+  return kind === 'InvariantError' || kind === 'LostEntriesError' ? 'an assertion' : undefined
 }
