@@ -64,8 +64,8 @@ export async function checkQuickStart (directory: string): Promise<void> {
   const first = start(directory, lines[0] as string)
   const [, address = ''] = await first.until(/others join with: (\S+)/)
   const others = lines.slice(1).map(line => start(directory, line.replace('ADDRESS', address)))
-  // The last one to write sees all three keys if there is only one group.
-  const seen = await Promise.all([first, ...others].map(async ({ until }) => (await until(/\[[^]*?\]/))[0]))
+  // The last one to write sees all three keys if there is only one group. The code of a warning is in brackets too, but starts no line.
+  const seen = await Promise.all([first, ...others].map(async ({ until }) => (await until(/^\[[^]*?\]/m))[0]))
   expect(Math.max(...seen.map(keys => keys.match(/seen\//g)?.length ?? 0))).toBe(3)
 
   others[1]?.child.kill('SIGKILL')
