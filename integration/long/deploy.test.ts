@@ -76,6 +76,7 @@ describe.skipIf(process.getuid?.() !== 0)('a volume of root that is mounted with
       await using node = await launch(start, user)
       peer = (await run('id')).trim()
       expect(node.line).toContain(peer)
+      await run('set', '/raft/orders', 'k', 'v', '--timeout', '1m')
     }
     expect((await readdir(volume)).sort()).toEqual(['lost+found', 'raftmesh-store'])
     expect(await run('inspect')).toContain(peer)
