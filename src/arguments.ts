@@ -50,8 +50,8 @@ export function checkSignal (options: AbortOptions | undefined, what: string): v
 }
 
 /**
- * Warns about the options that a call ignores. It is for calls that have always accepted any object, to which working programs pass the
- * options of another call for the sake of their `signal`.
+ * Warns about the options that a call ignores. It does not throw, because programs may reuse the options of another call to pass
+ * their `signal`.
  */
 export function warnOfIgnored (options: unknown, what: string, allowed: readonly string[] = ['signal']): void {
   for (const name of namesIn(options)) {

@@ -7,10 +7,10 @@ export type Duration = number | string
 /** An amount of data: a number of bytes, or a text with a unit, such as `'512KiB'`, `'64MiB'` or `'1GB'`. */
 export type Size = number | string
 
-/** Options whose durations and sizes are all there, as numbers. */
+/** The options `T` with every field required and converted to a number. */
 export type InNumbers<T> = { readonly [K in keyof T]-?: number }
 
-/** What each parser expects, for error messages. */
+/** Descriptions of each parser's valid input, for error messages. */
 export const FORMS = {
   number: 'a number',
   duration: 'a number of ms or a duration such as 500ms, 10s, 5m, 2h or 7d',

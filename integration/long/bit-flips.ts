@@ -24,7 +24,7 @@ export const TARGETS = {
 } satisfies Record<string, Target>
 export type TargetName = keyof typeof TARGETS
 
-/** What a flipped bit has led to. */
+/** Result of a flipped bit for the node whose file it was in. */
 export type Outcome = 'harmless' | 'repaired' | 'moved aside'
 
 const KEYS = 300

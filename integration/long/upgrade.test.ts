@@ -107,7 +107,7 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
       const { configuration, configurationIndex } = await leader.call('stats', { namespace })
       const incarnation = await internals.call('incarnation', namespace)
       await leader.call('addLearner', { namespace, peer: old.peer, incarnation })
-      // Nobody has admitted the node, so it drops the leader's messages as those of a stranger.
+      // The old node was never admitted, so it does not know the leader and drops its messages.
       await expect.poll(async () => (await old.call('stats', { namespace })).strangers, POLL).toBeGreaterThan(10)
       expect(await old.call('stats', { namespace })).toMatchObject({ appliedIndex: 0, lastIndex: 0, snapshotsInstalled: 0 })
 

@@ -6,7 +6,7 @@ import type { SourceFields } from '../json-source.js'
 import type { ImportedEntry } from './import-entries.js'
 
 /**
- * What the fields of an entry mean.
+ * Format of the entries in an imported file.
  *
  * - `plain`: `key` and `value` are text. `keyBase64` and `valueBase64` are bytes.
  * - `etcd`: `key` and `value` are base64, as `etcdctl get -w json` writes them.

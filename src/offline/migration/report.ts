@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../../errors.js'
 
-/** What one node has of format 1. It is plain data, so it can travel as JSON. */
+/** Summary of one node's data in format 1. It can be written as JSON. */
 export interface MigrationReport {
   /** Format of the data that the report describes. */
   readonly format: 1

@@ -2,8 +2,8 @@ import { toString } from 'uint8arrays/to-string'
 import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
 
 /**
- * What to do with a value that does not survive the conversion unchanged. `lenient` accepts what `JSON.parse` and `JSON.stringify` accept.
- * `exact` refuses it.
+ * Strictness of a conversion to or from JSON. `lenient` accepts the same values as `JSON.parse` and `JSON.stringify`. `exact` refuses
+ * values that the conversion would change.
  */
 export type JsonMode = 'lenient' | 'exact'
 

@@ -457,6 +457,6 @@ export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft
 
 /** Creates the raft service. `isUnlisted`: the node's options give it no way to find other nodes or to be found. */
 export function raftService (init: RaftInit, isUnlisted: boolean): (components: RaftComponents) => Raft {
-  // The copy is an object even if `init` is none, so that the service gets to report that.
+  // Copied so that an `init` of null reaches the constructor, which throws InvalidArgumentError.
   return components => new RaftService(withLogger(components, { ...init }), init, isUnlisted)
 }
