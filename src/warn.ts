@@ -1,3 +1,5 @@
+import { escapeLine } from './escape-line.js'
+
 /** Maximum number of different warnings. Their texts may contain what a program passes, so there could be any number of them. */
 const MAX_WARNINGS = 100
 
@@ -7,5 +9,5 @@ const given = new Set<string>()
 export function warnOnce (code: string, message: string): void {
   if (given.has(message) || given.size >= MAX_WARNINGS) return
   given.add(message)
-  process.emitWarning(message, { type: 'RaftMeshWarning', code })
+  process.emitWarning(escapeLine(message), { type: 'RaftMeshWarning', code })
 }

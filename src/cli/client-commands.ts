@@ -4,7 +4,7 @@ import { splitWarning } from '../service/member/split-warning.js'
 import { checkNamespace } from '../service/api/validate.js'
 import { keyRing } from './keys.js'
 import { deleteKeys, getKey, grantLease, listKeys, listLeases, renewLease, revokeLease, runTxn, setKey, showLease } from './kv.js'
-import { table, toJson } from './output.js'
+import { printLines, table, toJson } from './output.js'
 import { authorizePeer, deauthorizePeer, setRole, showPolicy } from './policy.js'
 import { reachNode, reachStartingNode, READY_MS } from './reach.js'
 import { runWatch } from './watch.js'
@@ -97,7 +97,7 @@ const handlers: Readonly<Record<ClientCommand, Handler>> = {
   verify: async (client, parsed, context) => await (await import('./membership.js')).verifyMembers(client, parsed, context),
   status: async (client, _parsed, { signal, output, json }) => {
     const stats = await client.stats({ signal })
-    output.out(json ? toJson(stats) : statusText(stats))
+    printLines(output, json ? [toJson(stats)] : statusLines(stats))
     return 0
   }
 }
@@ -110,7 +110,7 @@ async function listMembers (client: Client, _parsed: Parsed, { signal, output, j
     throw error
   })
   const availability = { faultTolerance, unreachable }
-  output.out(json ? toJson({ ...plainMembers(answer), ...availability }) : membersText(client.namespace, answer, availability))
+  printLines(output, json ? [toJson({ ...plainMembers(answer), ...availability })] : memberLines(client.namespace, answer, availability))
   return 0
 }
 
@@ -129,9 +129,9 @@ function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
   }
 }
 
-function membersText (
+function memberLines (
   namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers, { faultTolerance, unreachable = [] }: Availability
-): string {
+): string[] {
   const rows = members.map(({ peer, name = '-', voter, incarnation, addresses }) => [
     peer.toString(), voter ? 'voter' : 'learner',
     unreachable.includes(peer.toString()) ? 'unreachable' : leader?.equals(peer) === true ? 'leader' : '',
@@ -140,28 +140,26 @@ function membersText (
   return [
     `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
       `may fail: ${toleranceText(faultTolerance)}`,
-    table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows])
-  ].join('\n')
+    ...table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows])
+  ]
 }
 
-function statusText (stats: ClusterStats): string {
+function statusLines (stats: ClusterStats): string[] {
   const {
     namespace, clusterId, state, term, leader, commitIndex, appliedIndex, firstIndex, lastIndex, logBytes, progress, provisional,
     faultTolerance, needsDecision, otherGroups, pendingMerges = [], damage, dispute, commandSet, outdated
   } = stats
-  const lines = [
-    table([
-      ['namespace', namespace],
-      ['cluster', `${clusterId}${provisional ? ' (provisional)' : ''}`],
-      ['state', `${state}, term ${term}`],
-      ['leader', leader ?? 'none'],
-      ['may fail', toleranceText(faultTolerance)],
-      ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
-      ['committed', String(commitIndex)],
-      ['applied', String(appliedIndex)],
-      ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
-    ])
-  ]
+  const lines = table([
+    ['namespace', namespace],
+    ['cluster', `${clusterId}${provisional ? ' (provisional)' : ''}`],
+    ['state', `${state}, term ${term}`],
+    ['leader', leader ?? 'none'],
+    ['may fail', toleranceText(faultTolerance)],
+    ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
+    ['committed', String(commitIndex)],
+    ['applied', String(appliedIndex)],
+    ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
+  ])
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
   for (const other of pendingMerges) {
     lines.push('', `This group waits for cluster ${other} to give way to it. ` +
@@ -172,8 +170,8 @@ function statusText (stats: ClusterStats): string {
   if (outdated !== undefined) lines.push('', `New features wait until these members run a newer version: ${outdated.join(', ')}`)
   const followers = progress.filter(({ peer }) => peer !== leader)
   if (followers.length > 0) {
-    lines.push('',
-      table([['FOLLOWER', 'HAS', 'STATE', 'ACTIVE'], ...followers.map(p => [p.peer, String(p.match), p.state, p.active ? 'yes' : 'no'])]))
+    const rows = followers.map(p => [p.peer, String(p.match), p.state, p.active ? 'yes' : 'no'])
+    lines.push('', ...table([['FOLLOWER', 'HAS', 'STATE', 'ACTIVE'], ...rows]))
   }
-  return lines.join('\n')
+  return lines
 }

@@ -1,4 +1,5 @@
 import { commands, subcommands, UsageError } from './args.js'
+import { printLines } from './output.js'
 import type { CommandSpec } from './option-specs.js'
 import type { Output } from './output.js'
 
@@ -8,7 +9,7 @@ export function printCompletion (shell: string, output: Output): number {
   if (script === undefined) {
     throw new UsageError(`There is no completion for "${shell}", only for ${Object.keys(scripts).join(', ')}`, 'completion')
   }
-  output.out(script())
+  printLines(output, script().split('\n'))
   return 0
 }
 

@@ -1,7 +1,7 @@
 import { NotFoundError } from '../errors.js'
 import { UsageError } from './args.js'
 import { runCommand } from './child.js'
-import { table, textField, toJson } from './output.js'
+import { printLines, table, textField, toJson } from './output.js'
 import { MAX_WAITING } from '../recipes/cron/types.js'
 import { LinkedSignal } from '../async/signals.js'
 import { FORMS, parseTime } from '../values.js'
@@ -69,7 +69,7 @@ export async function removeJob (
 export async function listJobs (client: Recipes, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const jobs = await client.cron.list({ signal })
   if (json) output.out(toJson(jobs.map(plain)))
-  else if (jobs.length > 0) output.out(table([
+  else if (jobs.length > 0) printLines(output, table([
     ['NAME', 'SCHEDULE', 'TIME ZONE', 'DELIVERY', 'NEXT', 'LAST SKIPPED'],
     ...jobs.map(job => [job.name, scheduleText(job), job.timeZone, job.delivery, job.paused ? 'paused' : time(job.next), lastSkipText(job)])
   ]))
@@ -86,7 +86,7 @@ export async function jobHistory (client: Recipes, parsed: Parsed, { signal, out
   const entries = [...runs, ...(job?.skips ?? []).map(skip => skippedRun(name, skip))]
     .sort((a, b) => b.tick.getTime() - a.tick.getTime()).slice(0, limit)
   if (json) output.out(toJson(entries))
-  else if (entries.length > 0) output.out(table([
+  else if (entries.length > 0) printLines(output, table([
     ['TICK', 'STATE', 'ATTEMPT', 'ENDED', 'ERROR'],
     ...entries.map(({ tick, state, attempt, endedAt, error }) => [time(tick), state, String(attempt), time(endedAt), error ?? ''])
   ]))

@@ -1,6 +1,6 @@
 import { runCommand } from './child.js'
 import { LOST } from './lock.js'
-import { toJson, textField } from './output.js'
+import { printData, toJson, textField } from './output.js'
 import type { Handler } from './context.js'
 
 /** Waits until this process leads, and runs the command while it does. Returns the command's exit code. */
@@ -21,6 +21,6 @@ export const showLeader: Handler = async (client, { positionals: [, name = ''] }
   const leader = await client.election(name).leader({ signal })
   if (json) output.out(toJson(leader === undefined ? { leader: null } : { ...textField('leader', leader.value), token: leader.token }))
   else if (leader === undefined) output.err(`Nobody leads ${name}`)
-  else output.out(Buffer.from(leader.value).toString())
+  else printData(output, leader.value)
   return leader === undefined ? 1 : 0
 }

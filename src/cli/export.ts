@@ -1,6 +1,6 @@
 import { STANDARD_STREAM } from './input-file.js'
 import { writeNewFile } from './new-file.js'
-import { textField, toJson } from './output.js'
+import { printData, textField, toJson } from './output.js'
 import type { Handler } from './context.js'
 import type { Row } from '../recipes/types.js'
 
@@ -25,7 +25,7 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
     }
   }
   const isOutput = path === STANDARD_STREAM
-  if (isOutput) for await (const lines of pages()) output.out(lines.slice(0, -1))
+  if (isOutput) for await (const lines of pages()) printData(output, Buffer.from(lines.slice(0, -1)))
   else await writeNewFile(path, 'export', pages())
 
   const [firstRevision, revision] = [first.revision, page.revision]

@@ -3,7 +3,7 @@ import { InvalidArgumentError, messageOf } from '../errors.js'
 import { JsonSource } from '../json-source.js'
 import { UsageError } from './args.js'
 import { readTextOrInput } from './input-file.js'
-import { escapeLine, table, textField, toJson } from './output.js'
+import { printData, printLines, table, textField, toJson } from './output.js'
 import type { Handler } from './context.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../recipes/types.js'
 import type { Parsed } from './args.js'
@@ -26,7 +26,7 @@ export const getKey: Handler = async (client, parsed, { signal, output, json }) 
   const { value, ...meta } = metaOf(row)
   if (json) output.out(toJson({ key, ...textField('value', value), ...(parsed.flag('meta') ? meta : {}) }))
   else {
-    output.out(Buffer.from(value).toString())
+    printData(output, value)
     if (parsed.flag('meta')) output.err(Object.entries(meta).map(([name, number]) => `${name} ${number}`).join('   '))
   }
   return 0
@@ -44,7 +44,7 @@ export const deleteKeys: Handler = async (client, { positionals: [, key = ''], .
   const { revision, deleted } = isPrefix ? await client.deleteRange({ prefix: key, signal }) : await client.delete(key, { signal, version })
   if (json) output.out(toJson({ key, revision, deleted }))
   else if (isPrefix) output.out(`deleted ${deleted} keys at revision ${revision}`)
-  else output.out(deleted === 0 ? `${escapeLine(key)} was not there` : `deleted ${escapeLine(key)} at revision ${revision}`)
+  else output.out(deleted === 0 ? `${key} was not there` : `deleted ${key} at revision ${revision}`)
   return 0
 }
 
@@ -57,7 +57,7 @@ export const listKeys: Handler = async (client, parsed, { signal, output, json }
     consistency: parsed.text('consistency') as Consistency | undefined
   })
   if (json) output.out(toJson(keys))
-  else for (const key of keys) output.out(escapeLine(key))
+  else printLines(output, keys)
   return 0
 }
 
@@ -116,14 +116,14 @@ export const showLease: Handler = async (client, parsed, { signal, output, json 
   const { keys, ...lease } = await client.leases.timeToLive(leaseId(parsed), { signal })
   const names = keys.map(key => Buffer.from(key).toString())
   output.out(json ? toJson({ ...lease, keys: names }) : `lease ${lease.id} lasts for another ${lease.remaining} of ${lease.ttl} ms`)
-  if (!json) for (const name of names) output.out(`  ${escapeLine(name)}`)
+  if (!json) for (const name of names) output.out(`  ${name}`)
   return 0
 }
 
 export const listLeases: Handler = async (client, _parsed, { signal, output, json }) => {
   const leases = await client.leases.list({ signal })
   if (json) output.out(toJson(leases))
-  else if (leases.length > 0) output.out(table([['LEASE', 'TTL'], ...leases.map(({ id, ttl }) => [String(id), `${ttl} ms`])]))
+  else if (leases.length > 0) printLines(output, table([['LEASE', 'TTL'], ...leases.map(({ id, ttl }) => [String(id), `${ttl} ms`])]))
   return 0
 }
 

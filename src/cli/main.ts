@@ -4,19 +4,23 @@ import { readFile } from 'node:fs/promises'
 import { systemClock } from '../async/clock.js'
 import { parseCommand } from './args.js'
 import { helpText } from './help.js'
-import { errorLines, exitCode } from './output.js'
+import { errorLines, exitCode, printLines } from './output.js'
 import { stopSignal } from './stop-signal.js'
+import { streamOutput } from './stream-output.js'
 import { unknownVariables } from './environment.js'
 import { warningLine } from './warning-line.js'
-import type { Output } from './output.js'
 
-const output: Output = { out: line => { console.log(line) }, err: line => { console.error(line) } }
+const output = streamOutput(process, cause => {
+  printError(new Error('Cannot write to standard output, so the data there is incomplete', { cause }))
+  // The command itself may still succeed.
+  process.once('exit', () => { process.exitCode = 1 })
+})
 
 /** Runs the command line. Returns the exit code, which the help explains. */
 async function main (argv: readonly string[]): Promise<number> {
   const parsed = parseCommand(argv)
   if ('help' in parsed) {
-    output.out(helpText(parsed.help))
+    printLines(output, helpText(parsed.help).split('\n'))
     return 0
   }
   if ('version' in parsed) {
@@ -50,12 +54,16 @@ async function version (): Promise<string> {
   return 'unknown'
 }
 
+function printError (error: unknown): void {
+  // Also works if the arguments are not readable.
+  const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  for (const line of errorLines(error, own.includes('--json'))) output.err(line)
+}
+
 const argv = process.argv.slice(2)
 // Until the command has ended. If nothing kept the process alive any more, it would end early, and must not look successful.
 process.exitCode = 1
 main(argv).then(code => { process.exitCode = code }, (error: unknown) => {
-  // Also works if the arguments are not readable.
-  const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
-  for (const line of errorLines(error, own.includes('--json'))) output.err(line)
+  printError(error)
   process.exitCode = exitCode(error)
 })

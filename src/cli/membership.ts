@@ -1,6 +1,6 @@
 import { systemClock } from '../async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
-import { escapeLine, table, toJson } from './output.js'
+import { printLines, table, toJson } from './output.js'
 import { READY_MS } from './reach.js'
 import type { Client, MemberChangeOptions } from '../service/api/api.js'
 import type { Parsed } from './args.js'
@@ -66,7 +66,7 @@ export async function verifyMembers (client: Client, parsed: Parsed, { signal, o
   const { index, ok, members } = verification
   const rows = members.map(({ peer, result, digest = '' }) => [peer, result, digest.slice(0, 16)])
   const summary = ok ? `no member differs at log index ${index}` : 'not all members agree: "raftmesh status" on each says more'
-  output.out(json ? toJson(verification) : `${table([['PEER', 'RESULT', 'DIGEST'], ...rows])}\n${summary}`)
+  printLines(output, json ? [toJson(verification)] : [...table([['PEER', 'RESULT', 'DIGEST'], ...rows]), summary])
   return ok ? 0 : 1
 }
 
@@ -74,7 +74,7 @@ export async function waitUntilReady (client: Client, parsed: Parsed, { signal, 
   const endsAt = startedAt + (parsed.number('timeout') ?? READY_MS)
   let shown: string | undefined
   const onProgress = (missing: string): void => {
-    if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${escapeLine(missing)}`)
+    if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${missing}`)
     shown = missing
   }
   await client.ready({ signal, member: node, timeout: Math.max(1, endsAt - systemClock.now()), onProgress: json ? undefined : onProgress })

@@ -5,7 +5,7 @@ import { checkReport } from '../offline/migration/report.js'
 import { UsageError } from './args.js'
 import { readText } from './input-file.js'
 import { keyRing } from './keys.js'
-import { table, toJson } from './output.js'
+import { printLines, table, toJson } from './output.js'
 import type { Parsed } from './args.js'
 import type { Context } from './context.js'
 import type { Output } from './output.js'
@@ -26,7 +26,7 @@ export async function runMigrate (
   const encryptionKey = await keyRing(parsed)
   if (keep.length === 0 && Object.keys(follow).length === 0) {
     const report = await migrationReport({ dataDir, encryptionKey, signal })
-    output.out(json ? toJson(report) : reportText(dataDir, report))
+    printLines(output, json ? [toJson(report)] : reportLines(dataDir, report))
     const problems = report.namespaces.flatMap(({ problem }) => problem ?? [])
     // The JSON usually goes into a file, where nobody sees them.
     if (json) for (const problem of problems) output.err(problem)
@@ -36,7 +36,7 @@ export async function runMigrate (
   const machine = parsed.text('machine') as MachineKind | undefined
   const onProgress = json ? undefined : progressPrinter(output)
   const migrated = await migrateNode({ dataDir, keep, follow, reports, machine, encryptionKey, signal, onProgress })
-  output.out(json ? toJson(migrated) : resultText(migrated))
+  printLines(output, json ? [toJson(migrated)] : resultLines(migrated))
   return 0
 }
 
@@ -64,7 +64,7 @@ async function readReport (path: string): Promise<MigrationReport> {
   return checkReport(value, `The file ${path}`)
 }
 
-function reportText (dataDir: string, { peer, namespaces }: MigrationReport): string {
+function reportLines (dataDir: string, { peer, namespaces }: MigrationReport): string[] {
   const waiting = namespaces.some(({ state }) => state === 'waiting')
   const steps = [
     'Nothing was changed. Stop all nodes, and the programs that hold locks. Then:',
@@ -75,27 +75,29 @@ function reportText (dataDir: string, { peer, namespaces }: MigrationReport): st
     '3. On all other nodes, follow the cluster id that step 2 prints:',
     '     raftmesh migrate --data DIR --follow NAMESPACE --cluster ID'
   ]
-  return [`peer ${peer}`, ...namespaces.map(namespaceText), waiting ? steps.join('\n') : 'All namespaces are migrated.'].join('\n\n')
+  return [`peer ${peer}`, '', ...namespaces.flatMap(namespaceLines), ...waiting ? steps : ['All namespaces are migrated.']]
 }
 
-function namespaceText ({ namespace, state, successor, group, problem }: NamespaceMigration): string {
+function namespaceLines ({ namespace, state, successor, group, problem }: NamespaceMigration): string[] {
   const rows = [['state', successor === undefined ? 'not migrated' : `${state}, as cluster ${successor}`]]
   if (group !== undefined) {
     rows.push(['old cluster', group.clusterId], ['voters', group.voters.join(' ')], ['last term', `${group.lastTerm}`],
       ['last index', `${group.lastIndex}`])
   } else if (problem !== undefined) rows.push(['PROBLEM', problem])
   else if (state === 'waiting') rows.push(['old cluster', 'none: this node has no data of it, and can only follow'])
-  return `${namespace}\n${table(rows)}`
+  return [namespace, ...table(rows), '']
 }
 
-function resultText ({ kept, followed, waiting, oldDirectory }: Migrated): string {
+function resultLines ({ kept, followed, waiting, oldDirectory }: Migrated): string[] {
   return [
-    ...Object.entries(kept).map(([namespace, clusterId]) => `${namespace} is now cluster ${clusterId}, and this node is its only member. ` +
-      `On each other node, run:\n  raftmesh migrate --data DIR --follow ${namespace} --cluster ${clusterId}`),
+    ...Object.entries(kept).flatMap(([namespace, clusterId]) => [
+      `${namespace} is now cluster ${clusterId}, and this node is its only member. On each other node, run:`,
+      `  raftmesh migrate --data DIR --follow ${namespace} --cluster ${clusterId}`
+    ]),
     ...Object.entries(followed).map(([namespace, clusterId]) => `${namespace} joins cluster ${clusterId} when this node starts.`),
     `The old data is in ${oldDirectory}. Delete that directory when all namespaces run on all nodes.`,
     waiting.length === 0 ? 'All namespaces are migrated: start this node.' : `Not migrated yet: ${waiting.join(', ')}`
-  ].join('\n')
+  ]
 }
 
 const STEPS: Readonly<Record<MigrationProgress['step'], { readonly text: string, readonly unit?: string }>> = {

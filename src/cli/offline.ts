@@ -6,7 +6,7 @@ import { checkNamespace } from '../service/api/validate.js'
 import { UsageError } from './args.js'
 import { dataDirOf } from './data-dir.js'
 import { keyRing } from './keys.js'
-import { table, toJson } from './output.js'
+import { printLines, table, toJson } from './output.js'
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
 import type { DamagedGroup, GroupReport } from '../offline/inspect.js'
@@ -36,7 +36,7 @@ const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed
     if (parsed.flag('json')) output.out(toJson(report))
     else {
       output.out(`peer ${report.peer}${report.groups.length === 0 ? ', which has no namespaces' : ''}`)
-      for (const group of report.groups) output.out(`\n${groupText(group)}`)
+      for (const group of report.groups) printLines(output, ['', group.namespace, ...groupLines(group)])
     }
     return isDamaged ? 1 : 0
   },
@@ -52,10 +52,10 @@ const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed
     await access(path).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${path}`, { cause }) })
     const encryptionKey = await keyRing(parsed)
     const { clusterId, header } = await restoreGroup(createReadStream(path), { dataDir, namespace, encryptionKey, signal })
-    output.out(parsed.flag('json')
-      ? toJson({ namespace, clusterId, from: header })
-      : `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.\n` +
-        `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}. Other nodes can then join`)
+    printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
+      `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
+      `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}. Other nodes can then join`
+    ])
     return 0
   },
 
@@ -72,11 +72,11 @@ const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed
       output.err('That is not the cluster id. Nothing was changed')
       return 1
     }
-    output.out(parsed.flag('json')
-      ? toJson({ namespace, ...recovered })
-      : `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.\n` +
-        `The data as it was before is in ${recovered.copy}.\n` +
-        'Start this node, and then the others one at a time, with their old data or without. They join this group')
+    printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
+      `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
+      `The data as it was before is in ${recovered.copy}.`,
+      'Start this node, and then the others one at a time, with their old data or without. They join this group'
+    ])
     return 0
   }
 }
@@ -104,9 +104,9 @@ async function isTyped (clusterId: string, signal: AbortSignal): Promise<boolean
   }
 }
 
-function groupText (group: GroupReport | DamagedGroup): string {
-  if ('problem' in group) return `${group.namespace}\nPROBLEM: ${group.problem}`
-  const { namespace, clusterId, incarnation, term, vote, log, committed, voters, learners, snapshots, setAside, kv } = group
+function groupLines (group: GroupReport | DamagedGroup): string[] {
+  if ('problem' in group) return [`PROBLEM: ${group.problem}`]
+  const { clusterId, incarnation, term, vote, log, committed, voters, learners, snapshots, setAside, kv } = group
   const rows: Array<[string, string]> = [
     ['cluster', clusterId],
     ['incarnation', incarnation],
@@ -119,5 +119,5 @@ function groupText (group: GroupReport | DamagedGroup): string {
   ]
   if (kv !== undefined) rows.push(['state', `revision ${kv.revision}, ${kv.rows} keys, ${kv.leases} leases, ${kv.sessions} sessions`])
   for (const old of setAside) rows.push(['set aside', `cluster ${old.clusterId}: ${old.reason}`])
-  return `${namespace}\n${table(rows)}`
+  return table(rows)
 }

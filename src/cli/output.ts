@@ -1,19 +1,30 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
+import { escapeLine } from '../escape-line.js'
 import { UsageError } from './args.js'
 
-export { escapeLine } from '../escape-line.js'
-
-/** Where a command prints: results to `out`, progress and errors to `err`. */
+/** Where a command prints: results to `out`, progress and errors to `err`. Each call prints one line, and escapes line breaks in it. */
 export interface Output {
   readonly out: (line: string) => void
   readonly err: (line: string) => void
+  /** Prints stored data and a line end: unchanged into a pipe or a file, and escaped on a terminal. Default: `out`. */
+  readonly data?: (bytes: Uint8Array) => void
 }
 
-/** Formats rows as aligned columns. The first row is the heading. */
-export function table (rows: ReadonlyArray<readonly string[]>): string {
+export function printLines (output: Output, lines: readonly string[]): void { for (const line of lines) output.out(line) }
+
+/** Prints stored data that a program may read: see {@link Output.data}. */
+export function printData (output: Output, bytes: Uint8Array): void {
+  if (output.data === undefined) output.out(Buffer.from(bytes).toString())
+  else output.data(bytes)
+}
+
+/** Formats rows as lines with aligned columns. The first row is the heading. */
+export function table (cells: ReadonlyArray<readonly string[]>): string[] {
+  // Escaped here already, because that changes the widths.
+  const rows = cells.map(row => row.map(escapeLine))
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map(row => row[column]?.length ?? 0))) ?? []
-  return rows.map(row => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('   ').trimEnd()).join('\n')
+  return rows.map(row => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('   ').trimEnd())
 }
 
 export function toJson (value: unknown): string {

@@ -1,4 +1,4 @@
-import { escapeLine, table, toJson } from './output.js'
+import { printLines, table, toJson } from './output.js'
 import type { Handler } from './context.js'
 import type { Role } from '../service/api/api.js'
 
@@ -11,8 +11,8 @@ export const showPolicy: Handler = async (client, _parsed, { signal, output, jso
   }
   output.out(`who may join: ${admission === undefined ? 'as the option admission of the leader says' : 'the peers on the allow-list'}`)
   for (const peer of authorized) output.out(`  ${peer}`)
-  const rows = plain.map(({ peer, prefix, role }) => [peer, role, prefix === '' ? 'all' : `${escapeLine(prefix)}…`])
-  if (rows.length > 0) output.out(table([['PEER', 'ROLE', 'KEYS'], ...rows]))
+  const rows = plain.map(({ peer, prefix, role }) => [peer, role, prefix === '' ? 'all' : `${prefix}…`])
+  if (rows.length > 0) printLines(output, table([['PEER', 'ROLE', 'KEYS'], ...rows]))
   for (const peer of removed) output.out(`removed: ${peer}`)
   return 0
 }

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import { NOT_FOUND, runCommand } from './child.js'
-import { escapeLine, table, textField, toJson } from './output.js'
+import { printLines, table, textField, toJson } from './output.js'
 import { LinkedSignal } from '../async/signals.js'
 import { parseNumber } from '../values.js'
 import type { QueueItem } from '../recipes/queue.js'
@@ -25,9 +25,9 @@ export async function peekItems (
   const queue = client.queue(name)
   const items = parsed.flag('dead') ? await queue.deadLetters.list(options) : await queue.peek(options)
   if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
-  else if (items.length > 0) output.out(table([
+  else if (items.length > 0) printLines(output, table([
     ['ITEM', 'ID', 'ATTEMPTS', 'VALUE'],
-    ...items.map(({ sequence, id, attempts, value }) => [String(sequence), escapeLine(id ?? ''), String(attempts), escapeLine(value)])
+    ...items.map(({ sequence, id, attempts, value }) => [String(sequence), id ?? '', String(attempts), Buffer.from(value).toString()])
   ]))
   return 0
 }

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
 import { openToOthers } from '../owner-only.js'
 import { tryDecodeText } from '../text-file.js'
+import { warnOnce } from '../warn.js'
 import type { Parsed } from './args.js'
 
 /** Reads the operator token of --token-file. Returns undefined without the option. */
@@ -25,7 +26,7 @@ function tokenIn (bytes: Buffer, path: string): string {
   if (text?.trim() === '') throw new InvalidArgumentError(`The token file ${path} is empty: make a token with raftmesh keygen --out FILE`)
   if (text !== undefined) return text.trim()
   // Not refused, because a running node may have its token from the same bytes.
-  process.emitWarning(`The token file ${path} is not UTF-8 or UTF-16, so some of its bytes do not count: ` +
-    'make a new token with raftmesh keygen --out FILE', { type: 'RaftMeshWarning', code: 'RAFTMESH_TOKEN_BYTES' })
+  warnOnce('RAFTMESH_TOKEN_BYTES', `The token file ${path} is not UTF-8 or UTF-16, so some of its bytes do not count: ` +
+    'make a new token with raftmesh keygen --out FILE')
   return bytes.toString().trim()
 }

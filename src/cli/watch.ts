@@ -1,4 +1,5 @@
-import { escapeLine, textField, toJson } from './output.js'
+import { escapeLine } from '../escape-line.js'
+import { textField, toJson } from './output.js'
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
 import type { KeyValue, WatchEvent } from '../recipes/types.js'

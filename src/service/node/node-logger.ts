@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { describe } from '../../arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { escapeLine } from '../../escape-line.js'
+import { escapeEntry, escapeLine } from '../../escape-line.js'
 import { resolveName } from '../api/node-name.js'
 import { ProcessWarnings } from './process-warnings.js'
 import type { WarningKind } from './process-warnings.js'
@@ -37,7 +37,7 @@ export class NodeLogger implements ComponentLogger {
     if (!/^raft(:|$)/.test(component)) return base
     const namespace = /:(\/.*)/.exec(component)?.[1]
     const at = (level: keyof Logger, debug: DebugLog): DebugLog => (format, ...values) => {
-      debug(format, ...values)
+      writeDebug(debug, format, values)
       if (!(this.#logger instanceof ProcessWarnings)) this.#write(level, this.#line(namespace, formatLine(format, values)))
     }
     return Object.assign(at('debug', base), {
@@ -48,7 +48,7 @@ export class NodeLogger implements ComponentLogger {
       // The node goes on after these. The level `error` is for failures.
       error: at('warn', base.error),
       failure: (failure: Failure) => {
-        base.error('%s: %s', failure.message, errorText(failure.error))
+        writeDebug(base.error, '%s: %s', [failure.message, errorText(failure.error)])
         this.#fail(namespace, failure)
       }
     })
@@ -56,8 +56,8 @@ export class NodeLogger implements ComponentLogger {
 
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn = (message: string, kind: WarningKind = 'damage'): void => {
-    this.base.forComponent('raft').error('%s', message)
-    if (this.#logger instanceof ProcessWarnings) this.#logger.emit(kind, message)
+    writeDebug(this.base.forComponent('raft').error, '%s', [message])
+    if (this.#logger instanceof ProcessWarnings) this.#logger.emit(kind, escapeEntry(message))
     else this.#write('warn', this.#line(undefined, message))
   }
 
@@ -67,10 +67,9 @@ export class NodeLogger implements ComponentLogger {
     else this.#write('error', text(''))
   }
 
-  /** Indents all lines but the first, so that the text of a peer cannot pass for an entry of the log. */
   #line (namespace: string | undefined, text: string): string {
     const where = namespace === undefined || text.startsWith(namespace) ? '' : `${namespace}: `
-    return `raftmesh ${this.name}: ${where}${text.replace(PEER_ID, this.describePeer)}`.split('\n').map(escapeLine).join('\n  ')
+    return escapeEntry(`raftmesh ${this.name}: ${where}${text.replace(PEER_ID, this.describePeer)}`)
   }
 
   #write (level: keyof Logger, line: string): void {
@@ -86,7 +85,7 @@ export class NodeLogger implements ComponentLogger {
   #onLoggerFailed (error: unknown): void {
     if (this.#hasLoggerFailed) return
     this.#hasLoggerFailed = true
-    process.emitWarning(`The logger of node ${this.name} failed, so lines of the log are lost: ${errorText(error)}`, {
+    process.emitWarning(`The logger of node ${this.name} failed, so lines of the log are lost: ${escapeEntry(errorText(error))}`, {
       type: 'RaftMeshWarning', code: 'RAFTMESH_LOGGER_FAILED'
     })
   }
@@ -102,6 +101,13 @@ function checkLogger (logger: Logger): Logger {
   if (missing.length === 0) return logger
   throw new InvalidArgumentError(`logger must have the methods ${LEVELS.join(', ')}, like console or a logger of pino, ` +
     `but ${describe(logger)} lacks ${missing.join(', ')}`)
+}
+
+/** Writes to libp2p's logger, which prints its values unchanged. So a line with control characters is formatted and escaped here. */
+function writeDebug (debug: DebugLog & { readonly enabled?: boolean }, format: string, values: readonly unknown[]): void {
+  const line = debug.enabled === true ? formatLine(format, values) : ''
+  if (line === '' || escapeLine(line) === line) debug(format, ...values)
+  else debug('%s', escapeEntry(line))
 }
 
 /** Fills in a format of libp2p's logger. */
