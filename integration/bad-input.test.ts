@@ -1,6 +1,4 @@
-import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
@@ -16,9 +14,9 @@ import { createNode } from '../src/index.js'
 import { encodeCommandHello } from '../src/wire/command/commands.js'
 import { joinFrames } from '../src/wire/stream/frames.js'
 import { encodeHello } from '../src/wire/link/link-frames.js'
+import { DeadPorts } from './dead-ports.js'
 import type { NodeProcess } from '../examples/support/node.js'
 import type { Libp2p, Stream } from '@libp2p/interface'
-import type { AddressInfo } from 'node:net'
 
 const NS = '/raft/robust'
 const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
@@ -126,13 +124,8 @@ describe('data directories', () => {
 
 describe('bootstrap addresses', () => {
   it('reports an unreachable address, and the node works nevertheless', async () => {
-    const closed = createServer().listen(0, '127.0.0.1')
-    await once(closed, 'listening')
-    const { port } = closed.address() as AddressInfo
-    closed.close()
-    await once(closed, 'close')
-
-    await using node = await createNode({ dataDir: join(mesh.directory, 'unreachable'), listen: loopback, bootstrap: [`/ip4/127.0.0.1/tcp/${port}/p2p/${mesh.node('a').peer}`] })
+    await using dead = await DeadPorts.open()
+    await using node = await createNode({ dataDir: join(mesh.directory, 'unreachable'), listen: loopback, bootstrap: [`${dead.address}/p2p/${mesh.node('a').peer}`] })
     const told = await new Promise<{ connected: boolean, error?: Error }>(resolve => {
       node.addEventListener('bootstrap', ({ detail }) => { if (detail.failures > 0) resolve(detail) })
       const already = node.bootstrap().find(status => status.failures > 0)

@@ -9,8 +9,10 @@ import { signRecord } from '../src/service/peers/peer-record.js'
 import { encodeCommandHello } from '../src/wire/command/commands.js'
 import { joinFrames } from '../src/wire/stream/frames.js'
 import { COMMAND_PROTOCOL } from '../src/wire/index.js'
+import { DeadPorts } from './dead-ports.js'
 import { Stranger } from './stranger.js'
 import type { Client, Cluster, RaftNode } from '../src/index.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
 
 const LISTED = '/raft/listed'
 const OPEN = '/raft/open'
@@ -22,6 +24,8 @@ let directory: string
 /** Nodes a, b and c are the members of both groups. */
 const nodes: RaftNode[] = []
 let members: Cluster[]
+/** Held until the nodes have stopped, because they keep the addresses. */
+let dead: DeadPorts
 
 async function start (name: string, bootstrap: readonly RaftNode[] = nodes): Promise<RaftNode> {
   return await createNode({ dataDir: join(directory, name), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: bootstrap.flatMap(node => node.addresses()) })
@@ -29,6 +33,7 @@ async function start (name: string, bootstrap: readonly RaftNode[] = nodes): Pro
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-impostors-'))
+  dead = await DeadPorts.open(200)
   for (const name of ['a', 'b', 'c']) nodes.push(await start(name))
   const founding = { bootstrap: { mode: 'founders', founders: nodes.map(node => node.peerId) } } as const
   members = await Promise.all(nodes.map(async node => await node.join(LISTED, { ...founding, encryptionKey, admission: 'allow-list' })))
@@ -38,6 +43,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all(nodes.map(async node => { await node.stop() }))
+  await dead[Symbol.asyncDispose]()
   await rm(directory, { recursive: true, force: true })
 })
 
@@ -91,8 +97,9 @@ describe('false addresses that a stranger publishes for a member', () => {
     return Buffer.concat([varint(number * 8 + 2), varint(bytes.length), bytes])
   }
   const varint = (n: number): Buffer => n < 128 ? Buffer.of(n) : Buffer.concat([Buffer.of(n % 128 + 128), varint(Math.floor(n / 128))])
-  // Nothing listens there, and libp2p dials these addresses before those of the loopback interface.
-  const planted = Array.from({ length: 200 }, (_, i) => multiaddr(`/ip4/0.0.0.0/tcp/${i + 1}`))
+  let planted: Multiaddr[]
+  // A connection to 0.0.0.0 arrives at 127.0.0.1, but libp2p's own order has these addresses before those of the loopback interface.
+  beforeAll(() => { planted = dead.ports.map(port => multiaddr(`/ip4/0.0.0.0/tcp/${port}`)) })
 
   const known = async (): Promise<string[]> => (await nodes[0].libp2p.peerStore.get(nodes[1].peerId)).addresses.map(({ multiaddr }) => String(multiaddr))
 

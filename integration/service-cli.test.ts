@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { programPath } from '../examples/support/program.js'
+import { DeadPorts } from './dead-ports.js'
 import type { ChildProcess } from 'node:child_process'
 
 const CLI = programPath('src/cli/main.js')
@@ -177,7 +178,8 @@ describe('raftmesh', () => {
   it('says what is wrong, and what to do next', async () => {
     expect(await run('bogus')).toMatchObject({ code: 2, err: expect.stringContaining('no command "bogus"') as string })
     expect(JSON.parse((await run('start', '--json')).err)).toMatchObject({ error: { name: 'UsageError' } })
-    expect(await run('get', NS, 'k', '--peer', '/ip4/127.0.0.1/tcp/1/p2p/12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe', '--timeout', '300')).toMatchObject({ code: 1, err: expect.stringContaining('get in /raft/demo gave up') as string })
+    await using dead = await DeadPorts.open()
+    expect(await run('get', NS, 'k', '--peer', `${dead.address}/p2p/12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe`, '--timeout', '300')).toMatchObject({ code: 1, err: expect.stringContaining('get in /raft/demo gave up') as string })
     expect((await run('--version')).out).toMatch(/^\d+\.\d+\.\d+$/)
   })
 

@@ -6,6 +6,7 @@ import { Mesh } from '../examples/support/mesh.js'
 import { parseCommand } from '../src/cli/args.js'
 import { runStart } from '../src/cli/start.js'
 import { generateEncryptionKey } from '../src/index.js'
+import { DeadPorts } from './dead-ports.js'
 import type { Parsed } from '../src/cli/args.js'
 import type { NodeProcess } from '../examples/support/node.js'
 import type { RemoteJoinOptions } from '../examples/support/node-api.js'
@@ -123,7 +124,8 @@ describe('a wrong option prevents that a second group forms', () => {
     const lines: string[] = []
     let told = (): void => {}
     const waits = new Promise<void>(resolve => { told = resolve })
-    const down = '/ip4/127.0.0.1/tcp/1'
+    await using dead = await DeadPorts.open()
+    const down = dead.address
     const running = runStart(parse('start', '--namespace', '/raft/demo', '--data', directory, '--listen', '/ip4/127.0.0.1/tcp/0', '--join', down, '--bootstrap-timeout', '300'), {
       signal: stop.signal,
       output: { out: line => { lines.push(line); if (line.includes('too few to found')) told() }, err: () => {} }
