@@ -57,9 +57,9 @@ it('cron ls and cron history show skipped ticks with their reason', async () => 
   const parsed = parseCommand(['cron', 'history', '/raft/simulated', 'j'])
   if (!('command' in parsed)) throw new Error('not a command')
   await world.run(listJobs(client, parsed, context(false)))
-  expect(said.pop()).toMatch(/LAST SKIPPED\n.*2030-01-01T00:00:14.000Z: an earlier run had not ended$/)
+  expect(said.splice(0).join('\n')).toMatch(/LAST SKIPPED\n.*2030-01-01T00:00:14.000Z: an earlier run had not ended$/)
   await world.run(jobHistory(client, parsed, context(false)))
-  expect(said.pop()?.split('\n').slice(1).map(line => line.split(/ {2,}/))).toEqual([
+  expect(said.slice(1).map(line => line.split(/ {2,}/))).toEqual([
     ['2030-01-01T00:00:14.000Z', 'skipped', '0', '-', 'an earlier run had not ended (3 ticks since 2030-01-01T00:00:10.000Z)'],
     ['2030-01-01T00:00:08.000Z', 'done', '1', '-'],
     ['2030-01-01T00:00:00.000Z', 'skipped', '0', '-', 'there was no worker or no leader']

@@ -24,8 +24,8 @@ describe('the default data directory', () => {
 
 describe('output', () => {
   it('aligns columns', () => {
-    expect(table([['A', 'LONG'], ['aaa', 'b']])).toBe('A     LONG\naaa   b')
-    expect(table([])).toBe('')
+    expect(table([['A', 'LONG'], ['aaa', 'b']])).toEqual(['A     LONG', 'aaa   b'])
+    expect(table([])).toEqual([])
   })
 
   it('prints a cause only once', () => {

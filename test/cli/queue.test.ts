@@ -79,7 +79,7 @@ describe('queue work', () => {
 it('queue peek prints each item on one line, whatever its content is', async () => {
   await world.run(client.queue('q').push('two\nlines \u001b[31m', { id: 'i\r' }))
   const { lines } = await type(peekItems, ['queue', 'peek', '/raft/a', 'q'])
-  expect(lines.join().split('\n')[1]).toBe('1      i\\r   0          two\\nlines \\u001b[31m')
+  expect(lines[1]).toBe('1      i\\r   0          two\\nlines \\u001b[31m')
 })
 
 describe('dead letters', () => {

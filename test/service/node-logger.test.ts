@@ -38,6 +38,18 @@ describe('the logger of a node', () => {
     ])
   })
 
+  it('escapes the text of a peer in warnings and in the debug log', () => {
+    const warnings = recordWarnings()
+    const debug = Object.assign(vi.fn(), { enabled: true })
+    const node = new NodeLogger({ forComponent: () => Object.assign(debug, { error: debug }) as unknown as Libp2pLogger }, {})
+    node.warn('bad\u001b[2J\u202e\nforged')
+    node.forComponent('raft:link')('refused: %s', 'bad\u009b')
+    node.forComponent('raft:link')('refused: %s', 'plain')
+    const shown = 'bad\\u001b[2J\\u202e\n  forged'
+    expect(warnings()).toEqual([`RAFTMESH_DAMAGE ${shown}`])
+    expect(debug.mock.calls).toEqual([['%s', shown], ['%s', 'refused: bad\\u009b'], ['refused: %s', 'plain']])
+  })
+
   it('reports damage as a warning of the process if the program has no logger', () => {
     const warnings = recordWarnings()
     new NodeLogger(silent, {}).warn('damaged')
