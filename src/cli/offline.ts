@@ -9,7 +9,7 @@ import { keyRing } from './keys.js'
 import { printLines, table, toJson } from './output.js'
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
-import type { DamagedGroup, GroupReport } from '../offline/inspect.js'
+import type { NamespaceReport } from '../offline/inspect.js'
 import type { RecoveryFacts } from '../offline/recover.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output }
@@ -104,9 +104,11 @@ async function isTyped (clusterId: string, signal: AbortSignal): Promise<boolean
   }
 }
 
-function groupLines (group: GroupReport | DamagedGroup): string[] {
+function groupLines (group: NamespaceReport): string[] {
   if ('problem' in group) return [`PROBLEM: ${group.problem}`]
-  const { clusterId, incarnation, term, vote, log, committed, voters, learners, snapshots, setAside, kv } = group
+  const setAside = group.setAside.map(old => ['set aside', `cluster ${old.clusterId}: ${old.reason}`])
+  if (group.clusterId === null) return table([['cluster', 'none: this node has no group yet'], ...setAside])
+  const { clusterId, incarnation, term, vote, log, committed, voters, learners, snapshots, kv } = group
   const rows: Array<[string, string]> = [
     ['cluster', clusterId],
     ['incarnation', incarnation],
@@ -118,6 +120,5 @@ function groupLines (group: GroupReport | DamagedGroup): string[] {
     ['snapshots', snapshots.length === 0 ? 'none' : snapshots.map(({ index, bytes }) => `of ${index} (${bytes} bytes)`).join(', ')]
   ]
   if (kv !== undefined) rows.push(['state', `revision ${kv.revision}, ${kv.rows} keys, ${kv.leases} leases, ${kv.sessions} sessions`])
-  for (const old of setAside) rows.push(['set aside', `cluster ${old.clusterId}: ${old.reason}`])
-  return table(rows)
+  return table([...rows, ...setAside])
 }

@@ -4,7 +4,7 @@ import { decodeKvSnapshot } from '../machine/kv-snapshot.js'
 import { peerOf } from '../wire/index.js'
 import { readStates, waitingOf } from './migration/states.js'
 import { identityOf, openExistingStore } from './node-identity.js'
-import { openStoredGroup } from './stored-group.js'
+import { openAsStored, readStoredGroup } from './stored-group.js'
 import { storedNamespaces } from './stored-groups.js'
 import type { StoredGroup } from './stored-group.js'
 import type { KeyRing } from '../keys/index.js'
@@ -17,7 +17,12 @@ export interface InspectOptions extends AbortOptions {
 }
 
 /** Groups in the data directory of a node that is not running. */
-export interface NodeReport { readonly peer: string, readonly groups: ReadonlyArray<GroupReport | DamagedGroup> }
+export interface NodeReport { readonly peer: string, readonly groups: readonly NamespaceReport[] }
+
+export type NamespaceReport = GroupReport | NoGroup | DamagedGroup
+
+/** A namespace in which the node belongs to no group: it was stopped before it founded or joined one, or it has left. */
+export interface NoGroup { readonly namespace: string, readonly clusterId: null, readonly setAside: readonly SetAside[] }
 
 /** A group whose data cannot be read. `problem` says what is wrong, and what to do. */
 export interface DamagedGroup { readonly namespace: string, readonly problem: string }
@@ -60,17 +65,18 @@ export interface GroupReport {
  */
 export async function inspectNode ({ dataDir, keys, signal }: InspectOptions): Promise<NodeReport> {
   await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
-  const groups: Array<GroupReport | DamagedGroup> = []
+  const groups: NamespaceReport[] = []
   // A namespace that waits for its migration has no records. Opening it gives the advice.
   const waiting = waitingOf(await readStates(store.store))
   for (const namespace of [...new Set([...await storedNamespaces(store.store), ...waiting])].sort()) {
     signal?.throwIfAborted()
     try {
-      const group = await openStoredGroup(store, namespace, keys)
+      const storage = await openAsStored(store.store, namespace, keys)
       try {
-        groups.push(await report(store, group))
+        if (storage.identity === undefined) groups.push({ namespace, clusterId: null, setAside: storage.setAsideData })
+        else groups.push(await report(store, await readStoredGroup(storage)))
       } finally {
-        await group.storage.close()
+        await storage.close()
       }
     } catch (error) {
       // The other groups may be intact.

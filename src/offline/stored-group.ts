@@ -32,13 +32,18 @@ export async function openStoredGroup ({ store }: NodeStore, namespace: string, 
     const known = others.length === 0 ? 'No namespace has any' : `These namespaces have some: ${others.join(', ')}`
     throw new NotFoundError(`There is no data of ${namespace} here. ${known}`)
   }
+  return await readStoredGroup(storage)
+}
+
+/** Reads and checks a storage that has an identity. */
+export async function readStoredGroup (storage: GroupStorage): Promise<StoredGroup> {
   // Every index up to the base is committed.
   const initial = await storage.initial(storage.base?.index ?? 0)
   return { storage, initial, isKv: await hasKv(storage, initial) }
 }
 
-/** Opens it as it was stored. Opening plain data with a key would begin to encrypt it. */
-async function openAsStored (store: NodeStore['store'], namespace: string, keys: KeyRing | undefined): Promise<GroupStorage> {
+/** Opens the storage of a namespace as it was stored. Opening plain data with a key would begin to encrypt it. */
+export async function openAsStored (store: NodeStore['store'], namespace: string, keys: KeyRing | undefined): Promise<GroupStorage> {
   try {
     return await openGroupStorage(store, namespace)
   } catch (error) {
