@@ -31,7 +31,7 @@ const { values: options } = parseArgs({
   }
 })
 const secret = options['raft-secret']
-if (secret === '') {
+if (secret.trim() === '') {
   console.error('--raft-secret (or the variable RAFT_SECRET) is required: use the same long random text on all nodes')
   process.exit(2)
 }

@@ -1,5 +1,8 @@
 import { z } from 'zod'
 
+/** Names of the settings that hold a secret. */
+const SECRET = /_(KEY|SECRET|TOKEN)$/
+
 /**
  * Reads the settings of a program from its environment variables. If one of them is missing or invalid, prints which and why, and ends the
  * program.
@@ -8,7 +11,12 @@ export function readSettings<Shape extends z.ZodRawShape> (shape: Shape): z.infe
   // An empty variable counts as missing. Otherwise an empty secret would be accepted as a secret.
   const given = Object.fromEntries(Object.entries(process.env).filter(([, value]) => value !== ''))
   const result = z.object(shape).safeParse(given)
-  if (result.success) return result.data
-  console.error(`The environment variables of this program are wrong:\n${z.prettifyError(result.error)}`)
-  process.exit(2)
+  if (!result.success) {
+    console.error(`The environment variables of this program are wrong:\n${z.prettifyError(result.error)}`)
+    process.exit(2)
+  }
+  for (const name of Object.keys(shape).filter(name => SECRET.test(name) && process.env[name]?.trim() === '')) {
+    console.error(`Warning: the variable ${name} is empty, so it protects nothing. Give it a value, or unset it if that is intended`)
+  }
+  return result.data
 }

@@ -207,6 +207,8 @@ export function parseCommand (
   const { values: given, positionals } = parse(name, spec, own)
   const values = { ...fromEnvironment(name, spec, given, env), ...given }
   if (values.help === true) return { help: name }
+  const unnamed = Object.keys(given).find(option => given[option] === '' && spec.options[option]?.value === 'FILE')
+  if (unnamed !== undefined) throw new UsageError(`--${unnamed} is empty: give it the name of a file, or leave it out`, name)
   if (spec.rest !== undefined && behind.length === 0) throw new UsageError(`${name} needs "-- ${spec.rest}" at its end`, name)
   if (positionals.length !== spec.positionals.length) {
     const expected = spec.positionals.length === 0 ? 'no arguments' : spec.positionals.join(' ')

@@ -1,4 +1,5 @@
 import { commands } from './args.js'
+import type { Parsed } from './args.js'
 import type { CommandSpec } from './option-specs.js'
 
 const PREFIX = 'RAFTMESH_'
@@ -22,6 +23,23 @@ export function unknownVariables (env: NodeJS.ProcessEnv): string[] {
     if (!name.toUpperCase().startsWith(PREFIX) || known.includes(name) || FOR_CHILDREN.test(name) || isOfService(name, value)) return []
     return [`The variable ${given} is unknown and has no effect. The nearest name is ${nearest(name.toUpperCase(), known)}`]
   })
+}
+
+/** Returns a warning for each empty variable that leaves a command without a key, a token, a secret or TLS. */
+export function emptyCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): string[] {
+  const { options }: CommandSpec = commands[parsed.command]
+  const lacks = (option: string): boolean => option in options && parsed.text(option) === undefined
+  const hasHttp = parsed.text('http') !== undefined
+  const hasSecret = !lacks('secret-file') || (env['RAFTMESH_SECRET'] ?? '') !== ''
+  const checks: Array<[variables: string[], isMissing: boolean, effect: string]> = [
+    [['RAFTMESH_KEY_FILE'], lacks('key-file'), 'no encryption key is used'],
+    [['RAFTMESH_TOKEN_FILE'], lacks('token-file'), 'no operator token is used'],
+    [['RAFTMESH_SECRET', 'RAFTMESH_SECRET_FILE'], hasHttp && !hasSecret, 'HTTP clients need no secret'],
+    [['RAFTMESH_HTTP_CERT', 'RAFTMESH_HTTP_KEY'], hasHttp && lacks('http-cert') && lacks('http-key'), 'HTTP is served without TLS']
+  ]
+  // Not refused, because a compose file sets a variable to the empty text if it has no value for it.
+  return checks.flatMap(([variables, isMissing, effect]) => variables.filter(name => isMissing && env[name] === '')
+    .map(name => `The variable ${name} is empty, so ${effect}: give it a value, or unset it if that is intended`))
 }
 
 function nearest (name: string, known: readonly string[]): string | undefined {

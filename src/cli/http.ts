@@ -1,5 +1,7 @@
 import { InvalidArgumentError } from '../errors.js'
+import { openToOthers } from '../owner-only.js'
 import { tryDecodeText } from '../text-file.js'
+import { warnOnce } from '../warn.js'
 import { UsageError } from './args.js'
 import { readBytes, readText } from './input-file.js'
 import type { Parsed } from './args.js'
@@ -45,6 +47,7 @@ async function secretOf (parsed: Parsed): Promise<string | undefined> {
   const secret = (await readText(path, 'the secret in')).trim()
   // An empty file must not start a gateway that is open to everyone on this machine.
   if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --secret-file`)
+  await warnIfOpen(path, 'secret')
   return secret
 }
 
@@ -52,11 +55,23 @@ async function tlsOf (parsed: Parsed): Promise<HttpServerOptions['tls']> {
   const [cert, key] = [parsed.text('http-cert'), parsed.text('http-key')]
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--http-cert and --http-key belong together', 'start')
   if (cert === undefined || key === undefined) return undefined
-  return { cert: await readPem(cert, 'the certificate in'), key: await readPem(key, 'the private key in') }
+  const tls = { cert: await readPem(cert, 'certificate'), key: await readPem(key, 'private key') }
+  await warnIfOpen(key, 'private key')
+  return tls
 }
 
 async function readPem (path: string, what: string): Promise<string | Buffer> {
-  const bytes = await readBytes(path, what)
+  const bytes = await readBytes(path, `the ${what} in`)
   // TLS skips the comments around a PEM block, so they may have any encoding.
-  return tryDecodeText(bytes) ?? bytes
+  const text = tryDecodeText(bytes)
+  // Node would start a server that fails every handshake.
+  if (text?.trim() === '') throw new InvalidArgumentError(`The ${what} file ${path} is empty: write the ${what} into it, in PEM format`)
+  return text ?? bytes
+}
+
+/** Only warns, because Docker and Kubernetes mount secrets readable for everybody in the container. */
+async function warnIfOpen (path: string, what: string): Promise<void> {
+  const problem = await openToOthers(path)
+  if (problem === undefined) return
+  warnOnce('RAFTMESH_OPEN_FILE', `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`)
 }

@@ -7,7 +7,7 @@ import { helpText } from './help.js'
 import { errorLines, exitCode, printLines } from './output.js'
 import { stopSignal } from './stop-signal.js'
 import { streamOutput } from './stream-output.js'
-import { unknownVariables } from './environment.js'
+import { emptyCredentials, unknownVariables } from './environment.js'
 import { warningLine } from './warning-line.js'
 
 const output = streamOutput(process, cause => {
@@ -27,7 +27,8 @@ async function main (argv: readonly string[]): Promise<number> {
     output.out(await version())
     return 0
   }
-  for (const message of unknownVariables(process.env)) output.err(warningLine(message, parsed.flag('json')))
+  const warnings = [...unknownVariables(process.env), ...emptyCredentials(parsed, process.env)]
+  for (const message of warnings) output.err(warningLine(message, parsed.flag('json')))
   if (parsed.command === 'keygen') return await (await import('./keys.js')).runKeygen(parsed, { output })
   if (parsed.command === 'completion') return (await import('./completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
   const signal = stopSignal(process, systemClock)

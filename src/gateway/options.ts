@@ -2,6 +2,7 @@ import { BlockList, isIP } from 'node:net'
 import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '../arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../service/api/validate.js'
+import { warnIfBlank } from '../warn.js'
 import type { InNumbers, Size } from '../values.js'
 
 /** Limits on what HTTP clients can make the gateway do. */
@@ -59,6 +60,7 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
     throw new InvalidArgumentError(`The secret of the gateway must have at least ${MIN_SECRET} characters: ` +
       'create one with "raftmesh keygen" or "openssl rand -base64 32"')
   }
+  warnIfBlank(secret, 'The secret of the gateway')
   if (namespaces !== undefined && !Array.isArray(namespaces)) {
     throw new InvalidArgumentError(`namespaces must be an array of names, got ${describe(namespaces)}`)
   }

@@ -1,6 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import { InvalidArgumentError } from '../../errors.js'
+import { warnIfBlank } from '../../warn.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../../arguments.js'
 import { KeyRing } from '../../keys/index.js'
 import { resolveNodeLimits } from './node-limits.js'
@@ -239,6 +240,7 @@ function checkOperatorToken (token: unknown): string | undefined {
   if (token !== undefined && (typeof token !== 'string' || token.length < TOKEN_LENGTH)) {
     throw new InvalidArgumentError(`operatorToken must be a secret of at least ${TOKEN_LENGTH} characters`)
   }
+  warnIfBlank(token, 'The operatorToken')
   return token
 }
 

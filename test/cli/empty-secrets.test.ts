@@ -1,0 +1,108 @@
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { z } from 'zod'
+import { readSettings } from '../../examples/support/settings.js'
+import { parseCommand } from '../../src/cli/args.js'
+import { emptyCredentials } from '../../src/cli/environment.js'
+import { httpServerOptions } from '../../src/cli/http.js'
+import { keyRing } from '../../src/cli/keys.js'
+import { readToken } from '../../src/cli/token.js'
+import { RaftMeshError } from '../../src/errors.js'
+import { resolveGatewayOptions } from '../../src/gateway/options.js'
+import { generateEncryptionKey, KeyRing } from '../../src/keys/index.js'
+import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/service/api/options.js'
+import type { Parsed } from '../../src/cli/args.js'
+
+const FLAGS = ['key-file', 'token-file', 'secret-file', 'http-cert', 'http-key']
+const HTTP = ['start', '--http', '127.0.0.1:0']
+const key = generateEncryptionKey()
+
+let directory: string
+beforeEach(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-empty-secrets-')) })
+afterEach(async () => {
+  vi.restoreAllMocks()
+  vi.unstubAllEnvs()
+  await rm(directory, { recursive: true, force: true })
+})
+
+/** Reads the files of all flags, as `start` does. All are valid and private, except that of `flag`. */
+async function readFiles (flag: string, content: string, mode = 0o600): Promise<void> {
+  for (const each of FLAGS) await writeFile(join(directory, each), each === flag ? content : key, { mode: 0o600 })
+  await chmod(join(directory, flag), mode)
+  const parsed = parseCommand([...HTTP, '--http-namespace', '/raft/a', ...FLAGS.flatMap(each => [`--${each}`, join(directory, each)])], {}) as Parsed
+  await Promise.all([keyRing(parsed), readToken(parsed), httpServerOptions(parsed, ['/raft/a'])])
+}
+
+describe.each(FLAGS)('--%s', flag => {
+  it.each(['', ' \r\n\t', '\ufeff', ' '.repeat(64)])('refuses a file with %j', async content => {
+    await expect(readFiles(flag, content)).rejects.toThrow(`${join(directory, flag)} is empty`)
+  })
+
+  it('refuses an empty name', () => { expect(() => parseCommand([...HTTP, `--${flag}=`], {})).toThrow(`--${flag} is empty`) })
+})
+
+describe.skipIf(process.platform === 'win32')('a file that others can read', () => {
+  it.each(['key-file', 'token-file'])('is refused for --%s', async flag => {
+    await expect(readFiles(flag, key, 0o644)).rejects.toThrow('is open to other users')
+  })
+
+  it.each([['secret-file', 1], ['http-key', 1], ['http-cert', 0]])('for --%s causes %i warnings', async (flag, count) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    await readFiles(flag, key, 0o644)
+    expect(warn.mock.calls).toEqual(Array.from({ length: count }, () => [
+      expect.stringContaining(`${join(directory, flag)} is open to other users`), expect.objectContaining({ code: 'RAFTMESH_OPEN_FILE' })
+    ]))
+  })
+})
+
+describe('an empty variable', () => {
+  const warnings = (argv: string[], env: NodeJS.ProcessEnv): string[] => emptyCredentials(parseCommand(argv, env) as Parsed, env)
+
+  it.each([
+    ['RAFTMESH_KEY_FILE', HTTP, 'no encryption key'], ['RAFTMESH_KEY_FILE', ['get', '/raft/a', 'k'], 'no encryption key'],
+    ['RAFTMESH_TOKEN_FILE', HTTP, 'no operator token'], ['RAFTMESH_TOKEN_FILE', ['transfer', '/raft/a'], 'no operator token'],
+    ['RAFTMESH_SECRET', HTTP, 'HTTP clients need no secret'], ['RAFTMESH_SECRET_FILE', HTTP, 'HTTP clients need no secret'],
+    ['RAFTMESH_HTTP_CERT', HTTP, 'HTTP is served without TLS'], ['RAFTMESH_HTTP_KEY', HTTP, 'HTTP is served without TLS']
+  ])('%s causes a warning for %j', (name, argv, effect) => {
+    expect(warnings(argv, { [name]: '' })).toEqual([expect.stringContaining(`${name} is empty, so ${effect}`)])
+    expect(warnings(argv, {})).toEqual([])
+  })
+
+  it.each<[string[], NodeJS.ProcessEnv]>([
+    [['start', '--key-file', 'a'], { RAFTMESH_KEY_FILE: '' }], [['keygen'], { RAFTMESH_KEY_FILE: '' }], [['start'], { RAFTMESH_SECRET: '' }],
+    [HTTP, { RAFTMESH_SECRET: '', RAFTMESH_SECRET_FILE: 'a' }], [HTTP, { RAFTMESH_SECRET: key, RAFTMESH_SECRET_FILE: '' }]
+  ])('causes none where it has no effect: case %#', (argv, env) => { expect(warnings(argv, env)).toEqual([]) })
+
+  it('causes a warning in the examples, if it is for a secret', () => {
+    const error = vi.spyOn(console, 'error').mockReturnValue()
+    vi.stubEnv('API_TOKEN', '').stubEnv('HTTP_ADDR', '')
+    expect(readSettings({ API_TOKEN: z.string().optional(), HTTP_ADDR: z.string().optional() })).toEqual({})
+    expect(error).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('API_TOKEN is empty'))
+  })
+})
+
+describe('the library', () => {
+  const peers = ['12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe']
+
+  it.each<[string, (empty: string) => unknown]>([
+    ['secret', secret => resolveGatewayOptions({ secret })],
+    ['operatorToken of a node', operatorToken => resolveInit({ operatorToken })],
+    ['operatorToken of a client', operatorToken => resolveClientOptions({ peers, operatorToken })],
+    ['encryptionKey of a member', encryptionKey => resolveJoinOptions({ encryptionKey })],
+    ['encryptionKey of a client', encryptionKey => resolveClientOptions({ encryptionKey })],
+    ['older key', empty => resolveJoinOptions({ encryptionKey: { keys: [key, empty] } })]
+  ])('refuses an empty %s', (_name, resolve) => {
+    for (const empty of ['', ' \n', new Uint8Array(0), null]) expect(() => resolve(empty as string), JSON.stringify(empty)).toThrow(RaftMeshError)
+  })
+
+  it('refuses a ring without keys', () => { expect(() => new KeyRing({ keys: [] })).toThrow('at least one key') })
+
+  it('warns of a long secret or token that has only white space', () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    resolveGatewayOptions({ secret: ' '.repeat(32) })
+    resolveInit({ operatorToken: ' '.repeat(32) })
+    expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('secret of the gateway has only'), expect.stringContaining('operatorToken has only')])
+  })
+})
