@@ -1,4 +1,4 @@
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, symlink, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -59,6 +59,14 @@ describe('import', () => {
     pipeIn('{"key":"twice","value":1}\n{"key":"twice","value":2}')
     await run('import', '-')
     expect(await cluster.getText('twice')).toBe('2')
+  })
+
+  it('writes nothing from a directory with a file that no namespace accepts', async () => {
+    await mkdir(pathOf('large'))
+    for (const name of ['a', 'b', 'c']) await writeFile(pathOf(`large/${name}`), Buffer.alloc(400_000))
+    await truncate(pathOf('large/c'), 300 << 20)
+    await expect(run('import', pathOf('large'), '--prefix', 'large/')).rejects.toThrow(`${pathOf('large/c')}: it has ${300 << 20} bytes`)
+    expect(await cluster.keys({ prefix: 'large/' })).toEqual([])
   })
 
   it.skipIf(process.platform === 'win32')('names the links that it skips in a directory', async () => {

@@ -1,4 +1,7 @@
-export function concat (...parts: Uint8Array[]): Uint8Array {
+export function concat (...parts: Uint8Array[]): Uint8Array { return concatAll(parts) }
+
+/** Like {@link concat}, for a list of any length. Spreading a long list into arguments overflows the stack. */
+export function concatAll (parts: readonly Uint8Array[]): Uint8Array {
   const out = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
   let offset = 0
   for (const part of parts) {

@@ -1,13 +1,17 @@
+import { describe } from './arguments.js'
 import { InvalidArgumentError } from './errors.js'
 
 /** The fields of an object. Each has the source text of its value, without the white space between tokens. */
 export type SourceFields = Map<string, string>
 
 /** Maximum length of a value that is read at once, in characters. No namespace accepts a longer one. */
-const MAX_VALUE = 32 * 1024 * 1024
+export const MAX_ENTRY_LENGTH = 32 * 1024 * 1024
 /** A value of this length is parsed again only after its text has doubled. Otherwise the time would grow with the square of its length. */
 const LONG_VALUE = 64 * 1024
-const MAX_DEPTH = 2_000
+/** Maximum number of arrays and objects within each other. It is more than `JSON.stringify` can write. */
+export const MAX_DEPTH = 10_000
+/** Number of short strings that are joined at once. Millions of them would take many times the memory of their text. */
+const JOINED_PARTS = 4_096
 
 const SPACE = /\s/
 const WORD = /[\w.+-]*/y
@@ -38,9 +42,9 @@ export class JsonSource {
     const source = new JsonSource()
     source.#text = text
     source.#isWhole = true
-    const value = source.#value(0, true)
+    source.#skipValue(true)
     if (source.peek() !== undefined) source.#expected('the end of the file')
-    return JSON.parse(value)
+    return JSON.parse(withoutSpace(text))
   }
 
   /** Number of the current line. After {@link peek}, it is the line of the next token. */
@@ -89,36 +93,46 @@ export class JsonSource {
   }
 
   /** Reads the name of a field, and its colon. Refuses a name that `seen` has. */
-  name (seen: SourceFields): string {
-    const source = this.#name()
-    const name = JSON.parse(source) as string
-    if (seen.has(name)) throw new InvalidArgumentError(`Line ${this.#line} has the field ${source} twice: remove one`)
+  name (seen: Pick<SourceFields, 'has'>): string {
+    const name = JSON.parse(this.#name()) as string
+    if (seen.has(name)) throw new InvalidArgumentError(`Line ${this.#line} has the field ${describe(name)} twice: remove one`)
     return name
   }
 
   /** Reads a value. Returns its source text, without the white space between tokens. */
-  value (): string { return this.#value(0, false) }
+  value (): string {
+    this.peek()
+    const start = this.#at
+    this.#skipValue(false)
+    return withoutSpace(this.#text.slice(start, this.#at))
+  }
 
-  #value (depth: number, isStrict: boolean): string {
-    if (depth > MAX_DEPTH) throw new InvalidArgumentError(`Line ${this.#line} nests more than ${MAX_DEPTH} values: store it as a string`)
-    if (this.peek() === '"') {
-      const source = this.#string()
-      if (isStrict) stringOf(source, this.#line)
-      return source
-    }
-    const items: string[] = []
-    if (this.take('[')) {
-      for (let more = !this.take(']'); more; more = this.hasMore(']')) items.push(this.#value(depth + 1, isStrict))
-      return `[${items.join(',')}]`
-    }
-    if (!this.take('{')) return this.#literal()
-    const seen: SourceFields = new Map()
-    for (let more = !this.take('}'); more; more = this.hasMore('}')) {
-      const name = isStrict ? this.name(seen) : undefined
-      items.push(`${name === undefined ? this.#name() : JSON.stringify(name)}:${this.#value(depth + 1, isStrict)}`)
-      if (name !== undefined) seen.set(name, '')
-    }
-    return `{${items.join(',')}}`
+  /** Checks a value without building it. It does not recurse, so no depth can overflow the stack. */
+  #skipValue (isStrict: boolean): void {
+    const closers: Array<']' | '}'> = []
+    const names: Array<Set<string>> = []
+    do {
+      if (closers.at(-1) === '}') {
+        if (isStrict) names[names.length - 1].add(this.name(names[names.length - 1]))
+        else this.#name()
+      }
+      const close = this.take('[') ? ']' : this.take('{') ? '}' : undefined
+      if (close === undefined) this.#skipScalar(isStrict)
+      else if (closers.length === MAX_DEPTH) {
+        throw new InvalidArgumentError(`Line ${this.#line} nests more than ${MAX_DEPTH} values: store it as a string`)
+      } else if (!this.take(close)) {
+        closers.push(close)
+        if (isStrict && close === '}') names.push(new Set())
+        continue
+      }
+      while (closers.length > 0 && !this.hasMore(closers[closers.length - 1])) if (closers.pop() === '}') names.pop()
+    } while (closers.length > 0)
+  }
+
+  #skipScalar (isStrict: boolean): void {
+    if (this.peek() !== '"') this.#literal()
+    else if (isStrict) stringOf(this.#string(), this.#line)
+    else this.#string()
   }
 
   #name (): string {
@@ -141,12 +155,11 @@ export class JsonSource {
     throw new InvalidArgumentError(`Line ${this.#line} is not JSON: a string has an unknown escape. Write a backslash as \\\\`)
   }
 
-  #literal (): string {
+  #literal (): void {
     const word = this.#match(WORD)
     if (this.#at + word.length === this.#text.length) this.#needMore()
     if (!LITERAL.test(word)) this.#expected('a value')
     this.#at += word.length
-    return word
   }
 
   #match (pattern: RegExp): string {
@@ -164,13 +177,37 @@ export class JsonSource {
 
   async #load (): Promise<void> {
     const { length } = this.#text
-    if (length > MAX_VALUE) throw new InvalidArgumentError(`Line ${this.#line} is too long for an entry`)
+    if (length > MAX_ENTRY_LENGTH) {
+      throw new InvalidArgumentError(`Line ${this.#line} is too long for an entry: it may have at most ${MAX_ENTRY_LENGTH} characters`)
+    }
     do {
       const next = await this.pieces?.next()
       if (next === undefined || next.done === true) this.#isWhole = true
       else this.#text += next.value
-    } while (!this.#isWhole && length > LONG_VALUE && this.#text.length <= Math.min(2 * length, MAX_VALUE))
+    } while (!this.#isWhole && length > LONG_VALUE && this.#text.length <= Math.min(2 * length, MAX_ENTRY_LENGTH))
   }
+}
+
+/** Removes the white space between the tokens of valid JSON. */
+function withoutSpace (json: string): string {
+  if (!SPACE.test(json)) return json
+  let text = ''
+  let parts: string[] = []
+  let from = 0
+  let isInString = false
+  for (let at = 0; at < json.length; at++) {
+    const character = json[at]
+    if (character === '"') isInString = !isInString
+    else if (character === '\\') at++
+    else if (!isInString && (character <= ' ' || character > '~')) {
+      if (at > from) parts.push(json.slice(from, at))
+      from = at + 1
+      if (parts.length < JOINED_PARTS) continue
+      text += parts.join('')
+      parts = []
+    }
+  }
+  return text + parts.join('') + json.slice(from)
 }
 
 /**

@@ -1,4 +1,4 @@
-import { concat } from './bytes.js'
+import { concat, copyOf } from './bytes.js'
 import { InvalidArgumentError } from './errors.js'
 
 /** A file has bytes that are no text in its encoding. */
@@ -7,6 +7,12 @@ export class NotTextError extends InvalidArgumentError { static override readonl
 /** Number of bytes that show the encoding of a file. */
 const HEAD_BYTES = 4
 const LINE_FEED = 0x0a
+/** Number of bytes that are decoded at once. A block with a mistake is decoded again, byte by byte. */
+const BLOCK_BYTES = 64 * 1024
+/** Without `stream`, some versions of Node.js decode Windows-1252 as Latin-1, which has no euro sign. */
+const STREAM = { stream: true }
+
+type Decoder = InstanceType<typeof TextDecoder>
 
 /**
  * Decodes a text file piece by piece, as editors and shells save it: UTF-8, or UTF-16 as `>` writes it in PowerShell. It drops a byte
@@ -15,7 +21,8 @@ const LINE_FEED = 0x0a
 export class TextFileDecoder {
   readonly #named: string | undefined
   #head: Uint8Array = new Uint8Array(0)
-  #decoder: InstanceType<typeof TextDecoder> | undefined
+  /** `behind` gets each block after `ahead`. So if `ahead` fails, `behind` still has the state from before that block. */
+  #decoders: { readonly ahead: Decoder, readonly behind: Decoder } | undefined
   #line = 1
 
   /** @param encoding - encoding of a file without a byte order mark, such as `windows-1252` */
@@ -33,30 +40,46 @@ export class TextFileDecoder {
    * @throws NotTextError with the number of the line
    */
   decode (piece: Uint8Array, { isLast }: { isLast: boolean }): string {
-    if (this.#decoder === undefined) {
-      piece = this.#head = concat(this.#head, piece)
-      if (piece.length < HEAD_BYTES && !isLast) return ''
-      this.#decoder = new TextDecoder(encodingOf(piece, this.#named), { fatal: true })
-    }
-    const { encoding } = this.#decoder
-    const lineFeedBytes = encoding === 'utf-16le' ? 2 : 1
-    let text = ''
-    try {
-      // Line by line, because the decoder does not tell where it fails. The first byte may complete a line feed of the previous piece.
-      for (let from = 0, to = 1; from < piece.length;) {
-        // Without `stream`, some versions of Node.js decode Windows-1252 as Latin-1, which has no euro sign.
-        const part = this.#decoder.decode(piece.subarray(from, to), { stream: true })
-        if (part.includes('\n')) this.#line++
-        text += part
-        from = to
-        const lineFeed = piece.indexOf(LINE_FEED, from)
-        to = lineFeed < 0 ? piece.length : lineFeed + lineFeedBytes
+    if (this.#decoders === undefined) {
+      if (this.#head.length > 0) piece = concat(this.#head, piece)
+      if (piece.length < HEAD_BYTES && !isLast) {
+        this.#head = copyOf(piece)
+        return ''
       }
-      return isLast ? text + this.#decoder.decode() : text
+      const encoding = encodingOf(piece, this.#named)
+      this.#decoders = { ahead: new TextDecoder(encoding, { fatal: true }), behind: new TextDecoder(encoding, { fatal: true }) }
+    }
+    const { ahead, behind } = this.#decoders
+    let text = ''
+    let block = piece
+    try {
+      for (let from = 0; from < piece.length; from += BLOCK_BYTES) {
+        block = piece.subarray(from, from + BLOCK_BYTES)
+        const part = ahead.decode(block, STREAM)
+        behind.decode(block, STREAM)
+        for (let i = 0; i < part.length; i++) if (part.charCodeAt(i) === LINE_FEED) this.#line++
+        text += part
+      }
+      block = new Uint8Array(0)
+      return isLast ? text + ahead.decode() : text
     } catch {
-      throw new NotTextError(`Line ${this.#line} is not ${encoding.toUpperCase()}: save the file as UTF-8`)
+      const line = this.#line + linesBeforeFailure(behind, block)
+      throw new NotTextError(`Line ${line} is not ${ahead.encoding.toUpperCase()}: save the file as UTF-8`)
     }
   }
+}
+
+/** Returns the number of line feeds before the first byte that cannot be decoded. A decoder does not tell where it fails. */
+function linesBeforeFailure (decoder: Decoder, block: Uint8Array): number {
+  let lines = 0
+  for (let at = 0; at < block.length; at++) {
+    try {
+      if (decoder.decode(block.subarray(at, at + 1), STREAM).includes('\n')) lines++
+    } catch {
+      break
+    }
+  }
+  return lines
 }
 
 /**

@@ -1,9 +1,11 @@
 import { createHash, randomBytes } from 'node:crypto'
+import { describe } from '../arguments.js'
 import { COMMAND_SET, commandSetOf } from '../command-set.js'
 import { BackupError, EncryptionKeyError } from '../errors.js'
 import { concat, copyOf, equalBytes, hex } from '../bytes.js'
 import { openAt, sealAt, SealError } from '../keys/index.js'
 import { StreamReader } from '../machine/stream-reader.js'
+import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
 import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/chunks.js'
 import { u32 } from '../storage/codec.js'
 import type { KeyRing } from '../keys/index.js'
@@ -56,8 +58,8 @@ export interface OpenedBackup {
 const VERSION = 1
 const HASH_BYTES = 32
 const SALT_BYTES = 32
-const MAX_HEADER = 4_096
-const MAX_MANIFEST = 1024 * 1024
+export const MAX_HEADER = 4_096
+export const MAX_MANIFEST = 1024 * 1024
 
 type HeaderFields = Omit<BackupHeader, 'raftmesh' | 'version' | 'key'>
 
@@ -144,18 +146,31 @@ function parseHeader (line: Uint8Array): BackupHeader {
   }
   if (header?.raftmesh !== 'backup') throw foreign()
   if (header.version !== VERSION) {
-    throw new BackupError(`The backup has format ${String(header.version)}, and this version of raftmesh reads format ${VERSION}: ` +
+    throw new BackupError(`The backup has format ${describe(header.version)}, and this version of raftmesh reads format ${VERSION}: ` +
       'use the version that made it, or a newer one')
   }
   const isWhole = typeof header.namespace === 'string' && typeof header.clusterId === 'string' && typeof header.createdAt === 'string' &&
-    (header.key === undefined || (typeof header.key.id === 'string' && typeof header.key.salt === 'string'))
+    (header.revision === undefined || isCount(header.revision)) &&
+    (header.key === undefined || (typeof header.key?.id === 'string' && typeof header.key.salt === 'string'))
   if (!isWhole) throw damaged('its first line')
   return header as BackupHeader
 }
 
 function parseManifest (bytes: Uint8Array): BackupManifest {
-  const manifest = JSON.parse(new TextDecoder().decode(bytes)) as BackupManifest
-  if (!Number.isSafeInteger(manifest.chunks) || manifest.chunks < 0 || manifest.chunks > MAX_CHUNKS) throw damaged('its manifest')
+  let manifest: BackupManifest
+  try {
+    manifest = Object(JSON.parse(new TextDecoder().decode(bytes))) as BackupManifest
+  } catch (cause) {
+    throw invalidBackup('its manifest is not JSON', cause)
+  }
+  const { id, digest, chunks, bytes: rawBytes, storedBytes, index, term, time, policy = '' } = manifest
+  const isWhole = [chunks, rawBytes, storedBytes, index, term, time, commandSetOf(manifest)].every(isCount) &&
+    [id, digest, policy].every(text => typeof text === 'string') && /^(?:[0-9a-f]{2}){0,32}$/.test(digest)
+  if (!isWhole) throw invalidBackup('its manifest has invalid fields')
+  if (chunks > MAX_CHUNKS) throw invalidBackup(`it has ${chunks} chunks, and at most ${MAX_CHUNKS} are possible`)
+  if (policy.length > MAX_POLICY_LENGTH) {
+    throw invalidBackup(`its policy has ${policy.length} characters, and at most ${MAX_POLICY_LENGTH} are possible`)
+  }
   if (commandSetOf(manifest) > COMMAND_SET) {
     throw new BackupError(`The backup is of a group with command set ${commandSetOf(manifest)}, and this version of raftmesh knows ` +
       `${COMMAND_SET}: restore it with the version that made it`)
@@ -187,6 +202,13 @@ const sha256 = (...parts: readonly Uint8Array[]): Uint8Array => {
   const hash = createHash('sha256')
   for (const part of parts) hash.update(part)
   return new Uint8Array(hash.digest())
+}
+
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
+
+/** Returns the error for a backup whose checksums are right, but whose content no group can have had. */
+export function invalidBackup (problem: string, cause?: unknown): BackupError {
+  return new BackupError(`The backup cannot be restored: ${problem}. Use a file that "raftmesh backup" has written`, { cause })
 }
 
 const foreign = (): BackupError => new BackupError('This is not a backup of raftmesh: name a file that "raftmesh backup" has written')

@@ -2,11 +2,13 @@ import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { addAbortSignal } from 'node:stream'
+import { viewBytes } from '../arguments.js'
 import { systemClock } from '../async/clock.js'
 import { importEntries } from '../recipes/import-entries.js'
 import { parseEntries } from '../recipes/parse-entries.js'
+import { MAX_VALUE_BYTES } from '../size-limits.js'
 import { UsageError } from './args.js'
-import { readBytes, STANDARD_STREAM, unreadable } from './input-file.js'
+import { checkFileSize, readBytes, STANDARD_STREAM, unreadable } from './input-file.js'
 import { toJson } from './output.js'
 import type { Parsed } from './args.js'
 import type { Context, Handler } from './context.js'
@@ -74,18 +76,26 @@ async function * readAhead (entries: AsyncIterable<ImportedEntry>): AsyncGenerat
   let bytes = 0
   let count = 0
   for await (const entry of entries) {
-    held.push(entry)
-    bytes += entry.key.length + entry.value.length
+    // As bytes, because a short string can keep the whole text in memory that it was cut from.
+    const [key, value] = [viewBytes(entry.key, 'A key'), viewBytes(entry.value, 'A value')]
+    held.push({ key, value })
+    bytes += key.length + value.length
     if (++count > READ_AHEAD.entries || bytes > READ_AHEAD.bytes) yield * held.splice(0)
   }
   yield * held
 }
 
-/** Each file becomes a key with its path inside the directory. */
+/** Each file becomes a key with its path inside the directory. Checks the sizes of all files before it yields the first one. */
 async function * filesIn (directory: string, { output, json }: Context): AsyncGenerator<ImportedEntry> {
+  const paths: string[] = []
   for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name)
-    if (entry.isFile()) yield { key: relative(directory, path).split(sep).join('/'), value: await readBytes(path, 'the file') }
-    else if (!entry.isDirectory()) output.err(json ? toJson({ skipped: path }) : `skipped ${path}: it is a link or a special file`)
+    if (entry.isFile()) {
+      await checkFileSize(path, 'the file', MAX_VALUE_BYTES)
+      paths.push(path)
+    } else if (!entry.isDirectory()) output.err(json ? toJson({ skipped: path }) : `skipped ${path}: it is a link or a special file`)
+  }
+  for (const path of paths) {
+    yield { key: relative(directory, path).split(sep).join('/'), value: await readBytes(path, 'the file', MAX_VALUE_BYTES) }
   }
 }

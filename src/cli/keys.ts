@@ -1,8 +1,9 @@
-import { open, readFile } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { EncryptionKeyError, InvalidArgumentError } from '../errors.js'
 import { generateEncryptionKey, KeyRing } from '../keys/index.js'
 import { openToOthers } from '../owner-only.js'
 import { tryDecodeText } from '../text-file.js'
+import { readBytes } from './input-file.js'
 import type { Parsed } from './args.js'
 import type { Output } from './output.js'
 
@@ -41,9 +42,9 @@ export async function keyRing (parsed: Parsed): Promise<KeyRing | undefined> {
   let problem: string | undefined
   try {
     problem = await openToOthers(path)
-    bytes = await readFile(path)
+    bytes = await readBytes(path, 'the key file')
   } catch (cause) {
-    throw new EncryptionKeyError(`Cannot read the key file ${path}`, { cause })
+    throw new EncryptionKeyError(cause instanceof InvalidArgumentError ? cause.message : `Cannot read the key file ${path}`, { cause })
   }
   if (problem !== undefined) throw new EncryptionKeyError(`The key file ${problem}. If somebody else may have read it, rotate the key`)
   const text = tryDecodeText(bytes)

@@ -1,15 +1,16 @@
-import { buffer } from 'node:stream/consumers'
 import { InvalidArgumentError, messageOf } from '../errors.js'
+import { checkJsonShape } from '../json-limits.js'
 import { JsonSource } from '../json-source.js'
+import { MAX_TXN_OPS } from '../machine/txn-codec.js'
 import { UsageError } from './args.js'
-import { readTextOrInput } from './input-file.js'
+import { JSON_FILE, readTextOrInput, valueOrInput } from './input-file.js'
 import { printData, printLines, table, textField, toJson } from './output.js'
 import type { Handler } from './context.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../recipes/types.js'
 import type { Parsed } from './args.js'
 
 export const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
-  const bytes = value === '-' ? await buffer(process.stdin) : value
+  const bytes = await valueOrInput(value)
   const { revision } = await client.set(key, bytes, { signal, version: parsed.number('version'), lease: parsed.number('lease') })
   output.out(json ? toJson({ key, revision }) : `set ${key} at revision ${revision}`)
   return 0
@@ -63,7 +64,7 @@ export const listKeys: Handler = async (client, parsed, { signal, output, json }
 
 /** Runs a transaction from a file. The exit code tells whether its conditions held. */
 export const runTxn: Handler = async (client, { positionals: [, file = ''] }, { signal, output, json }) => {
-  const txn = parseTxn(await readTextOrInput(file, 'the transaction'))
+  const txn = parseTxn(await readTextOrInput(file, 'the transaction', JSON_FILE.bytes))
   const { revision, succeeded, results } = await client.txn(txn, { signal })
   const plain = results.map(plainResult)
   if (json) output.out(toJson({ revision, succeeded, results: plain }))
@@ -75,6 +76,7 @@ export const runTxn: Handler = async (client, { positionals: [, file = ''] }, { 
 }
 
 function parseTxn (json: string): Txn {
+  checkJsonShape(json, { ...JSON_FILE, items: MAX_TXN_OPS }, 'The transaction')
   try {
     return JsonSource.parse(json) as Txn
   } catch (cause) {

@@ -1,9 +1,10 @@
 import { systemClock } from '../async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
+import { checkJsonShape } from '../json-limits.js'
 import { migrateNode, migrationReport } from '../offline/migrate.js'
 import { checkReport } from '../offline/migration/report.js'
 import { UsageError } from './args.js'
-import { readText } from './input-file.js'
+import { JSON_FILE, readText } from './input-file.js'
 import { keyRing } from './keys.js'
 import { printLines, table, toJson } from './output.js'
 import type { Parsed } from './args.js'
@@ -51,7 +52,8 @@ function followed (parsed: Parsed): Record<string, string> {
 }
 
 async function readReport (path: string): Promise<MigrationReport> {
-  const text = (await readText(path, 'the report')).trim()
+  const text = (await readText(path, 'the report', JSON_FILE.bytes)).trim()
+  checkJsonShape(text, JSON_FILE, `The report ${path}`)
   let value: unknown
   try {
     value = JSON.parse(text)

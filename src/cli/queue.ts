@@ -1,5 +1,5 @@
-import { buffer } from 'node:stream/consumers'
 import { NOT_FOUND, runCommand } from './child.js'
+import { valueOrInput } from './input-file.js'
 import { printLines, table, textField, toJson } from './output.js'
 import { LinkedSignal } from '../async/signals.js'
 import { parseNumber } from '../values.js'
@@ -13,7 +13,7 @@ interface Context { readonly signal: AbortSignal, readonly output: Output, reado
 export async function pushItem (
   client: Recipes, { positionals: [, name = '', value = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
-  const pushed = await client.queue(name).push(value === '-' ? await buffer(process.stdin) : value, { id: parsed.text('id'), signal })
+  const pushed = await client.queue(name).push(await valueOrInput(value), { id: parsed.text('id'), signal })
   output.out(json ? toJson(pushed) : pushed.fresh ? `item ${pushed.sequence}` : `item ${pushed.sequence}, which was there before`)
   return 0
 }

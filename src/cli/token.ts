@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
 import { openToOthers } from '../owner-only.js'
 import { tryDecodeText } from '../text-file.js'
 import { warnOnce } from '../warn.js'
+import { readBytes } from './input-file.js'
 import type { Parsed } from './args.js'
 
 /** Reads the operator token of --token-file. Returns undefined without the option. */
@@ -14,7 +14,7 @@ export async function readToken (parsed: Parsed): Promise<string | undefined> {
     if (problem !== undefined) {
       throw new InvalidArgumentError(`The token file ${problem}. If somebody else may have read it, use another token`)
     }
-    return tokenIn(await readFile(path), path)
+    return tokenIn(await readBytes(path, 'the token file'), path)
   } catch (cause) {
     if (cause instanceof InvalidArgumentError) throw cause
     throw new InvalidArgumentError(`Cannot read the token file ${path}`, { cause })

@@ -34,7 +34,7 @@ const IDLE_MS = 30_000
  * time. It must be longer than a request can wait for a lock.
  */
 const STALLED_MS = 75_000
-const MAX_HEADER_BYTES = 16 << 10
+export const MAX_HEADER_BYTES = 16 << 10
 /** More than the event streams and requests that a gateway accepts by default. */
 const MAX_CONNECTIONS = 8_000
 

@@ -1,4 +1,4 @@
-import { concat, utf8Bytes } from '../storage/index.js'
+import { concatAll, utf8Bytes } from '../bytes.js'
 
 /** Keeps a byte order mark: without it, two different names would become the same. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -42,7 +42,7 @@ export class Output {
 
   finish (): Uint8Array {
     this.#flush()
-    return concat(...this.#parts)
+    return concatAll(this.#parts)
   }
 
   #flush (): void {

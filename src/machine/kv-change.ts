@@ -1,5 +1,5 @@
 import { allocateShared } from '../bytes.js'
-import { CodecError, Reader, writeU32, writeU64 } from '../storage/index.js'
+import { CodecError, Reader, readU32, writeU32, writeU64 } from '../storage/index.js'
 import type { KvChange, KvEvent } from './kv-types.js'
 import type { Entry } from '../raft/types.js'
 
@@ -121,7 +121,20 @@ export function readChange (input: Reader, readValue?: ReadValue): KvChange {
   return { revision, events }
 }
 
-function readEvent (input: Reader, modRevision: number, readValue?: ReadValue): KvEvent {
+/**
+ * Returns the size of the event that begins at `offset` and has no reference to the log. If too few bytes have arrived to know it, returns
+ * the number that is needed.
+ */
+export function storedEventSize (bytes: Uint8Array, offset: number): number {
+  if (offset + 5 > bytes.length) return 5
+  const untilKeyEnd = 5 + readU32(bytes, offset + 1)
+  if (bytes[offset] === DELETE) return untilKeyEnd
+  const untilValue = untilKeyEnd + (bytes[offset] === TIMED_PUT ? 36 : 28)
+  return offset + untilValue > bytes.length ? untilValue : untilValue + readU32(bytes, offset + untilValue - 4)
+}
+
+/** @throws CodecError */
+export function readEvent (input: Reader, modRevision: number, readValue?: ReadValue): KvEvent {
   const type = input.u8()
   const key = input.bytes()
   if (type === DELETE) return { type: 'delete', key }

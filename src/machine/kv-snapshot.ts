@@ -1,9 +1,11 @@
 import { MalformedFrameError } from '../errors.js'
+import { MAX_BATCH_OPERATIONS } from '../size-limits.js'
 import { byteString, CodecError, Reader, readU32, Writer, writeU32, writeU64 } from '../storage/index.js'
-import { changeSize, readChange, writeChange } from './kv-change.js'
+import { changeSize, readChange, readEvent, storedEventSize, writeChange } from './kv-change.js'
 import { RECORD_TABLES } from './kv-rows.js'
+import { MAX_LEASES } from './kv-types.js'
 import { StreamReader } from './stream-reader.js'
-import type { KvChange, KvRow, RecordTable } from './kv-types.js'
+import type { KvChange, KvEvent, KvRow, RecordTable } from './kv-types.js'
 
 /**
  * An item of a KV snapshot. The items come in this order: the revisions, rows by key, records by table and key, and the remaining history.
@@ -38,8 +40,17 @@ const RECORD_BYTES = 10
 const CHANGE_BYTES = 5
 /** The same, by tag. */
 const HEADERS: ReadonlyArray<number | undefined> = [undefined, ROW_BYTES, RECORD_BYTES, CHANGE_BYTES, HEAD_BYTES, TIMED_ROW_BYTES]
-/** Maximum bytes of an item. It is far more than any limit that a namespace can set for a key or a value. */
-const MAX_ITEM_BYTES = 256 * 1024 * 1024
+/**
+ * Maximum bytes of a row, a record or an event. The largest is the result of a transaction that a session keeps: it can have one value of
+ * the largest size, and the keys of a whole command.
+ */
+export const MAX_ROW_BYTES = 32 * 1024 * 1024
+/** Maximum bytes of a change. It can be far larger than its command, because the end of a lease writes its queue items again. */
+export const MAX_CHANGE_BYTES = 256 * 1024 * 1024
+/** Maximum number of events in a change. A batch has the most. */
+export const MAX_CHANGE_EVENTS = MAX_BATCH_OPERATIONS
+/** Bytes of a change before its first event. */
+const EVENTS_OFFSET = CHANGE_BYTES + 12
 /** Items are gathered into pieces of this size. A larger item is a piece of its own. */
 const PIECE_BYTES = 64 * 1024
 
@@ -147,22 +158,54 @@ async function * readItems (input: StreamReader): AsyncGenerator<KvItem[]> {
     input.skip(used)
     if (items.length > 0) yield items
     if (needed === 0) break
-    await input.gather(needed)
+    if (needed > PIECE_BYTES && input.arrived[0] === CHANGE) {
+      const item = await readLongChange(input, needed, order.count)
+      order.add(item)
+      yield [item]
+    } else await input.gather(needed)
   }
   const items = new Reader((await input.take(9)).subarray(1)).u64()
   if (items !== order.count || items === 0) throw malformed(`it has ${order.count} items, but its end says ${items}`)
   if (!await input.ended()) throw malformed('bytes follow its end')
 }
 
+/** Reads a change of `size` bytes event by event, so that an invalid one is refused before the rest has arrived. */
+async function readLongChange (input: StreamReader, size: number, position: number): Promise<KvItem> {
+  const header = new Reader((await input.take(EVENTS_OFFSET)).subarray(CHANGE_BYTES))
+  const [revision, count] = [header.u64(), header.u32()]
+  const events: KvEvent[] = []
+  let left = size - EVENTS_OFFSET
+  while (events.length < count) {
+    const { arrived } = input
+    const needed = storedEventSize(arrived, 0)
+    if (needed > MAX_ROW_BYTES) throw tooLarge(`an event of item ${position}`, needed, 'bytes', MAX_ROW_BYTES)
+    if (needed > left) throw malformed(`the events of item ${position} are longer than the item`)
+    if (needed > arrived.length) {
+      await input.gather(needed)
+      continue
+    }
+    events.push(readEvent(new Reader(arrived), revision))
+    input.skip(needed)
+    left -= needed
+  }
+  if (left > 0) throw malformed(`${left} bytes follow the events of item ${position}`)
+  return { type: 'change', change: { revision, events } }
+}
+
 /** Checks the order of items, and counts them. */
 class ItemOrder {
   count = 0
+  #leases = 0
   #last: string | undefined
 
   add (item: KvItem): void {
     const place = placeOf(item)
     if (this.#last !== undefined && place <= this.#last) throw malformed(`item ${this.count} is out of order`)
     if ((this.#last === undefined) !== (item.type === 'head')) throw malformed('its head is missing, or not the first item')
+    // A node keeps all leases in memory.
+    if (item.type === 'record' && item.table === 'lease' && ++this.#leases > MAX_LEASES) {
+      throw malformed(`it has more than ${MAX_LEASES} leases`)
+    }
     this.#last = place
     this.count++
   }
@@ -192,7 +235,12 @@ function storedSize (bytes: Uint8Array, offset: number, count: number): number {
   if (tag === HEAD || offset + header > bytes.length) return header
   const at = offset + (tag === RECORD ? 2 : 1)
   const size = header + readU32(bytes, at) + (tag === CHANGE ? 0 : readU32(bytes, at + 4))
-  if (size > MAX_ITEM_BYTES) throw malformed(`item ${count} has ${size} bytes`)
+  const most = tag === CHANGE ? MAX_CHANGE_BYTES : MAX_ROW_BYTES
+  if (size > most) throw tooLarge(`item ${count}`, size, 'bytes', most)
+  if (tag !== CHANGE || size < EVENTS_OFFSET) return size
+  if (offset + EVENTS_OFFSET > bytes.length) return EVENTS_OFFSET
+  const events = readU32(bytes, offset + EVENTS_OFFSET - 4)
+  if (events > MAX_CHANGE_EVENTS) throw tooLarge(`item ${count}`, events, 'events', MAX_CHANGE_EVENTS)
   return size
 }
 
@@ -234,6 +282,9 @@ function placeOf (item: KvItem): string {
     case 'change': return `3${String(item.change.revision).padStart(16, '0')}`
   }
 }
+
+const tooLarge = (what: string, found: number, unit: string, most: number): MalformedFrameError =>
+  malformed(`${what} has ${found} ${unit}, and at most ${most} are possible`)
 
 const malformed = (what: string): MalformedFrameError =>
   new MalformedFrameError(`The snapshot of a key-value namespace is not valid: ${what}`)

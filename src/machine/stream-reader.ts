@@ -1,4 +1,4 @@
-import { concat } from '../storage/index.js'
+import { concatAll } from '../bytes.js'
 
 /** Reads exact numbers of bytes from a stream of pieces of any size. */
 export class StreamReader {
@@ -26,7 +26,7 @@ export class StreamReader {
       parts.push(value)
       missing -= value.length
     }
-    if (parts.length > 1) this.#piece = parts[0].length === 0 && parts.length === 2 ? parts[1] : concat(...parts)
+    if (parts.length > 1) this.#piece = parts[0].length === 0 && parts.length === 2 ? parts[1] : concatAll(parts)
   }
 
   skip (length: number): void { this.#piece = this.#piece.subarray(length) }

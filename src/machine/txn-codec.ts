@@ -29,8 +29,8 @@ const GET_WITHOUT_VALUE = 8
 const LEAST_OP = 3
 const LEAST_COMPARE = 4
 
-/** An appended key has the position of its operation in two bytes. */
-const MAX_OPS = 0x1_0000
+/** Maximum length of each list of a transaction. An appended key has the position of its operation in two bytes. */
+export const MAX_TXN_OPS = 0x1_0000
 
 const TARGETS = ['version', 'create', 'mod', 'lease', 'value'] as const
 const RELATIONS = ['=', '!=', '<', '>'] as const
@@ -51,8 +51,8 @@ export function writeTxn (out: Output, txn: TxnCommand): Output {
 }
 
 export function readTxn (input: Input): TxnCommand {
-  const ops = (): TxnOp[] => input.list(LEAST_OP, () => readTxnOp(input), MAX_OPS)
-  return { type: 'txn', compare: input.list(LEAST_COMPARE, () => readCompare(input), MAX_OPS), then: ops(), else: ops() }
+  const ops = (): TxnOp[] => input.list(LEAST_OP, () => readTxnOp(input), MAX_TXN_OPS)
+  return { type: 'txn', compare: input.list(LEAST_COMPARE, () => readCompare(input), MAX_TXN_OPS), then: ops(), else: ops() }
 }
 
 function writeTxnOp (out: Output, op: TxnOp): void {

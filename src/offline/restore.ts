@@ -1,13 +1,13 @@
 import { fromString } from 'uint8arrays/from-string'
 import { hex } from '../bytes.js'
-import { BackupError, ConflictError } from '../errors.js'
+import { BackupError, ConflictError, MalformedFrameError, messageOf } from '../errors.js'
 import { isKvSnapshot } from '../backup/backup.js'
-import { openBackup } from '../backup/backup-file.js'
+import { invalidBackup, openBackup } from '../backup/backup-file.js'
 import { KvMachine } from '../machine/index.js'
 import { resolveKeyRing } from '../service/api/options.js'
 import { checkNamespace } from '../service/api/validate.js'
-import { sha256 } from '../storage/chunks.js'
-import { openGroupStorage, openNodeStore } from '../storage/index.js'
+import { decompress, sha256 } from '../storage/chunks.js'
+import { CodecError, openGroupStorage, openNodeStore } from '../storage/index.js'
 import { identityOf } from './node-identity.js'
 import { firstConfiguration, INDEX_JUMP, newIdentity, raiseEntry } from './successor.js'
 import type { BackupHeader, OpenedBackup } from '../backup/backup-file.js'
@@ -67,9 +67,8 @@ async function found (store: NodeStore, storage: GroupStorage, backup: OpenedBac
     const ops: StoreOp[] = []
     const promoted = storage.promoteStaged(ops, manifest)
     const next = { index: index + 1, term, time: Math.max(time, Date.now()) }
-    const isKv = await startsAsKv(storage.openStaged(manifest))
-    const prepared = isKv ? await machine.prepareRestore(storage.openStaged(manifest), meta) : undefined
-    const entries = isKv ? [raiseEntry(next, backup.header.revision ?? index)] : []
+    const prepared = await prepareKv(machine, storage, manifest)
+    const entries = prepared === undefined ? [] : [raiseEntry(next, backup.header.revision ?? index)]
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
     // Everything or nothing: until this batch is durable, the node has no such group.
     await store.store.batch([...ops, ...prepared?.ops ?? []], { sync: true })
@@ -89,13 +88,17 @@ async function stage (
   const staged: SnapshotManifest = { id, chunks: count, bytes, storedBytes, digest: fromString(digest, 'base16'), meta }
   // An earlier attempt that was interrupted may have left other data under the same id.
   await storage.discardStaged()
-  const staging = await storage.stage(staged)
   let seq = 0
+  let rawBytes = 0
   try {
+    const staging = await storage.stage(staged)
     for await (const data of chunks) {
       signal?.throwIfAborted()
+      // Checked here, because the store would later report such a chunk as its own damage.
+      rawBytes += (await decompress(data).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })).length
       await staging.write({ seq: seq++, hash: sha256(data), data })
     }
+    if (rawBytes !== bytes) throw invalidBackup(`its chunks have ${rawBytes} bytes, and its manifest says ${bytes}`)
     await staging.finish()
   } catch (error) {
     await storage.discardStaged()
@@ -104,6 +107,20 @@ async function stage (
       : error
   }
   return staged
+}
+
+/** Writes the state of the staged snapshot. Returns undefined if it is of a program's own state machine. */
+async function prepareKv (
+  machine: KvMachine, storage: GroupStorage, manifest: SnapshotManifest
+): Promise<Awaited<ReturnType<KvMachine['prepareRestore']>> | undefined> {
+  try {
+    if (!await startsAsKv(storage.openStaged(manifest))) return undefined
+    return await machine.prepareRestore(storage.openStaged(manifest), manifest.meta)
+  } catch (error) {
+    if (!(error instanceof MalformedFrameError || error instanceof CodecError)) throw error
+    await storage.discardStaged()
+    throw invalidBackup(error.message, error)
+  }
 }
 
 async function startsAsKv (state: AsyncIterable<Uint8Array>): Promise<boolean> {

@@ -72,10 +72,14 @@ function parseMetadata (text: string): ConfigMetadata | undefined {
   if (text === '') return {}
   try {
     const metadata: unknown = JSON.parse(text)
-    return typeof metadata === 'object' && metadata !== null ? metadata as ConfigMetadata : undefined
+    return isMetadata(metadata) ? metadata : undefined
   } catch {
     return undefined
   }
+}
+
+export function isMetadata (value: unknown): value is ConfigMetadata {
+  return typeof value === 'object' && value !== null && Object.values(value).every(field => typeof field === 'string')
 }
 
 /** Returns the version of a history row. */

@@ -1,6 +1,6 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../errors.js'
 import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../arguments.js'
-import { configKeys, decodeStored, encodeStored, versionOf } from './config-rows.js'
+import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
 import { ConfigWatch } from './config-watch.js'
 import { checkName } from './names.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
@@ -269,6 +269,6 @@ export class Config {
 }
 
 function checkMetadata (metadata: unknown): void {
-  const isValid = typeof metadata === 'object' && metadata !== null && Object.values(metadata).every(value => typeof value === 'string')
-  if (!isValid) throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
+  if (isMetadata(metadata)) return
+  throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
 }

@@ -11,7 +11,7 @@ import type { Place } from './place.js'
 import type { LeaseOptions, RecipeContext, Row } from './types.js'
 import type { AbortOptions } from '../async/signals.js'
 
-const MAX_COUNT = 1_000
+export const MAX_COUNT = 1_000
 
 /**
  * Makes `count` participants start together and finish together. Each participant takes a place in a line. The last of the first `count`

@@ -1,5 +1,6 @@
 import { TooLargeError } from '../errors.js'
 import { toBytes } from '../arguments.js'
+import { MAX_COMMAND_BYTES } from '../size-limits.js'
 import type { AbortOptions } from '../async/signals.js'
 import type { KeyValue, Value } from './types.js'
 
@@ -43,11 +44,20 @@ export async function importEntries (
     onProgress?.(written)
   }
   for await (const entry of entries) {
+    const size = sizeOf(entry.key) + sizeOf(entry.value)
+    if (size > MAX_COMMAND_BYTES) {
+      await write()
+      throw new TooLargeError(`Cannot import entry ${written + 1}: it has ${size} bytes, and no namespace accepts more than ` +
+        `${MAX_COMMAND_BYTES}. ${written} entries were written before`)
+    }
     const [key, value] = [toBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
-    if (batch.length === BATCH_ENTRIES || bytes + key.length + value.length > BATCH_BYTES) await write()
+    if (batch.length === BATCH_ENTRIES || bytes + size > BATCH_BYTES) await write()
     batch.push({ type: 'set', key, value })
-    bytes += key.length + value.length
+    bytes += size
   }
   await write()
   return written
 }
+
+/** Returns the number of bytes without copying them, or 0 for a value that `toBytes` refuses. */
+function sizeOf (value: unknown): number { return typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0 }

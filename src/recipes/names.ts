@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from '../errors.js'
 import { describe } from '../arguments.js'
 
-const MAX_NAME_BYTES = 255
+export const MAX_NAME_BYTES = 255
 const encoder = new TextEncoder()
 
 /**

@@ -30,6 +30,9 @@ const KNOWN: Readonly<Record<EntryFormat, readonly string[]>> = {
   consul: ['key', 'value']
 }
 
+/** Maximum number of fields in an entry, besides those of `ignoreFields`. No format knows that many. */
+export const MAX_FIELDS = 100
+
 /** Fields that cannot be stored, with the source texts that say that nothing is lost. */
 const UNSET: Readonly<Record<EntryFormat, ReadonlyMap<string, readonly string[]>>> = {
   plain: new Map(),
@@ -108,11 +111,15 @@ class EntryParser {
   /** Reads `kvs` entry by entry, because etcdctl writes all keys into one line. */
   async * #etcdResponse ({ line, fields, isOpen }: ParsedObject): AsyncGenerator<ImportedEntry> {
     const { json } = this
+    const checkFields = (): void => { this.#checkFields(line, fields, name => ['header', 'kvs', 'count', 'more'].includes(name)) }
+    checkFields()
     if (isOpen) {
       yield * this.#array(this.format ?? 'etcd')
-      while (await json.read(() => json.hasMore('}'))) await json.read(() => fields.set(json.name(fields), json.value()))
+      while (await json.read(() => json.hasMore('}'))) {
+        await json.read(() => fields.set(json.name(fields), json.value()))
+        checkFields()
+      }
     }
-    this.#checkFields(line, fields, name => ['header', 'kvs', 'count', 'more'].includes(name))
     if (fields.get('more') === 'true' && !this.ignored.includes('more')) {
       throw new InvalidArgumentError(`Line ${line} has only some of the keys ("more": true): run etcdctl get without --limit, ` +
         'or accept that with --ignore-field more (option ignoreFields)')
@@ -129,6 +136,10 @@ class EntryParser {
     }
     const fields: SourceFields = new Map()
     for (let more = !json.take('}'); more; more = json.hasMore('}')) {
+      if (fields.size === MAX_FIELDS + this.ignored.length) {
+        throw new InvalidArgumentError(`Line ${line} has more than ${fields.size} fields: write each key as an entry of its own, ` +
+          'such as {"key": "colour", "value": "green"}')
+      }
       const name = json.name(fields)
       if (mayBeResponse && name === 'kvs' && !fields.has('key') && json.take('[')) {
         return { line, fields: fields.set(name, ''), isOpen: true }
@@ -153,7 +164,7 @@ class EntryParser {
     for (const [name, source] of fields) {
       if (isKnown(name, source) || this.ignored.includes(name)) continue
       throw new InvalidArgumentError(`Line ${line} has the field ${describe(name)}, which cannot be stored with a key: ` +
-        `remove it, or leave it out with --ignore-field ${name} (option ignoreFields)`)
+        `remove it, or leave it out with --ignore-field ${describe(name).slice(1, -1)} (option ignoreFields)`)
     }
   }
 }
@@ -181,9 +192,13 @@ function plainField (object: ParsedObject, name: 'key' | 'value'): string | Uint
 /** Decodes base64 of either alphabet. Buffer alone would skip the characters that it does not know. */
 function bytesOf ({ line, fields }: ParsedObject, name: string): Uint8Array | undefined {
   if (!fields.has(name)) return undefined
-  const text = stringOf(fields.get(name), line)?.replace(/[\r\n]/g, '').replace(/==?$/, '').replaceAll('+', '-').replaceAll('/', '_')
-  const bytes = Buffer.from(text ?? '', 'base64url')
-  if (bytes.toString('base64url') === text) return new Uint8Array(bytes)
+  const text = stringOf(fields.get(name), line)?.replace(/[\r\n]/g, '').replace(/==?$/, '')
+  if (text !== undefined && !/[^\w+/-]/.test(text)) {
+    const bytes = Buffer.from(text, 'base64')
+    // An incomplete last group must have no bits that the decoder drops.
+    const rest = text.slice(text.length - text.length % 4).replaceAll('+', '-').replaceAll('/', '_')
+    if (Buffer.from(rest, 'base64').toString('base64url') === rest) return new Uint8Array(bytes)
+  }
   throw new InvalidArgumentError(`Line ${line} has a "${name}" that is not base64: encode it, ` +
     'or give text in "key" and "value" with --format plain (option format)')
 }

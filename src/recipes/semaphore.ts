@@ -9,7 +9,7 @@ import type { TurnRequest, TurnOptions } from './turns.js'
 import type { LeaseOptions, RecipeContext, Row } from './types.js'
 import type { AbortOptions } from '../async/signals.js'
 
-const MAX_PERMITS = 10_000
+export const MAX_PERMITS = 10_000
 
 /**
  * A permit that this process holds. See {@link Held}. Its token is greater than those of all earlier holders, some of which may still hold

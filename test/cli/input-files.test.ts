@@ -5,10 +5,12 @@ import { Readable } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { parseCommand } from '../../src/cli/args.js'
 import { httpServerOptions } from '../../src/cli/http.js'
+import { MAX_CREDENTIAL_BYTES, valueOrInput } from '../../src/cli/input-file.js'
 import { keyRing } from '../../src/cli/keys.js'
 import { runTxn } from '../../src/cli/kv.js'
 import { readToken } from '../../src/cli/token.js'
 import { generateEncryptionKey, KeyRing } from '../../src/keys/index.js'
+import { MAX_VALUE_BYTES } from '../../src/size-limits.js'
 import type { Parsed } from '../../src/cli/args.js'
 import type { Txn } from '../../src/recipes/types.js'
 import type { Client } from '../../src/service/api/api.js'
@@ -79,6 +81,28 @@ it('refuses keys, tokens and secrets that are missing or no text', async () => {
   await expect(httpOf('--secret-file', await file(Buffer.from(`${key}\xfc`, 'latin1')))).rejects.toThrow('Line 1 is not UTF-8')
   expect(() => new KeyRing(Buffer.from(`\ufeff${key}`, 'utf16le').toString())).toThrow('UTF-16')
 })
+
+it('reads files with secrets up to their limit', async () => {
+  const largest = key.padEnd(MAX_CREDENTIAL_BYTES)
+  expect((await ringOf(largest))?.ids).toBe(new KeyRing(key).ids)
+  expect(await tokenOf(largest)).toBe(key)
+  const message = `at most ${MAX_CREDENTIAL_BYTES} are allowed`
+  await expect(ringOf(`${largest} `)).rejects.toThrow(message)
+  await expect(tokenOf(`${largest} `)).rejects.toThrow(message)
+  await expect(httpOf('--secret-file', await file(`${largest} `))).rejects.toThrow(message)
+})
+
+it('reads a value from standard input up to the largest size, and stops an endless one', async () => {
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.alloc(MAX_VALUE_BYTES)]) as typeof process.stdin)
+  expect((await valueOrInput('-')).length).toBe(MAX_VALUE_BYTES)
+  stdin.mockReturnValue(new Readable({ read (size) { this.push(Buffer.alloc(size)) } }) as typeof process.stdin)
+  await expect(valueOrInput('-')).rejects.toThrow(`more than the ${MAX_VALUE_BYTES} bytes`)
+})
+
+it.each([
+  ['nests more than', '['.repeat(100_000)],
+  ['a list of more than', `{"then":[${'{},'.repeat(100_000)}`]
+])('refuses a transaction before it is parsed: %s', async (message, text) => { await expect(txnOf(await file(text))).rejects.toThrow(message) })
 
 it('keeps the token of a binary file, with a warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()

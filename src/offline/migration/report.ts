@@ -37,14 +37,32 @@ export interface OldGroup {
 
 const clusterId = z.string().regex(/^[0-9a-f]{64}$/, 'expected 64 hex digits')
 const count = z.int().nonnegative()
+
+/** Like `z.array`, but stops at the first invalid item. Zod would build an issue for every field of every item. */
+function listOf<T> (item: z.ZodType<T>): z.ZodType<T[]> {
+  return z.custom<unknown[]>(Array.isArray, 'expected an array').transform((values, context) => {
+    const items: T[] = []
+    for (const value of values) {
+      const result = item.safeParse(value)
+      if (!result.success) {
+        const [{ path, message }] = result.error.issues
+        context.issues.push({ code: 'custom', input: value, path: [items.length, ...path], message })
+        return z.NEVER
+      }
+      items.push(result.data)
+    }
+    return items
+  })
+}
+
 const schema: z.ZodType<MigrationReport> = z.object({
   format: z.literal(1),
   peer: z.string().min(1),
-  namespaces: z.array(z.object({
+  namespaces: listOf(z.object({
     namespace: z.string(),
     state: z.enum(['waiting', 'kept', 'followed']),
     successor: clusterId.optional(),
-    group: z.object({ clusterId, incarnation: z.string(), voters: z.array(z.string()), lastTerm: count, lastIndex: count }).optional(),
+    group: z.object({ clusterId, incarnation: z.string(), voters: listOf(z.string()), lastTerm: count, lastIndex: count }).optional(),
     problem: z.string().optional()
   }))
 })

@@ -46,7 +46,7 @@ export interface StoredSkip { readonly reason: SkipReason, readonly from: number
 export const BEGINNING: Progress = { cursor: 0, skipped: 0, restart: 'schedule' }
 
 const OPTIONS = ['schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'data', 'history', 'paused', 'timeout']
-const MAX_DATA = 65_536
+export const MAX_DATA = 65_536
 const MAX_HISTORY = 1_000
 const MAX_RETRIES = 1_000_000
 /** Largest time that a Date can represent. */

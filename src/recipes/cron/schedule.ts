@@ -1,5 +1,7 @@
 import { Cron } from 'croner'
-import { InvalidArgumentError } from '../../errors.js'
+import { describe } from '../../arguments.js'
+import { InvalidArgumentError, TooLargeError } from '../../errors.js'
+import { MAX_VALUE_BYTES } from '../../size-limits.js'
 
 /** A schedule as it is stored. Times are in ms since 1970. */
 export type StoredSchedule =
@@ -82,20 +84,26 @@ function lastTick (ticks: Ticks, first: number, end: number, gap: number): numbe
 
 /** Throws InvalidArgumentError if the expression or the time zone is invalid. */
 export function checkCron (expression: string, timeZone: string): void {
+  const length = expression.length + timeZone.length
+  if (length > MAX_VALUE_BYTES) {
+    throw new TooLargeError(`The schedule has ${length} characters, and no namespace stores more than ${MAX_VALUE_BYTES}: shorten it`)
+  }
   // The parser also accepts a date for a single run. raftmesh has `at` for that.
-  if (!/^@\w+$/.test(expression.trim()) && ![5, 6].includes(expression.trim().split(/\s+/).length)) {
+  if (!/^@\w+$/.test(expression.trim()) && ![5, 6].includes(expression.trim().split(/\s+/, 7).length)) {
     throw new InvalidArgumentError(
-      `"${expression}" is not a cron expression: use five fields (minute, hour, day of month, month, day of week), ` +
+      `${describe(expression)} is not a cron expression: use five fields (minute, hour, day of month, month, day of week), ` +
       'six with seconds in front, or a name such as @daily'
     )
   }
-  if (!isTimeZone(timeZone)) throw new InvalidArgumentError(`There is no time zone "${timeZone}": use an IANA name such as Europe/Berlin`)
+  if (!isTimeZone(timeZone)) {
+    throw new InvalidArgumentError(`There is no time zone ${describe(timeZone)}: use an IANA name such as Europe/Berlin`)
+  }
   try {
     parse(expression, timeZone)
   } catch (cause) {
     const isName = expression.trim().startsWith('@')
     const reason = isName ? 'the names are @yearly, @monthly, @weekly, @daily and @hourly' : (cause as Error).message
-    throw new InvalidArgumentError(`"${expression}" is not a cron expression: ${reason}`, { cause })
+    throw new InvalidArgumentError(`${describe(expression)} is not a cron expression: ${reason}`, { cause })
   }
 }
 

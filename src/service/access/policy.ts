@@ -59,8 +59,8 @@ export const emptyPolicy: Policy = Object.freeze({ authorized: [], roles: [] })
 /** Policy of a group that the mode `auto` founded. It is in the first log entry, so it must be the same on all founders. */
 export const provisionalPolicy: Policy = Object.freeze({ provisional: true, authorized: [], roles: [] })
 
-const MAX_PEERS = 1_024
-const MAX_RULES = 1_024
+export const MAX_PEERS = 1_024
+export const MAX_RULES = 1_024
 const MAX_PEER_LENGTH = 128
 const MAX_PREFIX_LENGTH = 512
 

@@ -11,7 +11,8 @@ const FAILURE = { lenient: InvalidArgumentError, exact: InvalidValueError }
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 /** An integer with fewer digits is always exact. */
 const LONG_INTEGER = /\d{16}/
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.eE+-]*/g
+/** A pattern for a whole string would overflow the stack at a few million escapes. */
+const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|\d[\d.eE+-]*/g
 
 /** Parses JSON in UTF-8. `what` begins the message of the error. */
 export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
@@ -29,7 +30,10 @@ export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unk
 
 /** Another program may have stored a 64-bit id. An update of any other field would write it back rounded. */
 function refuseRounding (json: string): void {
-  for (const [token] of json.matchAll(STRING_OR_NUMBER)) {
+  let isInString = false
+  for (const [token] of json.matchAll(ESCAPE_QUOTE_OR_NUMBER)) {
+    if (token === '"') isInString = !isInString
+    if (isInString) continue
     if (/^\d{16,}$/.test(token) && String(Number(token)) !== token) throw new RangeError(`${token} would become ${Number(token)}`)
   }
 }
@@ -42,7 +46,9 @@ export function formatJson (value: unknown, what: string, mode: JsonMode): strin
     if (text === undefined) throw new TypeError(`it is ${describeNonJson(value)}`)
     return text
   } catch (cause) {
-    throw new FAILURE[mode](`${what} cannot be written as JSON: ${messageOf(cause)}`, { cause })
+    const isTooDeep = cause instanceof RangeError && cause.message.includes('call stack')
+    const problem = isTooDeep ? 'it is nested too deeply. Flatten it, or store it as text' : messageOf(cause)
+    throw new FAILURE[mode](`${what} cannot be written as JSON: ${problem}`, { cause })
   }
 }
 

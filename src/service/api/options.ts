@@ -2,6 +2,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import { InvalidArgumentError } from '../../errors.js'
 import { warnIfBlank } from '../../warn.js'
+import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../../size-limits.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../../arguments.js'
 import { KeyRing } from '../../keys/index.js'
 import { resolveNodeLimits } from './node-limits.js'
@@ -320,20 +321,17 @@ function resolveHistory (own: HistoryOptions | undefined): HistoryPolicy {
   }
 }
 
-/** Maximum size of a command, in bytes. It must fit into one frame of 8 MiB, together with the frame's other fields. */
-const MAX_COMMAND = 7 << 20
-
 function resolveLimits (own: LimitOptions | undefined): InNumbers<LimitOptions> {
   checkOptions(own, ['key', 'value', 'command', 'batch', 'uncommitted', 'append'], 'limits')
-  const key = checkSize(own?.key, defaultLimits.key, 'limits.key', { min: 1, max: 1 << 16, integer: true })
-  const value = checkSize(own?.value, defaultLimits.value, 'limits.value', { min: 0, max: MAX_COMMAND - (1 << 17), integer: true })
+  const key = checkSize(own?.key, defaultLimits.key, 'limits.key', { min: 1, max: MAX_KEY_BYTES, integer: true })
+  const value = checkSize(own?.value, defaultLimits.value, 'limits.value', { min: 0, max: MAX_VALUE_BYTES, integer: true })
   const needed = Math.max(defaultLimits.command, key + value + 1_024)
-  const command = checkSize(own?.command, needed, 'limits.command', { min: 1, max: MAX_COMMAND, integer: true })
+  const command = checkSize(own?.command, needed, 'limits.command', { min: 1, max: MAX_COMMAND_BYTES, integer: true })
   return {
     key,
     value,
     command,
-    batch: checkNumber(own?.batch, defaultLimits.batch, 'limits.batch', { min: 1, max: 1_000_000, integer: true }),
+    batch: checkNumber(own?.batch, defaultLimits.batch, 'limits.batch', { min: 1, max: MAX_BATCH_OPERATIONS, integer: true }),
     append: checkSize(own?.append, defaultLimits.append, 'limits.append', { min: 1_024, max: 4 << 20, integer: true }),
     uncommitted: checkSize(own?.uncommitted, defaultLimits.uncommitted, 'limits.uncommitted', { min: 1_024, max: 2 ** 31, integer: true })
   }

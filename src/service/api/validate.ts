@@ -2,7 +2,7 @@ import { InvalidArgumentError, InvalidNamespaceError } from '../../errors.js'
 import { checkBoolean, checkOptions, describe } from '../../arguments.js'
 
 const NAMESPACE = /^\/raft(\/[A-Za-z0-9._-]+)+$/
-const MAX_NAMESPACE_BYTES = 255
+export const MAX_NAMESPACE_BYTES = 255
 
 /** @throws InvalidNamespaceError unless `namespace` is `/raft/<segment>[/<segment>…]` with at most 255 bytes */
 export function checkNamespace (namespace: unknown): asserts namespace is string {

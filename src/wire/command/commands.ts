@@ -81,7 +81,7 @@ export const COMMAND_LISTS: Lists = {
   5: { 1: {}, 2: {} }
 }
 /** Maximum number of elements in all lists of a frame together. */
-const MAX_ELEMENTS = 262_144
+export const MAX_ELEMENTS = 262_144
 /** Smallest size that a sender counts for an element. With it, a full frame of 8 MiB has no more than {@link MAX_ELEMENTS} elements. */
 const ELEMENT_BYTES = 32
 /** Smaller frames are not checked for the number of elements, because they cannot contain enough to matter. Most frames are smaller. */

@@ -1,0 +1,104 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { MAX_HEADER, MAX_MANIFEST } from '../../src/backup/backup-file.js'
+import { JSON_FILE, MAX_CREDENTIAL_BYTES } from '../../src/cli/input-file.js'
+import { resolveGatewayOptions } from '../../src/gateway/options.js'
+import { MAX_HEADER_BYTES } from '../../src/gateway/server.js'
+import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../src/json-source.js'
+import { MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS, MAX_ROW_BYTES } from '../../src/machine/kv-snapshot.js'
+import { MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv-types.js'
+import { MAX_QUEUE_ID, MAX_QUEUE_NAME } from '../../src/machine/queue-rows.js'
+import { MAX_TXN_OPS } from '../../src/machine/txn-codec.js'
+import { MAX_POLICY_LENGTH } from '../../src/raft/configuration.js'
+import { MAX_CONFIG_KEY } from '../../src/recipes/config-rows.js'
+import { MAX_DATA } from '../../src/recipes/cron/job.js'
+import { MAX_COUNT } from '../../src/recipes/double-barrier.js'
+import { MAX_NAME_BYTES } from '../../src/recipes/names.js'
+import { MAX_FIELDS } from '../../src/recipes/parse-entries.js'
+import { MAX_PERMITS } from '../../src/recipes/semaphore.js'
+import { MAX_PEERS, MAX_RULES } from '../../src/service/access/policy.js'
+import { resolveNodeLimits } from '../../src/service/api/node-limits.js'
+import { defaultLimits } from '../../src/service/api/options.js'
+import { MAX_NAMESPACE_BYTES } from '../../src/service/api/validate.js'
+import { MAX_PAGE, PAGE } from '../../src/service/kv/kv-operations.js'
+import { MAX_ADDRESSES, MAX_RECORD_BYTES } from '../../src/service/peers/peer-record.js'
+import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../../src/size-limits.js'
+import { CHUNK_BYTES, MAX_CHUNKS } from '../../src/storage/chunks.js'
+import { MAX_ELEMENTS } from '../../src/wire/command/commands.js'
+import { MAX_FRAME_ENTRIES } from '../../src/wire/link/messages.js'
+
+const node = resolveNodeLimits(undefined)
+const gateway = resolveGatewayOptions().limits
+
+/** The beginning of each row of the table, in order, with the numbers of its second column. */
+const expected: ReadonlyArray<readonly [string, ...number[]]> = [
+  ['key', defaultLimits.key, MAX_KEY_BYTES],
+  ['value', defaultLimits.value, MAX_VALUE_BYTES],
+  ['command', defaultLimits.command, MAX_COMMAND_BYTES],
+  ['operations in a batch', defaultLimits.batch, MAX_BATCH_OPERATIONS],
+  ['comparisons', defaultLimits.batch, MAX_TXN_OPS],
+  ['range deletions', MAX_TXN_RANGES, MAX_RANGE_DELETE],
+  ['reads of a transaction', MAX_TXN_READ],
+  ['rows in a page', PAGE, MAX_PAGE],
+  ['uncommitted', defaultLimits.uncommitted],
+  ['name of a namespace', MAX_NAMESPACE_BYTES],
+
+  ['leases', MAX_LEASES],
+  ['keys of one lease', MAX_LEASE_KEYS],
+  ['unconfirmed writes', MAX_SESSION_ANSWERS],
+  ['name of a lock', MAX_NAME_BYTES],
+  ['name of a queue', MAX_QUEUE_NAME, MAX_QUEUE_ID],
+  ['permits', MAX_PERMITS],
+  ['participants', MAX_COUNT],
+  ['key of a configuration', MAX_CONFIG_KEY],
+  ['data of a cron job', MAX_DATA],
+  ['policy', MAX_PEERS, MAX_RULES, MAX_POLICY_LENGTH],
+
+  ['characters of one entry', MAX_ENTRY_LENGTH],
+  ['arrays and objects', MAX_DEPTH],
+  ['fields of an entry', MAX_FIELDS],
+  ['file in an imported directory', MAX_VALUE_BYTES],
+
+  ['standard input', MAX_VALUE_BYTES],
+  ['file of `txn`', JSON_FILE.bytes],
+  ['JSON in that file', JSON_FILE.depth, JSON_FILE.fields, JSON_FILE.values],
+  ['file with keys', MAX_CREDENTIAL_BYTES],
+
+  ['first line of a backup', MAX_HEADER, MAX_MANIFEST],
+  ['chunks', MAX_CHUNKS, CHUNK_BYTES],
+  ['one stored row', MAX_ROW_BYTES],
+  ['one revision', MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS],
+
+  ['message frame', node.frameBytes],
+  ['elements of all lists', MAX_ELEMENTS, MAX_FRAME_ENTRIES],
+  ['incomplete frames', node.partialBytes],
+  ['[connections', node.connections],
+  ['command streams', node.streams],
+  ['unanswered requests', node.requests],
+  ['bytes of these requests', node.requestBytes],
+  ['messages that wait', node.controlQueueBytes, node.logQueueBytes],
+  ['snapshots', node.snapshots],
+  ['requests of one peer to join', node.joins],
+  ['waiting watches', node.watches],
+  ['pages that are read', node.scans],
+  ['addresses', MAX_ADDRESSES, MAX_RECORD_BYTES],
+
+  ['body of a request', gateway.body],
+  ['requests at the same time', gateway.requests],
+  ['open event streams', gateway.streams],
+  ['failed logins', gateway.failedLogins],
+  ['headers', MAX_HEADER_BYTES]
+]
+
+const UNITS: Readonly<Record<string, number>> = { KiB: 1 << 10, MiB: 1 << 20 }
+
+function numbersIn (cell: string): number[] {
+  return [...cell.matchAll(/(\d+(?:,\d{3})*)(?: (KiB|MiB))?/g)].map(([, digits, unit]) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1))
+}
+
+it('the table of limits has the numbers of the code, and no other rows', () => {
+  const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8')
+  const rows = [...page.matchAll(/^\| (?!\*\*|what \|)(.+?) \| (.+?) \|/gm)]
+  const found = rows.map(([, what, limit], i) => [what.slice(0, expected[i]?.[0].length), ...numbersIn(limit)])
+  expect(found).toEqual(expected)
+})
