@@ -141,6 +141,7 @@ declare module 'raftmesh' {
     readonly namespace: string;
     readonly clusterId: string | undefined;
     readonly isEncrypted: boolean;
+    readonly limits: Readonly<Record<keyof LimitOptions, number>>;
     apply: (command: Uint8Array, options?: WriteOptions) => Promise<{
       index: number;
       result: Uint8Array;

@@ -1,9 +1,8 @@
-import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { chromium } from 'playwright-core'
 import { Mesh } from '../examples/support/mesh.js'
 import { createNode } from '../src/index.js'
 import { serveHttp } from '../src/gateway/index.js'
+import { hasBrowser, launchBrowser } from './browser.js'
 import type { Browser, Page } from 'playwright-core'
 import type { NodeProcess } from '../examples/support/node.js'
 import type { Cluster, RaftNode } from '../src/index.js'
@@ -13,11 +12,7 @@ const NS = '/raft/shown'
 const wait = { timeout: 30_000 }
 const SECRET = 'the secret that the browser types in'
 
-/** Set CHROMIUM to use another browser than that of the system. */
-const executablePath = [process.env['CHROMIUM'], '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(path => path !== undefined && existsSync(path))
-if (executablePath === undefined) console.warn('There is no Chromium, so the tests of the dashboard are skipped: install it, for example with "apt-get install chromium"')
-
-describe.skipIf(executablePath === undefined)('the dashboard in a browser', () => {
+describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
   let mesh: Mesh
   let node: RaftNode
   let cluster: Cluster
@@ -38,7 +33,7 @@ describe.skipIf(executablePath === undefined)('the dashboard in a browser', () =
     cluster = joined
     await cluster.waitForLeader({ signal: AbortSignal.timeout(90_000) })
     server = await serveHttp(node, { secret: SECRET })
-    browser = await chromium.launch({ executablePath: executablePath as string, args: ['--no-sandbox', '--disable-gpu'] })
+    browser = await launchBrowser()
     page = await browser.newPage()
     page.setDefaultTimeout(60_000)
     page.on('pageerror', error => { complaints.push(error.message) })

@@ -63,7 +63,7 @@ describe('keys', () => {
     expect(await http.status('/v1/kv/etag', { method: 'PUT', body: '2', headers: { 'if-match': etag }, at: 1 })).toBe(200)
     const late = await http.call('/v1/kv/etag', { method: 'DELETE', headers: { 'if-match': etag } })
     expect([late.status, late.headers.get('etag')]).toEqual([412, (await http.call('/v1/kv/etag')).headers.get('etag')])
-    expect(await http.status('/v1/kv/etag', { method: 'PUT', body: '3', headers: { 'if-match': 'W/"1"' } })).toBe(400)
+    expect(await http.status('/v1/kv/etag', { method: 'PUT', body: '3', headers: { 'if-match': '1' } })).toBe(400)
   })
 
   it('are listed in pages', async () => {

@@ -40,8 +40,12 @@ const TIME_UNITS = byName(
   [604_800_000, 'w week weeks']
 )
 
+/** Longer than any duration, because each unit may occur only once. The parts of a long text would need a hundred times its memory. */
+const MAX_DURATION_LENGTH = 500
+
 /** Parses a duration, and returns it in ms. A number without a unit is in ms. */
 export function parseDuration (text: string): number | undefined {
+  if (text.trim().length > MAX_DURATION_LENGTH) return undefined
   const parts = [...text.trim().matchAll(/(\d+(?:\.\d+)?|\.\d+) ?([a-z]+) ?/giy)]
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text.trim()) return parseNumber(text)
   let ms = 0

@@ -1,6 +1,11 @@
 import { HttpError } from './http-errors.js'
 import { concat } from '../bytes.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
+import { checkJsonShape } from '../json-limits.js'
+import type { JsonShape } from '../json-limits.js'
+
+/** Limits for a JSON body. Only a transaction needs more. */
+export const BODY_SHAPE = { depth: 8, values: 1_000, fields: 32 } as const satisfies JsonShape
 
 /**
  * Reads the body of a request.
@@ -34,9 +39,14 @@ async function * partsOf ({ body }: Request): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** @throws InvalidArgumentError. An empty body counts as an empty object, so that options need not be sent */
-export function parseJsonBody (body: Uint8Array): unknown {
+/**
+ * Parses a body. An empty one counts as an empty object, so that options need not be sent.
+ *
+ * @throws InvalidArgumentError; TooLargeError if it does not fit `shape`
+ */
+export function parseJsonBody (body: Uint8Array, shape: JsonShape = BODY_SHAPE): unknown {
   if (body.byteLength === 0) return {}
+  checkJsonShape(body, shape, 'The body')
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body))
   } catch (cause) {

@@ -4,6 +4,7 @@ import { parseNumber } from '../values.js'
 import type { Caller } from './callers.js'
 import type { EventSource } from './event-stream.js'
 import type { GatewayContext } from './gateway-context.js'
+import type { JsonShape } from '../json-limits.js'
 import type { Client, Cluster } from '../service/api/api.js'
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE'
@@ -55,6 +56,10 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
   /** Headers of requests that the endpoint understands, with their meaning. */
   readonly headers?: Readonly<Record<string, string>> | undefined
   readonly body?: B | undefined
+  /** Refuse an empty body, although an empty object would be valid. */
+  readonly needsBody?: boolean | undefined
+  /** Returns the limits for a JSON body in a namespace. Default: `BODY_SHAPE`. */
+  readonly shapeOf?: ((cluster: Cluster) => JsonShape) | undefined
   readonly answers: Readonly<Record<number, Answer>>
   /** Only for the operator, and only if the gateway's option `admin` is set. */
   readonly admin?: boolean | undefined
@@ -85,12 +90,28 @@ export function nodeEndpoint<Q extends z.ZodType = typeof none, B extends z.ZodT
   return { query: none, ...description, scope: 'node' } as unknown as Endpoint
 }
 
+/** The parameters in paths whose values users choose. */
+const NAMES: readonly string[] = ['key', 'name', 'project']
+
+/** Returns whether a path has a key or a name. Its endpoint then accepts the parameter `pathEncoding`. */
+export const hasNames = (template: string): boolean => NAMES.some(name => template.includes(`{${name}`))
+
+/** URLs cannot have the segments `.` and `..`, and some proxies decode `%2F` or refuse `%00`. Base64url carries all of these. */
+export const pathEncodingQuery = z.object({
+  pathEncoding: z.enum(['base64url']).optional().describe('Keys and names in the path are encoded like this. Default: percent-encoded')
+})
+
+/** Decodes the `%XX` in a part of a URL. The result need not be text. */
+export function percentDecode (text: string): Uint8Array {
+  return Buffer.from(text.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(parseInt(hex, 16))), 'latin1')
+}
+
 /** The parameters in the path of a request. */
 export class PathParams {
   readonly #values = new Map<string, string>()
 
   /** @param path - path of the request, still percent-encoded */
-  constructor (template: string, path: string) {
+  constructor (template: string, path: string, private readonly encoding?: 'base64url') {
     const given = path.split('/')
     template.split('/').forEach((part, i) => {
       const [, name, rest] = /^\{(\w+)(\*?)\}$/.exec(part) ?? []
@@ -100,8 +121,9 @@ export class PathParams {
 
   /** Returns a parameter as text. Throws InvalidArgumentError if it is not valid UTF-8. */
   text (name: string): string {
+    const bytes = this.bytes(name)
     try {
-      return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(this.bytes(name))
+      return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
     } catch (cause) {
       throw new InvalidArgumentError(`The ${name} in the path is not UTF-8`, { cause })
     }
@@ -109,8 +131,13 @@ export class PathParams {
 
   /** Returns a parameter as bytes, which need not be text. */
   bytes (name: string): Uint8Array {
-    const value = this.#values.get(name) ?? ''
-    return Buffer.from(value.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(parseInt(hex, 16))), 'latin1')
+    const bytes = percentDecode(this.#values.get(name) ?? '')
+    if (this.encoding === undefined || !NAMES.includes(name)) return bytes
+    const text = Buffer.from(bytes).toString('latin1').replace(/={1,2}$/, '')
+    const decoded = Buffer.from(text, 'base64url')
+    // Node skips characters that it does not know.
+    if (decoded.toString('base64url') === text) return decoded
+    throw new InvalidArgumentError(`The ${name} in the path is not base64url: encode it, or leave out pathEncoding`)
   }
 
   /** Returns a parameter that must be a number of 0 or more. */

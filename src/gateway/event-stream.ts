@@ -16,6 +16,12 @@ const STALLED_MS = 60_000
 /** Interval at which the streams are checked, in ms. */
 const CHECK_MS = 1_000
 
+/** How long a browser waits before it connects again after a temporary error, in ms. */
+const RETRY_MS = 1_000
+
+// Proxies such as nginx would otherwise collect events before they pass them on.
+const headers = { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' }
+
 const encoder = new TextEncoder()
 const comment = encoder.encode(': still here\n\n')
 
@@ -43,10 +49,7 @@ export class EventStreams {
     })
     this.#open.add(stream)
     this.#watch()
-    return new Response(stream.body, {
-      // Proxies such as nginx would otherwise collect events before they pass them on.
-      headers: { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }
-    })
+    return new Response(stream.body, { headers })
   }
 
   close (): void {
@@ -126,6 +129,15 @@ class Stream {
     this.#controller?.enqueue(chunk)
   }
 }
+
+/** Returns a stream that only reports a temporary error. `EventSource` connects again after it, but gives up after any status but 200. */
+export function retryLater (error: { name: string, message: string }): Response {
+  const event = encodeEvent({ event: 'unavailable', data: error })
+  return new Response(Buffer.concat([encoder.encode(`retry: ${RETRY_MS}\n`), event]), { headers })
+}
+
+/** Advances the id at which a client resumes. A block without data is not an event. */
+export function encodeProgress (id: number): Uint8Array { return encoder.encode(`: no change\nid: ${id}\n\n`) }
 
 /** JSON contains no line breaks, so the data is always one line. */
 export function encodeEvent ({ event, data, id }: ServerEvent): Uint8Array {

@@ -1,7 +1,9 @@
+import { format } from 'node:util'
 import { getRequestListener } from '@hono/node-server'
 import { Hono } from 'hono'
 import { systemClock } from '../async/clock.js'
 import { Repeater } from '../async/repeater.js'
+import { escapeEntry } from '../escape-line.js'
 import { Callers } from './callers.js'
 import { describeConnection } from './connection.js'
 import { dashboardFiles } from './dashboard-files.js'
@@ -65,13 +67,15 @@ export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
   app.get('/openapi.json', () => Response.json(context.openapi))
   if (context.options.dashboard) for (const { path, respond } of dashboardFiles()) app.get(path, respond)
   const nowhere = new HttpError(404, 'NotFoundError', 'There is no such path: GET /openapi.json describes the API')
-  app.notFound(() => errorResponse(nowhere, report))
+  app.notFound(({ req }) => errorResponse(wrongMethod(app, req.path) ?? nowhere, report))
   app.onError(error => errorResponse(error, report))
 
   const fetch: Gateway['fetch'] = async (request, bindings = {}) => {
     context.connections.set(request, describeConnection(bindings.incoming, context.options.proxies))
     const response = await app.fetch(request, bindings)
     response.headers.set('X-Content-Type-Options', 'nosniff')
+    // Also for errors: a cache may keep a 404 that has no such header.
+    if (!response.headers.has('Cache-Control')) response.headers.set('Cache-Control', 'no-store')
     return response
   }
   const listen = getRequestListener(fetch as Parameters<typeof getRequestListener>[0], { overrideGlobalObjects: false })
@@ -92,6 +96,14 @@ function folderWithoutSlash ({ url, originalUrl }: IncomingMessage & { originalU
   return url === '/' ? /\/([^/?]+)$/.exec(originalUrl ?? '')?.[1] : undefined
 }
 
+/** Returns the error for a path that exists with other methods. Undefined if there is no such path. */
+function wrongMethod (app: Hono<Env>, path: string): HttpError | undefined {
+  const methods = ['GET', 'PUT', 'POST', 'DELETE'].filter(method => app.router.match(method, path)[0].length > 0)
+  if (methods.length === 0) return undefined
+  const allow = (methods.includes('GET') ? [...methods, 'HEAD'] : methods).join(', ')
+  return new HttpError(405, 'NotFoundError', `This path has only the methods ${allow}`, { Allow: allow })
+}
+
 /** Lets browsers log in with the secret or a token, and keep a cookie instead. */
 function addSessions (app: Hono<Env>, { callers, connectionOf }: GatewayContext, requests: RequestServer): void {
   const withCookie = (cookie: string): Response => Response.json({}, { headers: { 'Set-Cookie': cookie } })
@@ -105,7 +117,7 @@ function addHealthChecks (app: Hono<Env>, context: GatewayContext): void {
     app.get(path, ({ req: { raw } }) => {
       const { ok, reasons } = check()
       const isKnown = !ok && isIdentified(context, raw)
-      return Response.json({ ok, ...(isKnown ? { reasons } : {}) }, { status: ok ? 200 : 503, headers: { 'Cache-Control': 'no-store' } })
+      return Response.json({ ok, ...(isKnown ? { reasons } : {}) }, { status: ok ? 200 : 503 })
     })
   }
   add('/health', () => checkAlive(context.node.raft))
@@ -113,13 +125,14 @@ function addHealthChecks (app: Hono<Env>, context: GatewayContext): void {
   add('/safe-to-stop', () => checkSafeToStop(context.served))
 }
 
-/** How often the gateway looks for namespaces that the node has joined, so that it sees their elections from the beginning, in ms. */
+/** How often the gateway looks for namespaces that the node has joined, and advances the ids of quiet watches, in ms. */
 const REFRESH_MS = 1_000
 
 /** Returns the function that closes the gateway. */
 function startRefresh ({ served, streams, watches, mesh, clock }: GatewayContext): () => void {
   const refreshing = new Repeater(clock, async () => {
     served.refresh()
+    watches.reportProgress()
     return REFRESH_MS
   }, report)
   refreshing.kick()
@@ -164,9 +177,9 @@ function isIdentified ({ callers, connectionOf }: GatewayContext, request: Reque
 }
 
 /** Errors that nobody expected, for the log of the process. */
-function report (error: unknown): void { console.error('raftmesh gateway:', error) }
+function report (error: unknown): void { console.error(escapeEntry(format('raftmesh gateway:', error))) }
 
-/** Turns the path of an endpoint into a pattern of Hono: `{name}` matches a segment, `{key*}` also slashes. */
+/** Turns the path of an endpoint into a pattern of Hono: `{name}` matches a segment, `{key*}` also slashes and line breaks. */
 function toPattern (path: string): string {
-  return path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, rest: string) => rest === '*' ? `:${name}{.+}` : `:${name}`)
+  return path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, rest: string) => rest === '*' ? `:${name}{[^]+}` : `:${name}`)
 }

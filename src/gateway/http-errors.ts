@@ -36,12 +36,23 @@ const statuses: ReadonlyArray<readonly [new (...args: never[]) => Error, number]
 
 /** Statuses after which the same request may succeed a moment later. */
 const PASSING: readonly number[] = [429, 503]
+/** Maximum length of the description of one wrong field. It may quote a name from the request. */
+const MAX_ISSUE = 300
+
+const statusOf = (error: unknown): number | undefined => {
+  return error instanceof HttpError ? error.status : statuses.find(([type]) => error instanceof type)?.[1]
+}
+
+/** Returns name and message of an error after which the same request may succeed a moment later. Undefined for other errors. */
+export function describeTemporary (error: unknown): { name: string, message: string } | undefined {
+  return PASSING.includes(statusOf(error) ?? 0) ? { name: (error as Error).name, message: messageOf(error) } : undefined
+}
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
 export function errorResponse (error: unknown, report: (error: unknown) => void): Response {
   if (error instanceof HttpError) return respond(error.status, error.name, error.message, undefined, error.headers)
   if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
-  const status = statuses.find(([type]) => error instanceof type)?.[1]
+  const status = statusOf(error)
   if (status === undefined && !(error instanceof RaftMeshError)) {
     report(error)
     return respond(500, 'InternalError', 'The gateway failed: its log has the reason')
@@ -59,7 +70,13 @@ function respond (
 
 /** Says which fields of a request are wrong. */
 function describeIssues ({ issues }: ZodError): string {
-  return issues.slice(0, 5).map(({ path, message }) => path.length === 0 ? message : `${path.join('.')}: ${message}`).join('; ')
+  return issues.slice(0, 5).map(({ path, message }) => {
+    return (path.length === 0 ? message : `${path.join('.')}: ${message}`).slice(0, MAX_ISSUE)
+  }).join('; ')
+}
+
+export function stillStarting (): UnavailableError {
+  return new UnavailableError('This node has not joined all of its namespaces yet: try again in a moment, or use another node')
 }
 
 /** The answer is the same for a namespace that does not exist and for one that the caller may not use. */

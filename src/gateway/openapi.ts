@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { hasNames, pathEncodingQuery } from './endpoint.js'
 import type { Answer, Content, Endpoint } from './endpoint.js'
 
 const error = z.object({
@@ -45,11 +46,14 @@ function describeEndpoint ({ method, path, tag, summary, query, headers = {}, bo
     return { name, in: 'path', required: true, schema: { type: 'string' } }
   })
   const inHeaders = Object.entries(headers).map(([name, description]) => ({ name, in: 'header', description, schema: { type: 'string' } }))
+  const inQuery = [
+    ...(scope === 'namespace' ? [ns] : []), ...parametersOf(query), ...(hasNames(path) ? parametersOf(pathEncodingQuery) : [])
+  ]
   return {
     operationId: operationId(method, path),
     tags: [tag],
     summary: admin === true ? `${summary}. Only for administrators` : summary,
-    parameters: [...inPath, ...(scope === 'namespace' ? [ns] : []), ...parametersOf(query), ...inHeaders],
+    parameters: [...inPath, ...inQuery, ...inHeaders],
     ...(body === undefined ? {} : { requestBody: { required: body === 'bytes', content: contentOf(body, 'input') } }),
     responses: {
       ...Object.fromEntries(Object.entries(answers).map(([status, answer]) => [status, describeAnswer(Number(status), answer)])),

@@ -11,9 +11,12 @@ import type { Row } from '../service/api/api.js'
  */
 type BytesFields<N extends string> = { [K in N | `${N}Base64`]?: string | undefined }
 
+/** UTF-8 cannot encode half of a surrogate pair, so two different texts would become the same key. */
+const unicode = z.string().refine(text => text.isWellFormed(), 'must be valid Unicode: it contains half of a surrogate pair')
+
 export function bytesSchema<N extends string> (name: N, what: string): { [K in N | `${N}Base64`]: z.ZodOptional<z.ZodString> } {
   return {
-    [name]: z.string().optional().describe(`${what}, if it is text`),
+    [name]: unicode.optional().describe(`${what}, if it is text`),
     [`${name}Base64`]: z.base64().optional().describe(`${what} as base64, if it is not text`)
   } as { [K in N | `${N}Base64`]: z.ZodOptional<z.ZodString> }
 }
@@ -44,6 +47,14 @@ export function checkOpenKey (key: Uint8Array | undefined): void {
   if (key?.[0] === 0) {
     throw new InvalidArgumentError('Keys that begin with a zero byte are reserved: use the endpoints for locks, queues, cron and so on')
   }
+}
+
+/** A list that is empty by default. Its check stops at the first wrong item: the errors of thousands would cost more than the request. */
+export function listOf<T extends z.ZodType> (item: T): z.ZodType<Array<z.output<T>>> {
+  return z.preprocess(list => {
+    const wrong = Array.isArray(list) ? list.findIndex(given => !z.validate(item, given)) : -1
+    return wrong === -1 ? list : (list as unknown[]).slice(0, wrong + 1)
+  }, z.array(item)).prefault([])
 }
 
 export const rowSchema = z.object({

@@ -67,6 +67,16 @@ export class ServedNamespaces {
     return this.#served.get(namespace)?.cluster
   }
 
+  /**
+   * Returns whether the node has yet to join a namespace that the gateway should serve: this one, or by default any. Without a list of such
+   * namespaces, the node counts as starting until it has joined one.
+   */
+  isStarting (namespace?: string): boolean {
+    const { raft, wanted } = this
+    if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0
+    return wanted.some(name => (namespace === undefined || name === namespace) && raft.joined(name) === undefined)
+  }
+
   /** Returns whether a caller has any right in a namespace: operators always, and tokens if it gives them a role. */
   isOpenTo ({ principal, isOperator }: { principal: string, isOperator: boolean }, namespace: string): boolean {
     const served = this.#served.get(namespace)

@@ -47,6 +47,9 @@ export async function serveHttp (
   node: GatewayNode, { host = '127.0.0.1', port = 0, tls, ...options }: HttpServerOptions = {}
 ): Promise<HttpServer> {
   checkExposure(host, tls !== undefined, options)
+  if (tls !== undefined && [tls.cert, tls.key].some(pem => pem === undefined || Buffer.from(pem).toString().trim() === '')) {
+    throw new InvalidArgumentError('The certificate or the key in the option tls is empty: give both in PEM format, or leave out tls')
+  }
   const web = gateway(node, options)
   const settings = {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,

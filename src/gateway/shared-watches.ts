@@ -1,5 +1,6 @@
 import { nextTurn } from '../async/clock.js'
-import { encodeEvent } from './event-stream.js'
+import { defer } from '../async/deferred.js'
+import { encodeEvent, encodeProgress } from './event-stream.js'
 import type { ServerEvent } from './event-stream.js'
 import type { Clock } from '../async/clock.js'
 import type { Client, KeyRange, Watch, WatchEvent } from '../service/api/api.js'
@@ -27,6 +28,8 @@ const AT_ONCE = 64
  */
 export class SharedWatches {
   readonly #shared = new Map<string, SharedWatch>()
+  /** For each client that reads from its own watch, a function that looks whether that has moved on. */
+  readonly #catchingUp = new Set<() => void>()
 
   /** @param toEvent - returns the event for the changes of one revision */
   constructor (
@@ -35,16 +38,15 @@ export class SharedWatches {
   ) {}
 
   /**
-   * Yields the events of a watch, from its revision on. A client that is too far behind for the shared watch reads from its own, until it
+   * Yields the events of a watch, from `revision` on. A client that is too far behind for the shared watch reads from its own, until it
    * has caught up.
    *
-   * @param begin - starts another watch of the client, at a revision
+   * @param begin - starts a watch of the client's own, at a revision
    */
   async * follow (
-    scope: WatchScope, own: Watch, begin: (revision: number) => Promise<Watch>, signal: AbortSignal
+    scope: WatchScope, revision: number, begin: (revision: number) => Promise<Watch>, signal: AbortSignal
   ): AsyncGenerator<Uint8Array> {
-    let watch = own
-    for (let position = own.revision; !signal.aborted; position = watch.revision) {
+    for (let position = revision; !signal.aborted;) {
       const shared = this.#join(scope, position)
       try {
         for (;;) {
@@ -58,15 +60,41 @@ export class SharedWatches {
         shared.leave()
       }
       if (signal.aborted) return
-      if (watch.revision !== position) {
-        await watch.return?.()
-        watch = await begin(position)
-      }
-      for (const changes of byRevision(await watch.nextBatch())) yield encodeEvent(this.toEvent(changes))
+      await using own = await begin(position)
+      const batch = await this.#nextProgress(own)
+      position = own.revision
+      for (const changes of byRevision(batch)) yield encodeEvent(this.toEvent(changes))
+      if (batch.length === 0) yield encodeProgress(position - 1)
     }
   }
 
+  /**
+   * Tells the clients of quiet watches how far they have seen all changes. Otherwise they would resume at their last event, whose history
+   * may be compacted by then. Call it regularly.
+   */
+  reportProgress (): void {
+    for (const shared of this.#shared.values()) shared.reportProgress()
+    for (const check of this.#catchingUp) check()
+  }
+
   close (): void { for (const shared of this.#shared.values()) shared.close() }
+
+  /** Resolves with the next changes of a watch. If it moves on without any, ends it there and resolves with none. */
+  async #nextProgress (watch: Watch): Promise<readonly WatchEvent[]> {
+    const start = watch.revision
+    const quiet = defer<readonly WatchEvent[]>()
+    const check = (): void => {
+      if (watch.revision === start) return
+      quiet.resolve([])
+      void watch.return?.()
+    }
+    this.#catchingUp.add(check)
+    try {
+      return await Promise.race([quiet.promise, watch.nextBatch()])
+    } finally {
+      this.#catchingUp.delete(check)
+    }
+  }
 
   /** Returns the shared watch for a scope. Starts one at `position` if there is none. Call `leave` of the result. */
   #join (scope: WatchScope, position: number): SharedWatch {
@@ -95,6 +123,9 @@ class SharedWatch {
   /** All changes from this revision up to `#end` are in `#events`. */
   #start: number
   #end: number
+  /** Clients before this revision that have all events get its predecessor as their id. */
+  #progress = 0
+  #watch: Watch | undefined
   #waiting = new Set<() => void>()
   #isOver = false
 
@@ -112,6 +143,7 @@ class SharedWatch {
     while (position >= this.#start && !signal.aborted) {
       const found = this.#find(position)
       if (found !== undefined || this.#isOver) return found
+      if (position < this.#progress) return { revision: this.#progress - 1, bytes: encodeProgress(this.#progress - 1) }
       await new Promise<void>(resolve => {
         const wake = (): void => {
           this.#waiting.delete(wake)
@@ -127,6 +159,14 @@ class SharedWatch {
 
   /** Returns the revision up to which a client at `position` has seen all changes. Without changes, it stays far behind otherwise. */
   seenUpTo (position: number): number { return position >= this.#start ? Math.max(position, this.#end) : position }
+
+  reportProgress (): void {
+    // The watch moves on with each empty response, without returning from `nextBatch`.
+    this.#end = Math.max(this.#end, this.#watch?.revision ?? 0)
+    if (this.#end === this.#progress) return
+    this.#progress = this.#end
+    void this.#wake()
+  }
 
   leave (): void { if (--this.users === 0) this.close() }
 
@@ -147,7 +187,7 @@ class SharedWatch {
 
   async #run (range: KeyRange, revision: number): Promise<void> {
     try {
-      const watch = await this.client.watch({ ...range, revision })
+      const watch = this.#watch = await this.client.watch({ ...range, revision })
       while (!this.#isOver) {
         for (const changes of byRevision(await watch.nextBatch())) this.#add(changes)
         this.#end = watch.revision

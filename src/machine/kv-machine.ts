@@ -118,6 +118,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   /** Leases that were granted and that ended since observers were last called. */
   #granted: Array<{ id: number, ttl: number }> = []
   #ended: number[] = []
+  /** The compacted revision that observers know. */
+  #reportedCompacted = 0
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -208,8 +210,11 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       this.#granted = []
       this.#ended = []
     }
+    const isCompacted = this.compacted !== this.#reportedCompacted
+    this.#reportedCompacted = this.compacted
     for (const observer of this.#observers) {
       if (run.changes.length > 0) observer.changed?.(run.changes)
+      if (isCompacted) observer.compacted?.(this.compacted)
       if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
     }
     if (this.#history.windowBytes > 0) this.#reportCaches()

@@ -120,6 +120,8 @@ export interface KvObserver {
   leases?: (
     change: { readonly granted: ReadonlyArray<{ readonly id: number, readonly ttl: number }>, readonly ended: readonly number[] }
   ) => void
+  /** Called after `changed`, when the history up to this revision was deleted. */
+  compacted?: (revision: number) => void
   /** Called when a snapshot has replaced the whole state. Everything that the observer knew must be read again. */
   replaced?: () => void
 }

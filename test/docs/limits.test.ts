@@ -2,6 +2,8 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { MAX_HEADER, MAX_MANIFEST } from '../../src/backup/backup-file.js'
 import { JSON_FILE, MAX_CREDENTIAL_BYTES } from '../../src/cli/input-file.js'
+import { BODY_SHAPE } from '../../src/gateway/body.js'
+import { txnShape } from '../../src/gateway/endpoints/txn.js'
 import { resolveGatewayOptions } from '../../src/gateway/options.js'
 import { MAX_HEADER_BYTES } from '../../src/gateway/server.js'
 import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../src/json-source.js'
@@ -12,6 +14,7 @@ import { MAX_TXN_OPS } from '../../src/machine/txn-codec.js'
 import { MAX_POLICY_LENGTH } from '../../src/raft/configuration.js'
 import { MAX_CONFIG_KEY } from '../../src/recipes/config-rows.js'
 import { MAX_DATA } from '../../src/recipes/cron/job.js'
+import { MAX_SCHEDULE_LENGTH } from '../../src/recipes/cron/schedule.js'
 import { MAX_COUNT } from '../../src/recipes/double-barrier.js'
 import { MAX_NAME_BYTES } from '../../src/recipes/names.js'
 import { MAX_FIELDS } from '../../src/recipes/parse-entries.js'
@@ -51,6 +54,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['permits', MAX_PERMITS],
   ['participants', MAX_COUNT],
   ['key of a configuration', MAX_CONFIG_KEY],
+  ['characters of a cron expression', MAX_SCHEDULE_LENGTH],
   ['data of a cron job', MAX_DATA],
   ['policy', MAX_PEERS, MAX_RULES, MAX_POLICY_LENGTH],
 
@@ -84,6 +88,8 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['addresses', MAX_ADDRESSES, MAX_RECORD_BYTES],
 
   ['body of a request', gateway.body],
+  ['JSON in a body', BODY_SHAPE.depth, BODY_SHAPE.fields, BODY_SHAPE.values],
+  ['JSON of a transaction', defaultLimits.batch, txnShape(defaultLimits.batch).values],
   ['requests at the same time', gateway.requests],
   ['open event streams', gateway.streams],
   ['failed logins', gateway.failedLogins],

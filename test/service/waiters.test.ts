@@ -9,7 +9,7 @@ import type { Waiter } from '../../src/service/kv/waiters.js'
 interface Woken extends Waiter { readonly span: KeySpan, woken: number, end: () => void }
 
 function waiting (waiters: Waiters, span: KeySpan): Woken {
-  const one: Woken = { span, first: undefined, woken: 0, wake: () => { one.woken++ }, end: () => {} }
+  const one: Woken = { span, first: undefined, position: 1, woken: 0, wake: () => { one.woken++ }, end: () => {} }
   one.end = waiters.add(one, span)
   return one
 }

@@ -3,8 +3,12 @@
 /** The session has ended, or there is none yet. */
 export class LoginNeeded extends Error {}
 
+/** Paths with a key or a name. Encode it with `inPath`. */
+const NAMED = /^(kv|queues|cron)\//
+
 export async function request (path, { method = 'GET', query = {}, body, headers = {} } = {}) {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
+  const encoding = NAMED.test(path) ? { pathEncoding: 'base64url' } : {}
+  const given = Object.entries({ ...query, ...encoding }).filter(([, value]) => value !== undefined && value !== '')
   const search = given.length === 0 ? '' : `?${new URLSearchParams(given)}`
   const response = await fetch(`v1/${path}${search}`, {
     method,
@@ -18,5 +22,5 @@ export async function request (path, { method = 'GET', query = {}, body, headers
   return result
 }
 
-/** Encodes a name or a key for a path. A key may have any characters, also slashes. */
-export const inPath = name => encodeURIComponent(name)
+/** Encodes a name or a key for a path, as base64url. A browser would drop the names `.` and `..`, even if they are percent-encoded. */
+export const inPath = name => btoa(String.fromCharCode(...new TextEncoder().encode(name))).replaceAll('+', '-').replaceAll('/', '_')

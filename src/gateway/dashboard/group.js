@@ -1,4 +1,4 @@
-import { inPath, request } from './api.js'
+import { request } from './api.js'
 import { act, confirmed, el, say, svg } from './dom.js'
 import { bytes, colourOf, count, shortPeer } from './format.js'
 
@@ -31,7 +31,7 @@ function drawActions (app, { peer, voter, answers }) {
       refresh()
     })
   }, label)
-  const member = `members/${inPath(peer)}`
+  const member = `members/${peer}`
   return el('td', { class: 'actions' },
     voter && answers !== false && peer !== group.leader && action('Make leader', `Make ${name} the leader?`, `It takes over ${ns} from ${shortPeer(group.leader)}.`,
       async () => { await request('leader', { method: 'POST', query: { ns }, body: { peer } }) }),

@@ -38,7 +38,10 @@ function follow (app) {
     }
     app.draw()
   })
-  source.addEventListener('compacted', act(async () => { await load(app) }))
+  source.addEventListener('compacted', act(async () => {
+    follow(app)
+    await load(app)
+  }))
 }
 
 async function open (app, key) {

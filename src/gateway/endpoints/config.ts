@@ -1,11 +1,12 @@
 import { z } from 'zod'
 import { ConflictError, NotFoundError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { etagOf, numberToMatch } from '../etag.js'
-import { HttpError } from '../http-errors.js'
+import {
+  allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
+} from '../preconditions.js'
 import { bytesSchema, json, queryNumber, toBytesFields } from '../schemas.js'
-import type { Endpoint } from '../endpoint.js'
-import type { ConfigEntry } from '../../index.js'
+import type { Endpoint, NamespaceCall } from '../endpoint.js'
+import type { Config, ConfigEntry } from '../../index.js'
 
 const tag = 'Versioned configuration'
 const version = z.int().describe('Number of writes of the key. It is also the ETag')
@@ -14,19 +15,29 @@ const written = z.object({ version, revision: z.int() })
 const exists = { description: 'The key exists already. Nothing was written' }
 const conflict = { description: 'Another version is current. Nothing was written' }
 
-const ifMatch = { 'If-Match': 'The ETag of the present version' }
-
 const toEntryJson = ({ value, ...rest }: ConfigEntry): z.output<typeof entry> => ({ ...rest, ...toBytesFields('value', value) })
 
-/** Writes, and responds as HTTP asks for if the version in `If-Match` is not the present one. */
-async function writeVersion<T> (version: number | undefined, write: () => Promise<T>): Promise<T> {
-  try {
-    return await write()
-  } catch (error) {
-    if (version === undefined || !(error instanceof ConflictError)) throw error
-    throw new HttpError(412, error.name, error.message)
+/** Writes if the conditions of the request hold. `write` gets the version that they were judged by, if there are any and the key exists. */
+async function writeIf<T> (
+  { client, params, request, signal }: NamespaceCall, write: (config: Config, key: string, version: number | undefined) => Promise<T>
+): Promise<T> {
+  const [config, key, conditions] = [client.config(params.text('project')), params.text('key'), preconditionsOf(request)]
+  if (conditions.match === undefined && conditions.noneMatch === undefined) return await write(config, key, undefined)
+  for (;;) {
+    const version = (await config.get(key, { signal }))?.version
+    // A deletion of nothing fails whatever its conditions are, and RFC 9110 asks for that status then.
+    if (version === undefined && request.method === 'DELETE') throw noSuchKey(config, key)
+    if (!allowsWrite(conditions, version)) throw failedWrite(`${key} of project ${config.project}`, 'version', version)
+    try {
+      return await write(config, key, version)
+    } catch (error) {
+      // Another writer was faster, so the conditions are judged again.
+      if (!(error instanceof ConflictError || error instanceof NotFoundError)) throw error
+    }
   }
 }
+
+const noSuchKey = (config: Config, key: string): Error => new NotFoundError(`There is no key "${key}" in project ${config.project}`)
 
 export const configEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
@@ -47,17 +58,22 @@ export const configEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Read a key, or an earlier version of it',
     query: z.strictObject({ version: queryNumber(1).optional() }),
-    answers: { 200: { description: 'The value with its version', body: entry }, 404: { description: 'There is no such key or version' } },
-    handle: async ({ client, params, query, signal }) => {
+    headers: readConditions,
+    answers: {
+      200: { description: 'The value with its version', body: entry },
+      404: { description: 'There is no such key or version' },
+      ...readAnswers
+    },
+    handle: async ({ client, params, query, request, signal }) => {
       const [config, key] = [client.config(params.text('project')), params.text('key')]
       if (query.version === undefined) {
         const found = await config.get(key, { signal })
-        if (found === undefined) throw new NotFoundError(`There is no key "${key}" in project ${config.project}`)
-        return json(toEntryJson(found), 200, { ETag: etagOf(found.version) })
+        if (found === undefined) throw noSuchKey(config, key)
+        return respondToRead(request, found.version, () => json(toEntryJson(found)))
       }
       const { value, ...rest } = await config.getVersion(key, query.version, { signal })
       if (value === undefined) throw new NotFoundError(`Version ${query.version} deleted the key "${key}"`)
-      return { key, ...rest, ...toBytesFields('value', value) }
+      return respondToRead(request, rest.version, () => json({ key, ...rest, ...toBytesFields('value', value) }))
     }
   }),
   namespaceEndpoint({
@@ -65,12 +81,12 @@ export const configEndpoints: readonly Endpoint[] = [
     path: '/v1/config/{project}/{key*}',
     tag,
     summary: 'Create a key, or replace the version that "If-Match" names',
-    headers: ifMatch,
+    headers: writeConditions,
     body: 'bytes',
     answers: { 200: { description: 'The new version', body: written }, 409: exists, 412: conflict },
-    handle: async ({ client, params, body, request, signal }) => {
-      const [config, key, version] = [client.config(params.text('project')), params.text('key'), numberToMatch(request)]
-      const done = await writeVersion(version, async () => version === undefined
+    handle: async call => {
+      const { body, signal } = call
+      const done = await writeIf(call, async (config, key, version) => version === undefined
         ? await config.create(key, body, { signal })
         : await config.update(key, body, { expectedVersion: version, signal }))
       return json(done, 200, { ETag: etagOf(done.version) })
@@ -81,11 +97,10 @@ export const configEndpoints: readonly Endpoint[] = [
     path: '/v1/config/{project}/{key*}',
     tag,
     summary: 'Delete a key, if it is at the version that "If-Match" names',
-    headers: ifMatch,
+    headers: writeConditions,
     answers: { 200: { description: 'The deletion is a version of its own', body: written }, 412: conflict },
-    handle: async ({ client, params, request, signal }) => {
-      const [config, key, version] = [client.config(params.text('project')), params.text('key'), numberToMatch(request)]
-      return await writeVersion(version, async () => await config.delete(key, { expectedVersion: version, signal }))
+    handle: async call => {
+      return await writeIf(call, async (config, key, expectedVersion) => await config.delete(key, { expectedVersion, signal: call.signal }))
     }
   })
 ]

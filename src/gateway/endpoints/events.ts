@@ -1,20 +1,21 @@
 import { z } from 'zod'
 import { CompactedError } from '../../errors.js'
+import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.js'
-import { lastEventId, resumes } from './watch.js'
+import { isOver, lastEventId, overAnswer, resumes, toCompactedEvent } from './watch.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
-import type { EventLog } from '../../index.js'
+import type { Listening } from '../../recipes/event-log-listening.js'
 
 const tag = 'Events'
 const log = z.string().default('events').describe('Name of the event log')
 const event = z.object({ index: z.int().describe('Events are ordered by it'), ...bytesSchema('event', 'The event') })
 
-async function * follow (log: EventLog, after: number | undefined, signal: AbortSignal): AsyncGenerator<ServerEvent> {
-  const heard = await log.listen({ after, signal })
+async function * eventsOf (heard: Listening, after: number): AsyncGenerator<ServerEvent> {
   try {
-    yield { event: 'ready', data: {} }
+    // With an id, so that a client which loses its connection before the first event misses nothing either.
+    yield { event: 'ready', id: after, data: { index: after } }
     for await (const message of heard) {
       const event = toBytesFields('event', message.value)
       if (message.kind === 'appended') yield { event: 'event', id: message.index, data: { index: message.index, ...event } }
@@ -22,7 +23,7 @@ async function * follow (log: EventLog, after: number | undefined, signal: Abort
     }
   } catch (error) {
     if (!(error instanceof CompactedError)) throw error
-    yield { event: 'compacted', data: { message: error.message } }
+    yield toCompactedEvent(error)
   } finally {
     await heard.return()
   }
@@ -64,13 +65,17 @@ export const eventEndpoints: readonly Endpoint[] = [
       200: {
         description: 'The oldest events. A stream has "event" for stored ones, whose id is their index, and "live" for others',
         body: [z.object({ events: z.array(event) }), 'events']
-      }
+      },
+      ...overAnswer
     },
     handle: async ({ client, query, request, signal, stream }) => {
       const events = client.eventLog(query.log)
-      if (request.headers.get('accept')?.includes('text/event-stream') === true) {
-        const after = lastEventId(request) ?? query.after
-        return stream(signal => follow(events, after, signal))
+      if (accepts(request, 'text/event-stream')) {
+        if (isOver(request)) return new Response(null, { status: 204 })
+        const after = lastEventId(request) ?? query.after ?? await events.lastIndex({ signal })
+        // Before the response, so that missing rights become its status. The end of the stream closes the client, and with it this.
+        const heard = await events.listen({ after })
+        return stream(() => eventsOf(heard, after))
       }
       const { after, limit } = query
       const found = await events.read({ after, limit, signal })

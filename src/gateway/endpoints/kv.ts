@@ -1,27 +1,26 @@
 import { z } from 'zod'
-import { ConflictError, NotFoundError } from '../../errors.js'
+import { NotFoundError } from '../../errors.js'
+import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { etagOf, numberToMatch } from '../etag.js'
-import { HttpError } from '../http-errors.js'
+import {
+  allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
+} from '../preconditions.js'
 import {
   bytesSchema, checkOpenKey, json, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson, writtenSchema
 } from '../schemas.js'
 import { showKey } from '../../service/api/validate.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
+import type { Preconditions } from '../preconditions.js'
 import type { Comparison, Row, TxnOperation, TxnResult } from '../../service/api/api.js'
 
 const tag = 'Keys'
 const conflict = { description: 'Another revision is current. Nothing was written' }
-const conditions = {
-  'If-Match': 'Change the key only if it has this ETag. "*" means: only if it exists',
-  'If-None-Match': 'Only "*", which means: only if the key does not exist'
-}
 
 /**
  * Stored bytes are not from the gateway, so a browser must neither guess their type nor run them as a page. (The policy of the dashboard
  * applies only to its own files.)
  */
-const asDownload = { 'Content-Type': 'application/octet-stream', 'Content-Disposition': 'attachment', 'Cache-Control': 'no-store' }
+const asDownload = { 'Content-Type': 'application/octet-stream', 'Content-Disposition': 'attachment' }
 
 function keyOf ({ params }: Pick<NamespaceCall, 'params'>): Uint8Array {
   const key = params.bytes('key')
@@ -29,35 +28,32 @@ function keyOf ({ params }: Pick<NamespaceCall, 'params'>): Uint8Array {
   return key
 }
 
-/** Turns `If-Match` and `If-None-Match` into conditions on the key. */
-function conditionsOf (key: Uint8Array, request: Request): Comparison[] {
-  const noneMatch = request.headers.get('if-none-match')?.trim()
-  if (noneMatch !== undefined && noneMatch !== '*') {
-    throw new HttpError(400, 'InvalidArgumentError', 'A write accepts only If-None-Match: *')
-  }
-  const conditions: Comparison[] = noneMatch === undefined ? [] : [{ key, exists: false }]
-  if (request.headers.get('if-match')?.trim() === '*') return [...conditions, { key, exists: true }]
-  const revision = numberToMatch(request)
-  return revision === undefined ? conditions : [...conditions, { key, modRevision: revision }]
+/** Turns the conditions of a request into comparisons. These cannot say "one of", so they name only `revision` of those in `If-Match`. */
+function comparisonsOf (key: Uint8Array, { match, noneMatch = [] }: Preconditions, revision: number | undefined): Comparison[] {
+  const others: Comparison[] = noneMatch === '*'
+    ? [{ key, exists: false }]
+    : noneMatch.filter(not => not > 0).map(not => ({ key, modRevision: { not } }))
+  if (match === undefined) return others
+  return [...others, match === '*' ? { key, exists: true } : { key, modRevision: revision ?? { below: 0 } }]
 }
 
 /** Writes if the conditions hold. Otherwise, the error has the present ETag. */
-async function writeIf (call: NamespaceCall, key: Uint8Array, write: TxnOperation): Promise<TxnResult> {
-  const compare = conditionsOf(key, call.request)
-  const result = await call.client.txn({ compare, then: [write], else: [{ type: 'get', key }] }, { signal: call.signal })
-  if (result.succeeded) return result
-  const [found] = result.results
-  const row = found?.type === 'get' ? found.row : undefined
-  throw new HttpError(412, ConflictError.name,
-    `${showKey(key)} ${row === undefined ? 'does not exist' : `is at revision ${row.modRevision}`}: nothing was written`,
-    row === undefined ? {} : { ETag: etagOf(row.modRevision) })
+async function writeIf ({ client, request, signal }: NamespaceCall, key: Uint8Array, write: TxnOperation): Promise<TxnResult> {
+  const conditions = preconditionsOf(request)
+  for (let revision = conditions.match === '*' ? undefined : conditions.match?.at(-1); ;) {
+    const compare = comparisonsOf(key, conditions, revision)
+    const result = await client.txn({ compare, then: [write], else: [{ type: 'get', key }] }, { signal })
+    if (result.succeeded) return result
+    const [found] = result.results
+    const current = found?.type === 'get' ? found.row?.modRevision : undefined
+    if (!allowsWrite(conditions, current)) throw failedWrite(showKey(key), 'revision', current)
+    revision = current ?? 0
+  }
 }
 
-function respondWithValue (row: Row, { headers }: Request): Response {
-  const etag = etagOf(row.modRevision)
-  if (headers.get('if-none-match') === etag) return new Response(null, { status: 304, headers: { ETag: etag } })
-  if (headers.get('accept')?.includes('application/json') === true) return json(toRowJson(row), 200, { ETag: etag })
-  return new Response(new Uint8Array(row.value), { headers: { ...asDownload, ETag: etag, 'Raft-Version': String(row.version) } })
+function respondWithValue (row: Row, request: Request): Response {
+  if (accepts(request, 'application/json')) return json(toRowJson(row))
+  return new Response(new Uint8Array(row.value), { headers: { ...asDownload, 'Raft-Version': String(row.version) } })
 }
 
 export const kvEndpoints: readonly Endpoint[] = [
@@ -67,13 +63,13 @@ export const kvEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Read a key. With "Accept: application/json", the response also has its revisions',
     query: z.strictObject(readQuery),
-    headers: { 'If-None-Match': 'An ETag: if it is still current, the response is 304 without the value' },
-    answers: { 200: { description: 'The value', body: [rowSchema, 'bytes'] }, 304: { description: 'The ETag is still current' } },
+    headers: readConditions,
+    answers: { 200: { description: 'The value', body: [rowSchema, 'bytes'] }, ...readAnswers },
     handle: async call => {
       const key = keyOf(call)
       const { row } = await call.client.read(key, { ...call.query, signal: call.signal })
       if (row === undefined) throw new NotFoundError(`There is no key ${showKey(key)} in ${call.namespace}`)
-      return respondWithValue(row, call.request)
+      return respondToRead(call.request, row.modRevision, () => respondWithValue(row, call.request))
     }
   }),
   namespaceEndpoint({
@@ -82,7 +78,7 @@ export const kvEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Write a key. "If-Match" with an ETag changes only that revision, and "If-None-Match: *" only creates',
     query: z.strictObject({ lease: queryNumber(1).optional().describe('Delete the key when this lease ends') }),
-    headers: conditions,
+    headers: writeConditions,
     body: 'bytes',
     answers: { 200: { description: 'The key is written', body: writtenSchema }, 412: conflict },
     handle: async call => {
@@ -96,7 +92,7 @@ export const kvEndpoints: readonly Endpoint[] = [
     path: '/v1/kv/{key*}',
     tag,
     summary: 'Delete a key',
-    headers: conditions,
+    headers: writeConditions,
     answers: {
       200: { description: 'The key does not exist any more', body: writtenSchema.extend({ deleted: z.int().describe('1 if it existed') }) },
       412: conflict

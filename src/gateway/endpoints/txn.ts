@@ -1,7 +1,11 @@
 import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
-import { bytesSchema, checkOpenKey, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema } from '../schemas.js'
+import { BODY_SHAPE } from '../body.js'
+import {
+  bytesSchema, checkOpenKey, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
+} from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
+import type { JsonShape } from '../../json-limits.js'
 import type { Comparison, TxnOperation, TxnOperationResult } from '../../service/api/api.js'
 
 const key = bytesSchema('key', 'The key')
@@ -42,6 +46,14 @@ const result = z.object({
   ...bytesSchema('key', 'Key that was appended')
 })
 
+/** Number of JSON values in the largest comparison (24) and in the largest operation of both branches (5 each). */
+const VALUES_PER_ITEM = 34
+
+/** Returns the limits for the JSON of a transaction whose lists may have `batch` items each. */
+export function txnShape (batch: number): JsonShape {
+  return { ...BODY_SHAPE, items: batch, values: BODY_SHAPE.values + VALUES_PER_ITEM * batch }
+}
+
 function toComparison (given: z.output<typeof comparison>): Comparison {
   const { exists, version, createRevision, modRevision, lease } = given
   const value = optionalBytes(given, 'value')
@@ -77,11 +89,9 @@ export const txnEndpoints: readonly Endpoint[] = [
     path: '/v1/txn',
     tag: 'Keys',
     summary: 'Execute "then" if all comparisons hold, otherwise "else", atomically',
-    body: z.strictObject({
-      compare: z.array(comparison).default([]),
-      then: z.array(operation).default([]),
-      else: z.array(operation).default([])
-    }),
+    body: z.strictObject({ compare: listOf(comparison), then: listOf(operation), else: listOf(operation) }),
+    needsBody: true,
+    shapeOf: ({ limits }) => txnShape(limits.batch),
     answers: {
       200: {
         description: 'The transaction is done',

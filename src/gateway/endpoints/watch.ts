@@ -4,15 +4,22 @@ import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, checkOpenKey, optionalBytes, queryNumber, toBytesFields, toRowJson } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
-import type { Watch, WatchEvent } from '../../service/api/api.js'
+import type { Client, KeyRange, Watch, WatchEvent } from '../../service/api/api.js'
 
 export const resumes = { 'Last-Event-ID': 'Id of the last event that you have seen: continue after it' }
+
+/** Id of the event `compacted`. A browser connects again whenever a stream ends, and sends this id then. */
+const OVER = 'compacted'
+export const overAnswer = { 204: { description: 'The stream has ended with "compacted". This stops a browser from connecting again' } }
+
+export const isOver = ({ headers }: Request): boolean => headers.get('last-event-id') === OVER
+export const toCompactedEvent = ({ message }: CompactedError): ServerEvent => ({ event: 'compacted', id: OVER, data: { message } })
 
 /** Returns the number after which a browser resumes a stream that it had open before. */
 export function lastEventId ({ headers }: Request): number | undefined {
   const id = headers.get('last-event-id')
   if (id === null || id === '') return undefined
-  if (!/^\d{1,16}$/.test(id)) throw new InvalidArgumentError('Last-Event-ID must be the id of an event of this stream')
+  if (!/^\d{1,15}$/.test(id)) throw new InvalidArgumentError('Last-Event-ID must be the id of an event of this stream')
   return Number(id)
 }
 
@@ -22,15 +29,21 @@ export function toChangeEvent (changes: readonly WatchEvent[]): ServerEvent {
   return { event: 'change', id: revision, data: { revision, changes: changes.map(toChangeJson) } }
 }
 
-async function * changesOf (watch: Watch, follow: () => AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent | Uint8Array> {
+async function * changesOf (first: number, follow: () => AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent | Uint8Array> {
   // Sent first, so that a client which loses its connection before the first change misses nothing either.
-  yield { event: 'ready', id: watch.revision - 1, data: { revision: watch.revision - 1 } }
+  yield { event: 'ready', id: first - 1, data: { revision: first - 1 } }
   try {
     yield * follow()
   } catch (error) {
     if (!(error instanceof CompactedError)) throw error
-    yield { event: 'compacted', data: { message: error.message } }
+    yield toCompactedEvent(error)
   }
+}
+
+/** A watch reports missing rights only with its first poll, when the status is sent already. A read needs the same rights. */
+async function checkMayRead (client: Client, range: KeyRange & { key?: Uint8Array }, signal: AbortSignal): Promise<void> {
+  if (range.key === undefined) await client.scan({ ...range, limit: 1, keysOnly: true, consistency: 'stale', signal })
+  else await client.read(range.key, { consistency: 'stale', signal })
 }
 
 function toChangeJson (event: WatchEvent): object {
@@ -54,18 +67,22 @@ export const watchEndpoints: readonly Endpoint[] = [
         description: 'Events "ready" (with the revision before the first change), "change" (with a revision and its changes), and ' +
           '"compacted" at the end if the client was too slow. The id of an event is its revision, so browsers resume by themselves',
         body: 'events'
-      }
+      },
+      ...overAnswer
     },
-    handle: async ({ query, client, request, stream, namespace, caller: { principal }, context: { watches } }) => {
+    handle: async ({ query, client, request, signal, stream, namespace, caller: { principal, isOperator }, context: { watches } }) => {
+      if (isOver(request)) return new Response(null, { status: 204 })
       const [key, prefix] = [optionalBytes(query, 'key'), optionalBytes(query, 'prefix')]
       checkOpenKey(key)
       checkOpenKey(prefix)
       const last = lastEventId(request)
       const revision = last === undefined ? query.revision : last + 1
       const range = key !== undefined ? { key } : prefix === undefined || prefix.byteLength === 0 ? {} : { prefix }
-      const watch = await client.watch({ ...range, revision })
-      const begin = async (revision: number): Promise<Watch> => await client.watch({ ...range, revision })
-      return stream(signal => changesOf(watch, () => watches.follow({ namespace, principal, range }, watch, begin, signal)))
+      if (!isOperator) await checkMayRead(client, range, signal)
+      const begin = async (revision: number | undefined): Promise<Watch> => await client.watch({ ...range, revision })
+      await using watch = await begin(revision)
+      const first = watch.revision
+      return stream(signal => changesOf(first, () => watches.follow({ namespace, principal, range }, first, begin, signal)))
     }
   })
 ]

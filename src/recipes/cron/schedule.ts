@@ -1,7 +1,6 @@
 import { Cron } from 'croner'
 import { describe } from '../../arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
-import { MAX_VALUE_BYTES } from '../../size-limits.js'
 
 /** A schedule as it is stored. Times are in ms since 1970. */
 export type StoredSchedule =
@@ -82,11 +81,14 @@ function lastTick (ticks: Ticks, first: number, end: number, gap: number): numbe
   return tick
 }
 
+/** Maximum characters of a cron expression with its time zone. An expression that lists every value of every field has about 600. */
+export const MAX_SCHEDULE_LENGTH = 65_536
+
 /** Throws InvalidArgumentError if the expression or the time zone is invalid. */
 export function checkCron (expression: string, timeZone: string): void {
   const length = expression.length + timeZone.length
-  if (length > MAX_VALUE_BYTES) {
-    throw new TooLargeError(`The schedule has ${length} characters, and no namespace stores more than ${MAX_VALUE_BYTES}: shorten it`)
+  if (length > MAX_SCHEDULE_LENGTH) {
+    throw new TooLargeError(`The schedule has ${length} characters, at most ${MAX_SCHEDULE_LENGTH} are allowed: shorten it`)
   }
   // The parser also accepts a date for a single run. raftmesh has `at` for that.
   if (!/^@\w+$/.test(expression.trim()) && ![5, 6].includes(expression.trim().split(/\s+/, 7).length)) {

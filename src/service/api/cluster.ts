@@ -1,4 +1,5 @@
 import type { BackupOperations } from './backup.js'
+import type { LimitOptions } from './join-options.js'
 import type { LeaveOptions, Member, MemberOperations, ReadyOptions } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterState, ClusterStats, OtherGroup } from './stats.js'
@@ -42,6 +43,8 @@ export interface Cluster
   readonly clusterId: string | undefined
   /** Whether the namespace has an `encryptionKey`. */
   readonly isEncrypted: boolean
+  /** The option `limits` of this member, with its defaults. Sizes are in bytes. */
+  readonly limits: Readonly<Record<keyof LimitOptions, number>>
   /**
    * Sends a command to a state machine of your own (the option `machine`). Resolves with its result, and with the log index of the command,
    * once it is committed and applied.

@@ -11,7 +11,10 @@ const MAX_EVENTS = 8_192
 const MAX_BYTES = 1 << 20
 
 export interface Wait {
-  /** Resolves with the next change in the span, when the state is replaced or closed, and when {@link ChangeFeed.lookAgain} is called. */
+  /**
+   * Resolves with the next change in the span, when the history at its position is compacted, when the state is replaced or closed, and
+   * when {@link ChangeFeed.lookAgain} is called.
+   */
   readonly changed: Promise<void>
   /** Returns a revision before which nothing has changed in the span since the wait began. */
   readonly quietBefore: () => number
@@ -28,6 +31,8 @@ export class ChangeFeed {
   constructor (private readonly state: KvState) {
     this.#stop = state.observe({
       changed: changes => { this.#changed(changes) },
+      // These clients need a newer position, or they could not resume at another member.
+      compacted: revision => { this.#waiters.wake(revision) },
       // A snapshot has replaced the history, so all watches must look again.
       replaced: () => { this.#waiters.replaced() }
     })
@@ -36,10 +41,10 @@ export class ChangeFeed {
   get waiting (): number { return this.#waiters.size }
 
   /** Begin the wait before you read a page, or a change between the two goes unnoticed. */
-  wait (span: KeySpan): Wait {
+  wait (span: KeySpan, position = Infinity): Wait {
     let wake = (): void => {}
     const changed = new Promise<void>(resolve => { wake = resolve })
-    const waiter: Waiter = { wake, first: undefined }
+    const waiter: Waiter = { wake, first: undefined, position }
     const end = this.#waiters.add(waiter, span)
     return { changed, quietBefore: () => waiter.first ?? this.#reported + 1, end }
   }

@@ -252,13 +252,13 @@ export class MemberQueries {
       }
       const left = endsAt - clock.now()
       // Begins before the page is read, so that no change falls between the two.
-      const wait = feed.wait(span)
+      const wait = feed.wait(span, query.position.revision)
       try {
         const page = await feed.page(span, position, maxBytes)
         this.#checkStillOpen(group)
         sender?.check()
         if (page.compacted !== undefined || page.changes.length > 0) return page
-        if (left <= 0) return this.#waited(page, query)
+        if (left <= 0 || query.position.revision <= kv.compacted) return this.#waited(page, query)
         // One page looks through a part of history only.
         const isPart = page.next.revision > position.revision && page.next.revision <= kv.revision
         position = page.next

@@ -9,6 +9,8 @@ export interface Waiter {
   readonly wake: () => void
   /** Revision of the first change in its span. 0 if a snapshot has replaced the whole state. */
   first: number | undefined
+  /** The first revision that the waiter's client has not seen. */
+  readonly position: number
 }
 
 /** Keys are strings with one character for each byte. These compare fast, and in the order of the bytes. */
@@ -75,8 +77,8 @@ export class Waiters {
     }
   }
 
-  /** Wakes all waiters although nothing has changed. */
-  wake (): void { for (const waiter of this.#all()) waiter.wake() }
+  /** Wakes the waiters up to a position, although nothing has changed. Default: all. */
+  wake (upTo = Infinity): void { for (const waiter of this.#all()) if (waiter.position <= upTo) waiter.wake() }
 
   * #all (): Generator<Waiter> { for (const waiters of [this.#ranged, ...this.#byKey.values()]) yield * waiters.keys() }
 

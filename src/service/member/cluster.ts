@@ -95,6 +95,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   get clusterId (): string | undefined { return this.#member.clusterId }
   get isEncrypted (): boolean { return this.host.options.keys !== undefined }
+  get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
   makeScheduler (sight: NodePresence): CronScheduler { return new CronScheduler(this.recipes, sight) }
