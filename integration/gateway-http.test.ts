@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { z } from 'zod'
 import { serveHttp } from '../src/gateway/index.js'
 import { HttpCaller } from './http-caller.js'
 import { LocalNodes } from './local-nodes.js'
@@ -87,6 +88,23 @@ describe('responses', () => {
     }
     expect((await http.call('/v1/kv/none')).headers.get('cache-control')).toBe('no-store')
     expect(await (await http.call('/v1/kv/varies', { headers: { accept: 'application/json;q=0, */*' } })).text()).toBe('x')
+  })
+
+  it('have only the fields that the description of the API lists', async () => {
+    type Paths = Record<string, Record<string, { responses: Record<number, { content: Record<string, { schema: object }> }> }>>
+    const { paths } = await http.json('/openapi.json') as { paths: Paths }
+    const job = { schedule: { every: '1h' }, delivery: 'at-least-once', retries: { max: 2 }, timeout: '1m', data: 'x' }
+    await cluster.config('described').create('described', 'x', { metadata: { author: 'a program' } })
+    for (const [method, path, body, query = ''] of [
+      ['put', '/v1/cron/{name}', job], ['get', '/v1/cron/{name}'], ['get', '/v1/cron'], ['post', '/v1/cron/{name}/pause'],
+      ['get', '/v1/config/{project}'], ['get', '/v1/config/{project}/{key}'], ['get', '/v1/config/{project}/{key}', undefined, '?version=1'],
+      ['post', '/v1/queues/{name}', 'x'], ['get', '/v1/queues/{name}'], ['post', '/v1/queues/{name}/take'], ['get', '/v1/queues'],
+      ['post', '/v1/locks/{name}'], ['get', '/v1/locks'], ['post', '/v1/leases'], ['get', '/v1/members'], ['get', '/v1/status']
+    ] as const) {
+      const found = await http.json(`${path.replace(/\{\w+\}/g, 'described')}${query}`, { method: method.toUpperCase(), body })
+      const { schema } = paths[path][method].responses[200].content['application/json']
+      expect(z.fromJSONSchema(schema as never).safeParse(found).error?.issues, `${method} ${path}`).toBeUndefined()
+    }
   })
 
   it('name the methods of a path that has others', async () => {

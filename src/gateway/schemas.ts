@@ -95,7 +95,7 @@ export const queryNumber = (min: number, max: number = Number.MAX_SAFE_INTEGER):
   return z.preprocess(fromText(parseNumber, FORMS.number), z.int().min(min).max(max))
 }
 /** A switch in a query, such as `true`, `yes` or `0`. */
-export const queryFlag = z.string().transform(fromText(parseSwitch, FORMS.switch)).pipe(z.boolean())
+export const queryFlag = z.string().meta({ examples: ['true', 'false'] }).transform(fromText(parseSwitch, FORMS.switch)).pipe(z.boolean())
 
 /** A duration in a body: ms, or a text such as `10s`. `ms` checks the result. */
 export function durationSchema (ms = z.int()): z.ZodType<number, number | string> {

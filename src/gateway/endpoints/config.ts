@@ -10,7 +10,13 @@ import type { Config, ConfigEntry } from '../../index.js'
 
 const tag = 'Versioned configuration'
 const version = z.int().describe('Number of writes of the key. It is also the ETag')
-const entry = z.object({ key: z.string(), version, revision: z.int(), ...bytesSchema('value', 'The value') })
+const entry = z.object({
+  key: z.string(),
+  version,
+  revision: z.int(),
+  metadata: z.record(z.string(), z.string()).describe('Fields that the writer stored with this version, such as its author'),
+  ...bytesSchema('value', 'The value')
+})
 const written = z.object({ version, revision: z.int() })
 const exists = { description: 'The key exists already. Nothing was written' }
 const conflict = { description: 'Another version is current. Nothing was written' }
