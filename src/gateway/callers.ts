@@ -1,7 +1,7 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { HttpError } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
-import { describeToken, isTokenPrincipal, principalOf } from './tokens.js'
+import { describeToken, isTokenPrincipal, principalOf, publicPartOf } from './tokens.js'
 import type { Connection } from './connection.js'
 import type { ResolvedGatewayOptions } from './options.js'
 import type { Clock } from '../async/clock.js'
@@ -37,6 +37,8 @@ const MAX_ADDRESSES = 10_000
 export class Callers {
   readonly #operator: Caller
   readonly #secretHash: Buffer | undefined
+  /** Set if the secret itself has the form of a token. A credential with the same label and end is then a guess at the secret. */
+  readonly #secretPublicPart: string | undefined
   readonly #sessions = new Map<string, Session>()
   /** Failed logins by address, in the present minute. */
   readonly #failures = new Map<string, number>()
@@ -48,6 +50,7 @@ export class Callers {
     const { options: { secret }, self } = init
     this.#operator = { principal: self, isOperator: true, isValid: () => true }
     this.#secretHash = secret === undefined ? undefined : sha256(secret)
+    this.#secretPublicPart = secret === undefined ? undefined : publicPartOf(secret)
     this.#cookie = `raftmesh-${self.slice(-12)}`
   }
 
@@ -108,10 +111,12 @@ export class Callers {
     if (principal !== undefined && this.#isTokenValid(principal)) {
       return { principal, isOperator: false, isValid: () => this.#isTokenValid(principal) }
     }
+    // A program that retries with a revoked token must not lock the operator out. So its token is neither compared nor counted.
+    if (principal !== undefined && publicPartOf(credential) !== this.#secretPublicPart) throw unauthorized(WRONG)
     const failures = this.#failuresOf(client)
     if (this.#secretHash !== undefined && timingSafeEqual(sha256(credential), this.#secretHash)) return this.#operator
     this.#failures.set(client, failures + 1)
-    throw unauthorized('The secret or access token is wrong, has expired or was revoked')
+    throw unauthorized(WRONG)
   }
 
   /** Tokens are looked up by their hash, so the time that this takes reveals nothing about a token. */
@@ -155,6 +160,7 @@ export class Callers {
   }
 }
 
+const WRONG = 'The secret or access token is wrong, has expired or was revoked'
 const NO_SECRET = 'The gateway has no secret, so it serves only this machine, and no proxy: start the node with a secret'
 
 const sha256 = (text: string): Buffer => createHash('sha256').update(text).digest()

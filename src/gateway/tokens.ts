@@ -34,6 +34,11 @@ export function principalOf (token: string): string | undefined {
   return label === undefined ? undefined : `${PREFIX}${label}.${end}.${createHash('sha256').update(token).digest('base64url')}`
 }
 
+/** Returns the label and the end of a token, or undefined if the text is no token. */
+export function publicPartOf (token: string): string | undefined {
+  return TOKEN.test(token) ? token.slice(0, token.lastIndexOf('.')) : undefined
+}
+
 export const isTokenPrincipal = (principal: string): boolean => principal.startsWith(PREFIX)
 export const principalOfId = (id: string): string => `${PREFIX}${id}`
 

@@ -115,6 +115,26 @@ describe('an access token', () => {
     expect(all.identify(bearer(token), remote).principal).toBe(principal)
   })
 
+  it('that was revoked never counts as a guess at the secret', () => {
+    const { token } = createToken('ci', new Date(clock.wall() + 60_000))
+    const all = callers(SECRET)
+    for (let i = 0; i < 10; i++) {
+      expect(() => all.identify(bearer(token), remote)).toThrow(/revoked/)
+      expect(() => all.login(token, request({}, 'POST'), remote)).toThrow(/revoked/)
+    }
+    expect(all.identify(bearer(SECRET), remote).isOperator).toBe(true)
+  })
+
+  it('is told from a secret of the same form, and guesses at that secret stay limited', () => {
+    const secret = `main.1.${'s'.repeat(43)}`
+    const { token } = createToken('main', new Date(clock.wall() + 60_000))
+    const all = callers(secret)
+    for (let i = 0; i < 10; i++) expect(() => all.identify(bearer(token), remote)).toThrow(/revoked/)
+    expect(all.identify(bearer(secret), remote).isOperator).toBe(true)
+    for (const letter of 'abc') expect(() => all.identify(bearer(`main.1.${letter.repeat(43)}`), remote)).toThrow(/wrong/)
+    expect(() => all.identify(bearer(secret), remote)).toThrow(/Too many/)
+  })
+
   it('cannot be given a longer life by changing its text', () => {
     const { token, principal } = createToken('ci', new Date(clock.wall() + 60_000))
     granted.add(principal)
