@@ -369,6 +369,8 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   leases (): ReadonlyMap<number, number> { return this.#leases.ttls }
 
+  leaseOwner (lease: number): string | undefined { return this.#leases.ownerOf(lease) }
+
   observe (observer: KvObserver): () => void {
     this.#observers.add(observer)
     return () => { this.#observers.delete(observer) }

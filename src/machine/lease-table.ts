@@ -37,6 +37,8 @@ export class LeaseTable {
     return this.#ttls?.delete(id) ?? false
   }
 
+  ownerOf (id: number): string | undefined { return this.#ownerOf.get(id)?.name }
+
   /** Returns the number of leases of an owner. */
   ownedBy (name: string): number { return this.#owners.get(name)?.leases ?? 0 }
 }

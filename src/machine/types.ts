@@ -152,6 +152,10 @@ export interface KvState extends KvReader {
   changes: (options: { span: KeySpan, from: number, maxBytes: number }) => Promise<{ changes: KvChange[], next: number }>
   /** Returns the time to live in milliseconds of all leases, by id, in the order of their ids. */
   leases: () => ReadonlyMap<number, number>
+  /** Returns the client that a lease counts for. Undefined for a lease of a member, and for one that does not exist. */
+  leaseOwner: (lease: number) => string | undefined
+  /** Returns the number of leases that count for a client. */
+  leasesOf: (owner: string) => number
   /** Returns keys that are attached to the lease, at most `limit`. */
   leaseKeys: (lease: number, limit: number) => Promise<Uint8Array[]>
   /** Registers an observer. Returns a function that removes it. */

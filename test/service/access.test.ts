@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { NotAuthorizedError } from '../../src/errors.js'
 import { Access } from '../../src/service/access/access.js'
 import { encode, toBatch, toGrant, toSet, toTxn } from '../../src/service/kv/kv-operations.js'
-import { leasesOf, rightsForCommand, rightsForQuery } from '../../src/service/access/kv-rights.js'
+import { leasesOf, rightsForCommand, rightsForQuery, withoutFutureLeases } from '../../src/service/access/kv-rights.js'
 import { toSpan } from '../../src/service/protocol/spans.js'
 import { authorize, emptyPolicy, encodePolicy, setRole } from '../../src/service/access/policy.js'
 import { ManualClock } from '../formation/clock.js'
@@ -114,8 +114,8 @@ describe('the required rights', () => {
     [{ type: 'revoke', leases: [1], expired: false }, [{ role: 'write', some: 'revoke leases' }]],
     [{ type: 'compact', revision: 1 }, [{ role: 'admin', what: 'compact history' }]],
     [{ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encode(toSet('k', 'v')) }, [{ role: 'write', key: bytes('k') }]],
-    [{ type: 'queue-take', queue: 'q', limit: 1, visibility: 1 }, [{ role: 'write', span: span('\0queue/q/') }]],
-    [{ type: 'queue-push', queue: 'q', value: bytes('v') }, [{ role: 'write', span: span('\0queue/q/') }]]
+    [{ type: 'queue-take', queue: 'q', limit: 1, visibility: 1 }, [{ role: 'write', span: span('\0queue/q/\0') }]],
+    [{ type: 'queue-push', queue: 'q', value: bytes('v') }, [{ role: 'write', span: span('\0queue/q/\0') }]]
   ])('for the command %j', (command, needs) => {
     expect(rightsForCommand(command)).toEqual(needs)
   })
@@ -131,6 +131,15 @@ describe('the required rights', () => {
     [{ type: 'listen', topic: 't', position: { epoch: 0, position: 0 }, waitMs: 0 }, [{ role: 'read', key: bytes('t') }]]
   ])('for the query %j', (query, needs) => {
     expect(rightsForQuery(query)).toEqual(needs)
+  })
+
+  it('are not enough for a lease that is not granted yet: every kind of command gets one that never exists', () => {
+    const ops = [5, 6].map(lease => ({ type: 'set', key: 'k', value: 'v', lease }) as const)
+    const txn = toTxn({ then: [ops[0]], else: [{ type: 'append', prefix: 'p', value: 'v', lease: 6 }] })
+    const session: KvCommand = { type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encode(txn) }
+    for (const command of [toBatch(ops), txn, session, { type: 'revoke', leases: [5, 6], expired: false } as const]) {
+      expect(leasesOf(withoutFutureLeases(command, 5))).toEqual([5, Number.MAX_SAFE_INTEGER])
+    }
   })
 
   it('for a range must cover each key in it, also keys with a longer rule', () => {

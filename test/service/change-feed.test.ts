@@ -103,7 +103,7 @@ describe('a poll', () => {
       checkContact: () => {}
     } as unknown as MemberQueriesInit)
   })
-  const inquirer = (more: Partial<QuerySender> = {}): QuerySender => ({ by: 'p', check: () => {}, checkKeys: () => {}, holdsAll: () => true, ...more })
+  const inquirer = (more: Partial<QuerySender> = {}): QuerySender => ({ by: 'p', check: () => {}, ...more })
   const poll = async (position: WatchPosition, waitMs = 5_000, who: QuerySender | 'own' = inquirer()): Promise<Answer<'changes'>> =>
     await queries.ask({ type: 'changes', span, position, waitMs, maxBytes: 0 }, { timeoutMs: 10_000 }, who === 'own' ? undefined : who)
 

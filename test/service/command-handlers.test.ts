@@ -127,7 +127,7 @@ describe('handleRequest', () => {
 
   it('refuses single commands of a bundle, and proposes the others as one', async () => {
     const policy = encodePolicy(setRole(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'read'), 'weak', utf8('mine/'), 'write'))
-    const { host, operations } = fake({ policy, kv: { readable: async () => ({ kv: { leaseKeys: async (lease: number) => [utf8(lease === 7 ? 'theirs' : 'mine/x')] } }) } })
+    const { host, operations } = fake({ policy, kv: { readable: async () => ({ kv: { leaseOwner: () => undefined, leaseKeys: async (lease: number) => [utf8(lease === 7 ? 'theirs' : 'mine/x')] } }) } })
     const [mine, theirs, big, wrong] = [encode(toSet('mine/a', '1')), encode(toSet('theirs', '1')), encode(toSet('mine/'.padEnd(5_000), '')), Uint8Array.of(99)]
     const [leased, stolen] = [8, 7].map(lease => encode(toSet('mine/b', '1', { lease })))
     const send = async (peer: string, ...commands: Uint8Array[]): Promise<Response['proposed']> =>
@@ -284,7 +284,7 @@ describe('handleRequest', () => {
     const leaseKeys = vi.fn(async (lease: number) => lease === 666 ? [utf8('k'), utf8('other')] : Array.from({ length: lease }, (_, i) => utf8(`k${i}`)))
     const keepAlive = vi.fn(async (ids: number[]) => ids.map(id => ({ id, ttl: 1_000, remaining: 1_000 })))
     const policy = encodePolicy(setRole(setRole(emptyPolicy, 'stranger', new Uint8Array(0), 'read'), 'stranger', utf8('k'), 'write'))
-    const made = fake({ kv: { readable: async () => ({ kv: { leaseKeys } }), atLeader: { leases: { keepAlive } } }, policy })
+    const made = fake({ kv: { readable: async () => ({ kv: { leaseOwner: () => undefined, leaseKeys } }), atLeader: { leases: { keepAlive } } }, policy })
     return { ...made, leaseKeys, keepAlive }
   }
 
@@ -332,6 +332,23 @@ describe('handleRequest', () => {
     expect(operations.propose).toHaveBeenCalledTimes(1)
     await put('guest', 666)
     expect(operations.propose).toHaveBeenCalledTimes(2)
+  })
+
+  it('does not propose a guess at a lease that is not granted yet, alone or in a bundle', async () => {
+    const { host, operations } = fake({ kv: { readable: async () => ({ kv: { revision: 5, leaseOwner: () => undefined } }) } })
+    const revoke = (lease: number): Uint8Array => encode({ type: 'revoke', leases: [lease], expired: false })
+    for (const command of [revoke(6), encodeBundle([revoke(5), revoke(6)])]) await handleRequest(host, request({ propose: { command, kv: true } }), { peer: 'guest' })
+    const never = revoke(Number.MAX_SAFE_INTEGER)
+    expect(operations.propose.mock.calls.map(([command]) => command)).toEqual([never, encodeBundle([revoke(5), never])])
+  })
+
+  it('forwards in its own name what a peer without a role gives up, because an older leader would refuse that peer', async () => {
+    const state = { revision: 9, leasesOf: () => 1, leaseOwner: () => 'weak', leaseKeys: async () => [utf8('\0lock/a\0')] }
+    const policy = encodePolicy(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'none'))
+    const { host, operations } = fake({ policy, kv: { state, readable: async () => ({ kv: state }) } })
+    const command = encode({ type: 'revoke', leases: [3], expired: false })
+    await handleRequest(host, request({ propose: { command, kv: true } }), { peer: 'weak' })
+    expect(operations.propose).toHaveBeenCalledWith(command, true, expect.objectContaining({ origin: undefined }))
   })
 
   it('lets a stranger use as many leases in one command as a double barrier needs, and no more', async () => {

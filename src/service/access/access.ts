@@ -96,9 +96,31 @@ export class Access {
    */
   ownerFor (peer: string): string | undefined {
     if (this.isMember(peer)) return undefined
+    if (isToken(peer)) return peer
     const { authorized = [], roles = [] } = this.#policy ?? {}
     if (authorized.includes(peer) || roles.some(rule => rule.peer === peer)) return peer
     return roles.some(rule => rule.peer === EVERYBODY) ? EVERYBODY : peer
+  }
+
+  /** Whether a lease of this owner is closed to the peer while it has no keys. That of a token is open to itself, members and admins. */
+  isReserved (peer: string, owner: string | undefined): boolean {
+    return owner !== undefined && owner !== peer && isToken(owner) && !this.isMember(peer) && this.#at(peer, ALL) !== 'admin'
+  }
+
+  /**
+   * Checks that the peer has the role for all keys of a lease. The refusal names none of them, because the peer may not know them.
+   *
+   * @throws NotAuthorizedError
+   */
+  checkLeaseKeys (peer: string, role: 'read' | 'write', lease: number, keys: readonly Uint8Array[]): void {
+    if (!this.isMember(peer) && !keys.every(key => atLeast(this.#at(peer, key), role))) throw this.leaseRefusal(peer, role, lease)
+  }
+
+  /** Returns the refusal of a lease. It is the same for every reason, so it does not tell whether the lease has keys. */
+  leaseRefusal (peer: string, role: 'read' | 'write', lease: number): NotAuthorizedError {
+    const who = isToken(peer) ? 'This token' : `Peer ${peer}`
+    return this.#refusal(peer, role, `${who} may not use lease ${lease} in ${this.ports.namespace}: the lease is another caller's, ` +
+      `or has keys for which the role ${role} is missing. Use a lease of your own`)
   }
 
   checkAnyRead (peer: string, what: string): void {

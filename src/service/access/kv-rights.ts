@@ -1,4 +1,5 @@
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle } from '../../machine/index.js'
+import { queueKeys } from '../../machine/queue-rows.js'
 import { toSpan } from '../protocol/spans.js'
 import type { Query } from '../protocol/queries.js'
 import type { KvCommand, TxnOp } from '../../machine/kv-types.js'
@@ -30,7 +31,7 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
     case 'require': return [{ role: 'admin', what: 'require a version of the members' }]
     case 'session': return rightsForCommand(decodeKvCommand(command.command))
     case 'owned': return [{ role: 'admin', what: 'grant leases for another peer' }]
-    default: return [{ role: 'write', span: toSpan({ prefix: encoder.encode(`\0queue/${command.queue}/`) }) }]
+    default: return [{ role: 'write', span: toSpan({ prefix: queueKeys(command.queue).prefix }) }]
   }
 }
 
@@ -46,6 +47,37 @@ export function leasesOf (command: KvCommand): readonly number[] {
     case 'txn': return attachedTo([...command.then, ...command.else])
     default: return []
   }
+}
+
+/** Id of a lease that is never granted, because no group reaches this revision. */
+const NO_SUCH_LEASE = Number.MAX_SAFE_INTEGER
+
+/**
+ * Replaces the leases that are not granted yet at `revision` by one that never exists. The id of a lease is a revision, so a peer could
+ * guess it, and the lease could be granted to another peer between the check of the command and its turn in the log.
+ */
+export function withoutFutureLeases (command: KvCommand, revision: number): KvCommand {
+  const replace = <T extends TxnOp> (op: T): T => attachedTo([op]).some(lease => lease > revision) ? { ...op, lease: NO_SUCH_LEASE } : op
+  switch (command.type) {
+    case 'session': return { ...command, command: encodeKvCommand(withoutFutureLeases(decodeKvCommand(command.command), revision)) }
+    case 'revoke': return { ...command, leases: command.leases.map(lease => lease > revision ? NO_SUCH_LEASE : lease) }
+    case 'put': return replace(command)
+    case 'batch': return { ...command, ops: command.ops.map(replace) }
+    case 'txn': return { ...command, then: command.then.map(replace), else: command.else.map(replace) }
+    default: return command
+  }
+}
+
+/**
+ * Returns the leases that a command gives up, with that of its session. Undefined if the command does anything else. The owner of these
+ * leases needs no role for such a command: see `LeaseRights`.
+ */
+export function leasesGivenUp (command: KvCommand): readonly number[] | undefined {
+  if (command.type === 'revoke') return command.leases.length === 1 && !command.expired ? command.leases : undefined
+  if (command.type === 'queue-release') return [command.lease]
+  if (command.type !== 'session') return undefined
+  const inner = leasesGivenUp(decodeKvCommand(command.command))
+  return inner === undefined ? undefined : [command.lease, ...inner]
 }
 
 /** Returns whether the command may grant a lease. The lease then counts for the client that sent the command. */

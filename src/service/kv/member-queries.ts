@@ -1,4 +1,4 @@
-import { LeaseNotFoundError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { NoLeaderError, UnavailableError } from '../../errors.js'
 import { resolvesWithin } from '../../async/deadlines.js'
 import { copyOfRow, MAX_PAGE, PAGE } from './kv-operations.js'
 import { EarlyRead } from './early-read.js'
@@ -11,6 +11,7 @@ import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
 import type { LocalKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
+import type { LeaseAccess } from '../access/lease-rights.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { WorkerSight } from '../leader/worker-sight.js'
 import type { NodeContext } from '../peers/node-context.js'
@@ -27,9 +28,6 @@ export interface QuerySender {
   readonly signal?: AbortSignal
   /** Throws unless the peer may know the answer. Called again after each wait, because its rights may have been withdrawn meanwhile. */
   readonly check: () => void
-  readonly checkKeys: (role: 'read' | 'write', keys: readonly Uint8Array[]) => void
-  /** Whether the peer has the role for all keys, so that none need to be looked up. */
-  readonly holdsAll: (role: 'read' | 'write') => boolean
 }
 
 export interface MemberQueriesInit {
@@ -37,7 +35,7 @@ export interface MemberQueriesInit {
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'polls' | 'readTurns' | 'scans'>
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
-  readonly access: Pick<Access, 'ownerFor'>
+  readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
   readonly workers: Pick<WorkerSight, 'kept' | 'lostElsewhere' | 'serves'>
   readonly callLeader: CallLeader
   /** Throws CutOffError if this member has followed no leader for an election timeout. */
@@ -100,11 +98,11 @@ export class MemberQueries {
       return await this.#atLeader(query, 'a keep-alive', options, async group => {
         // No lease outlives its group.
         if (group.closed) return query.leases.map(id => ({ id, ttl: 0 }))
-        if (sender?.holdsAll('write') === false) {
+        if (sender !== undefined) {
           // A stale read is enough here: the keep-alive below succeeds only if this member is confirmed as the leader, with all earlier
           // writes applied.
           const { kv } = await this.init.kv.readable(STALE, options)
-          await new LeaseRights(kv, keys => { sender.checkKeys('write', keys) }).check(query.leases)
+          await new LeaseRights(kv, this.init.access, sender.by).check(query.leases)
         }
         const kept = await this.init.kv.atLeader.leases.keepAlive(query.leases)
         this.init.workers.kept(query.leases, arrivedAt)
@@ -113,7 +111,7 @@ export class MemberQueries {
     },
     leaseStatus: async (query, options, sender) => {
       const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query.lease, options))
-      sender?.checkKeys('read', status.keys)
+      if (sender !== undefined) this.init.access.checkLeaseKeys(sender.by, 'read', query.lease, status.keys)
       return status
     },
     leases: async (query, options, sender) => {
@@ -213,9 +211,8 @@ export class MemberQueries {
 
   async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {
     const [time] = await this.init.kv.atLeader.leases.timeToLive([lease])
-    if (time === undefined || time.ttl === 0) {
-      throw new LeaseNotFoundError(`There is no lease ${lease} in ${this.init.member.namespace} (any more): it has expired or was revoked`)
-    }
+    // Not an error, because clients and followers would retry that until their timeout.
+    if (time === undefined || time.ttl === 0) return { ttl: 0, remaining: 0, keys: [] }
     const { kv } = await this.init.kv.readable(STALE, options)
     const keys = await kv.leaseKeys(lease, MAX_KEYS)
     let bytes = 0

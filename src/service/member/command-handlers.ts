@@ -18,7 +18,6 @@ import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
 import type { Scrubber } from './scrubber.js'
 import type { ClusterStats } from '../api/api.js'
-import type { QuerySender } from '../kv/member-queries.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { Query } from '../protocol/queries.js'
@@ -145,13 +144,16 @@ const propose: Handler<NonNullable<Request['propose']>> = async (host, { command
 async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
   const { access } = host.membership
   host.kv.checkBuiltIn('the commands of the KV')
-  // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause.
-  access.check(by, [{ role: 'write', some: 'write' }])
-  const { command, refused, grantsLease } = await checkWrite(host, bytes, options, by)
+  // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
+  // that still has leases may want to give them up.
+  if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
+  const { command, refused, grantsLease, onlyGivesUp } = await checkWrite(host, bytes, options, by)
   host.workers.serves(by)
   if (command === undefined) return { proposed: encodeProposed({ index: 0, result: encodeBundle([]), refused }) }
   const leaseOwner = grantsLease ? access.ownerFor(by) : undefined
-  const done = await host.operations.propose(command, true, leaseOwner === undefined ? options : { ...options, leaseOwner })
+  // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name.
+  const checked = onlyGivesUp ? { ...options, origin: undefined } : options
+  const done = await host.operations.propose(command, true, leaseOwner === undefined ? checked : { ...checked, leaseOwner })
   const { index, result, refused: own } = fitResults(done)
   return { proposed: encodeProposed({ index, result, refused: bothRefused(refused, own) }) }
 }
@@ -167,8 +169,7 @@ async function answer (host: RequestHost, query: Query, options: RequestOptions,
   const needs = rightsForQuery(query)
   const check = (): void => { access.check(by, needs) }
   check()
-  const checkKeys: QuerySender['checkKeys'] = (role, keys) => { access.check(by, keys.map(key => ({ role, key }))) }
-  const found = await host.queries.ask(query, options, { by, signal, check, checkKeys, holdsAll: role => access.holdsAll(by, role) })
+  const found = await host.queries.ask(query, options, { by, signal, check })
   return { ...encodeResponse(query.type, found), ...leaderHint(host) }
 }
 
@@ -192,8 +193,7 @@ async function answerMany (
       throw new UnavailableError('The rights of the caller have changed during a read: try again', { cause })
     }
   }
-  const sender = { by, signal, check, checkKeys: check, holdsAll: (role: 'read' | 'write') => access.holdsAll(by, role) }
-  const found = await host.queries.ask({ ...query, keys }, options, sender)
+  const found = await host.queries.ask({ ...query, keys }, options, { by, signal, check })
   // Large values may not all fit into the response. It then ends before the refusals that come later.
   const count = found.rows.length + found.refused.length
   const own = count === keys.length ? refused : refused.filter(({ position }, i) => position - i <= count)

@@ -476,6 +476,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.member.updateRole(group)
     if (group.closed) this.kv.lead(undefined)
     this.membership.onConfiguration()
+    // A watch checks its rights when it wakes. A waiter that has lost them must leave its line before its turn comes.
+    this.kv.wakeWatches()
     this.node.balancer?.changed()
     this.#emit('members', { members: viewMembers(group, this.membership.addressesOf, this.node.names), index })
   }
