@@ -1,8 +1,10 @@
 import { z } from 'zod'
 import { NotFoundError } from '../../errors.js'
+import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, durationSchema, optionalBytes, queryNumber, toBytesFields } from '../schemas.js'
-import type { Endpoint } from '../endpoint.js'
+import { jobKey } from '../../recipes/cron/rows.js'
+import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Job, Run } from '../../index.js'
 
 const tag = 'Cron jobs'
@@ -57,6 +59,13 @@ const timeOf = (date: Date | undefined): string | undefined => {
   return date === undefined || Number.isNaN(date.getTime()) ? undefined : date.toISOString()
 }
 
+/** Returns the name of the job that a call changes. Throws NotAuthorizedError if the caller may not change it. */
+function jobToChange (call: NamespaceCall): string {
+  const name = call.params.text('name')
+  checkMayWrite(call, jobKey(name), `change the job "${name}"`)
+  return name
+}
+
 export const cronEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'GET',
@@ -88,9 +97,10 @@ export const cronEndpoints: readonly Endpoint[] = [
     summary: 'Add a job, or change it. Programs run it with cron.run or "raftmesh cron run"',
     body: settings,
     answers: { 200: { description: 'The job as it is now', body: job } },
-    handle: async ({ client, params, body, signal }) => {
+    handle: async call => {
+      const { client, body, signal } = call
       const { schedule, data, dataBase64, ...rest } = body
-      const job = { ...rest, name: params.text('name'), schedule, data: optionalBytes({ data, dataBase64 }, 'data') }
+      const job = { ...rest, name: jobToChange(call), schedule, data: optionalBytes({ data, dataBase64 }, 'data') }
       return toJobJson(await client.cron.add(job, { ifExists: 'update', signal }))
     }
   }),
@@ -111,6 +121,6 @@ export const cronEndpoints: readonly Endpoint[] = [
     tag,
     summary: action === 'pause' ? 'Start no more runs of a job' : 'End the pause of a job',
     answers: { 200: { description: 'The job as it is now', body: job } },
-    handle: async ({ client, params, signal }) => toJobJson(await client.cron[action](params.text('name'), { signal }))
+    handle: async call => toJobJson(await call.client.cron[action](jobToChange(call), { signal: call.signal }))
   }))
 ]

@@ -1,12 +1,14 @@
 import { z } from 'zod'
 import { LeaseNotFoundError } from '../../errors.js'
+import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { HttpError } from '../http-errors.js'
 import { listNames } from '../names.js'
 import { durationSchema, waitSchema } from '../schemas.js'
 import { ownPrefix } from '../../recipes/names.js'
 import { WaitOverError } from '../../recipes/turns.js'
-import type { Endpoint } from '../endpoint.js'
+import type { Endpoint, NamespaceCall } from '../endpoint.js'
+import type { Lock } from '../../recipes/lock.js'
 import type { Client } from '../../service/api/api.js'
 
 const tag = 'Locks and leases'
@@ -23,6 +25,17 @@ async function lockState (client: Client, name: string, signal: AbortSignal): Pr
     ...(first === undefined ? {} : { holder: { lease: first.lease, token: first.createRevision } }),
     waiting: Math.max(0, rows.length - 1)
   }
+}
+
+/** Renews the lease of a lock that was just acquired, and returns its id. */
+async function handOver (call: NamespaceCall, lock: Lock): Promise<number> {
+  const { client, signal } = call
+  checkStillValid(call)
+  const { row } = await client.read(lock.key, { signal })
+  if (row === undefined) throw new LeaseNotFoundError(`The lock "${lock.name}" was lost as soon as it was acquired: use a longer ttl`)
+  // From here on, the caller renews the lease. This process stops doing so when the client is closed, after the response.
+  await client.leases.keepAlive(row.lease, { signal })
+  return row.lease
 }
 
 const state = z.object({
@@ -71,8 +84,10 @@ export const lockEndpoints: readonly Endpoint[] = [
       },
       409: { description: 'Others hold the lock' }
     },
-    handle: async ({ client, params, body, signal }) => {
+    handle: async call => {
+      const { client, params, body, signal } = call
       const name = params.text('name')
+      checkMayWrite(call, ownPrefix('lock', name), `acquire the lock "${name}"`)
       const lock = body.wait === 0
         ? await client.tryLock(name, { ttl: body.ttl, signal })
         : await client.lock(name, { ...body, signal }).catch((error: unknown) => {
@@ -80,11 +95,13 @@ export const lockEndpoints: readonly Endpoint[] = [
           throw error
         })
       if (lock === undefined) throw new HttpError(409, 'LockedError', `Others hold the lock "${name}"`)
-      const { row } = await client.read(lock.key, { signal })
-      if (row === undefined) throw new LeaseNotFoundError(`The lock "${name}" was lost as soon as it was acquired: use a longer ttl`)
-      // From here on, the caller renews the lease. This process stops doing so when the client is closed, after the response.
-      await client.leases.keepAlive(row.lease, { signal })
-      return { lease: row.lease, token: lock.token, ttl: body.ttl }
+      try {
+        return { lease: await handOver(call, lock), token: lock.token, ttl: body.ttl }
+      } catch (error) {
+        // The caller does not learn the lease, so nobody else would release the lock before its ttl is over.
+        await lock[Symbol.asyncDispose]()
+        throw error
+      }
     }
   }),
   namespaceEndpoint({

@@ -1,8 +1,10 @@
 import { z } from 'zod'
 import { NotFoundError } from '../../errors.js'
+import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { listNames } from '../names.js'
 import { bytesSchema, durationSchema, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
+import { queueKeys } from '../../machine/queue-rows.js'
 import type { Endpoint } from '../endpoint.js'
 import type { QueueEntry } from '../../index.js'
 
@@ -86,8 +88,10 @@ export const queueEndpoints: readonly Endpoint[] = [
         body: z.object({ token: z.int().optional().describe('Names the hold on these items, and rises with each'), items: z.array(item) })
       }
     },
-    handle: async ({ client, params, body, signal }) => {
+    handle: async ({ caller, client, params, body, signal }) => {
       const items = await client.queue(params.text('name')).pop({ ...body, signal })
+      if (!caller.isValid()) await Promise.all(items.map(async item => { await item.release({ untried: true }) }))
+      checkStillValid({ caller })
       return { token: items[0]?.token, items: items.map(toItemJson) }
     }
   }),
@@ -120,8 +124,10 @@ export const queueEndpoints: readonly Endpoint[] = [
     summary: 'Return dead letters to the queue',
     body: z.strictObject({ limit: z.int().min(1).optional().describe('Only the first ones') }),
     answers: { 200: { description: 'How many were returned', body: z.object({ redriven: z.int() }) } },
-    handle: async ({ client, params, body, signal }) => {
-      return { redriven: await client.queue(params.text('name')).deadLetters.redrive({ ...body, signal }) }
+    handle: async ({ caller, cluster, client, params, body, signal }) => {
+      const queue = client.queue(params.text('name'))
+      checkMayWrite({ caller, cluster }, queueKeys(queue.name).counters, `change the queue "${queue.name}"`)
+      return { redriven: await queue.deadLetters.redrive({ ...body, signal }) }
     }
   }),
   namespaceEndpoint({

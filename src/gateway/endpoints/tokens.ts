@@ -4,7 +4,8 @@ import { namespaceEndpoint } from '../endpoint.js'
 import { json, toBytesFields } from '../schemas.js'
 import { createToken, describeToken, isTokenPrincipal, principalOfId } from '../tokens.js'
 import { queueKeys } from '../../machine/queue-rows.js'
-import { ownPrefix } from '../../recipes/names.js'
+import { checkName, ownPrefix } from '../../recipes/names.js'
+import { roleEdit } from '../../service/access/policy-edits.js'
 import type { Endpoint } from '../endpoint.js'
 import type { Cluster } from '../../service/api/api.js'
 
@@ -27,7 +28,7 @@ const info = z.object({ id: z.string().describe('Names the token without giving 
 
 /** Recipes keep their state under keys of their own, so a role for a recipe is one for those keys. */
 function prefixOf ({ prefix = '', queue, lock, log, config, cron }: z.output<typeof grant>): string | Uint8Array {
-  if (queue !== undefined) return queueKeys(queue).prefix
+  if (queue !== undefined) return queueKeys(checkName(queue, 'The name of a queue')).prefix
   if (lock !== undefined) return ownPrefix('lock', lock)
   if (log !== undefined) return ownPrefix('log', log)
   if (config !== undefined) return ownPrefix('config', config)
@@ -54,7 +55,10 @@ export const tokenEndpoints: readonly Endpoint[] = [
       // The number of roles in a group is limited, so expired tokens make room.
       for (const old of tokensOf(cluster)) if (describeToken(old).expiresAt.getTime() < now) await client.deauthorize(old, { signal })
       const { principal, token, ...created } = createToken(label, new Date(now + days * DAY_MS))
-      for (const given of roles) await client.setRole(principal, given.role, { prefix: prefixOf(given), signal })
+      const rules = roles.map(given => ({ role: given.role, prefix: prefixOf(given) }))
+      // All are checked first, so that a wrong role leaves no part of the token in the policy.
+      for (const { role, prefix } of rules) roleEdit(principal, role, { prefix })
+      for (const { role, prefix } of rules) await client.setRole(principal, role, { prefix, signal })
       // This node may be behind the leader, and would refuse the new token.
       await cluster.barrier({ signal })
       return json({ ...created, token }, 201, { 'Cache-Control': 'no-store' })
