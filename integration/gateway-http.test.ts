@@ -219,6 +219,9 @@ describe('event streams', () => {
     const caller = new HttpCaller(() => [early.url], SECRET)
     for (const path of ['/v1/kv/a', '/v1/kv/a?ns=/raft/later', '/v1/watch']) expect(await caller.status(path)).toBe(503)
     expect(await caller.status('/v1/kv/a?ns=/raft/never')).toBe(404)
+    // The node cannot know yet whether a token is valid.
+    const { token } = await http.json('/v1/tokens', { method: 'POST', body: { label: 'early' } })
+    expect(await caller.status('/v1/kv/a', { token: token as string })).toBe(503)
     const events = await caller.events('/v1/watch?ns=/raft/later', { headers: asEvents })
     expect([await events.next(), await events.next()]).toMatchObject([{ event: 'unavailable', data: { name: 'UnavailableError' } }, undefined])
   })

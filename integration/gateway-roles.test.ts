@@ -177,9 +177,12 @@ const cases: Record<string, Case[]> = {
   ],
   'PUT /v1/config/{project}/{key*}': [
     ['write config', 200, async () => [`/v1/config/app/${++count}`, { body: 'v' }]],
+    ['write config', 409, ['/v1/config/app/fixed', { body: 'v' }]],
+    ['write config', 412, ['/v1/config/app/fixed', { body: 'v', headers: { 'if-match': '"7"' } }]],
     ['write others', 200, async () => [`/v1/config/app%2Fprivate/${++count}`, { body: 'v' }]]
   ],
   'DELETE /v1/config/{project}/{key*}': [
+    ['write config', 404, ['/v1/config/app/none']],
     ['write config', 200, async () => {
       await cluster.config('app').create(`old${++count}`, 'v')
       return [`/v1/config/app/old${count}`]

@@ -1,5 +1,5 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
-import { HttpError } from './http-errors.js'
+import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
 import { describeToken, isTokenPrincipal, principalOf, publicPartOf } from './tokens.js'
 import type { Connection } from './connection.js'
@@ -23,6 +23,8 @@ export interface CallersInit {
   readonly clock: Clock
   /** Returns whether a namespace of this node gives the token any role. */
   readonly isGranted: (principal: string) => boolean
+  /** Returns whether the node has yet to join a namespace, which may grant a token that is unknown now. */
+  readonly isStarting: () => boolean
 }
 
 interface Session { readonly caller: Caller, readonly endsAt: number }
@@ -112,7 +114,9 @@ export class Callers {
       return { principal, isOperator: false, isValid: () => this.#isTokenValid(principal) }
     }
     // A program that retries with a revoked token must not lock the operator out. So its token is neither compared nor counted.
-    if (principal !== undefined && publicPartOf(credential) !== this.#secretPublicPart) throw unauthorized(WRONG)
+    if (principal !== undefined && publicPartOf(credential) !== this.#secretPublicPart) {
+      throw this.init.isStarting() ? stillStarting() : unauthorized(WRONG)
+    }
     const failures = this.#failuresOf(client)
     if (this.#secretHash !== undefined && timingSafeEqual(sha256(credential), this.#secretHash)) return this.#operator
     this.#failures.set(client, failures + 1)

@@ -158,7 +158,9 @@ function makeContext (node: GatewayNode, given: GatewayOptions | undefined): Gat
     clock,
     served,
     connections,
-    callers: new Callers({ options, clock, self: node.peerId.toString(), isGranted: principal => served.isGranted(principal) }),
+    callers: new Callers({
+      options, clock, self: node.peerId.toString(), isGranted: token => served.isGranted(token), isStarting: () => served.isStarting()
+    }),
     streams: new EventStreams(clock, options.limits.streams, report),
     watches: new SharedWatches(clock, (principal, namespace) => node.raft.clientFor(principal, namespace), toChangeEvent),
     mesh: new MeshView(node, served, clock),

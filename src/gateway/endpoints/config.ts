@@ -1,5 +1,7 @@
 import { z } from 'zod'
 import { ConflictError, NotFoundError } from '../../errors.js'
+import { configKeys } from '../../recipes/config-rows.js'
+import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
@@ -25,9 +27,11 @@ const toEntryJson = ({ value, ...rest }: ConfigEntry): z.output<typeof entry> =>
 
 /** Writes if the conditions of the request hold. `write` gets the version that they were judged by, if there are any and the key exists. */
 async function writeIf<T> (
-  { client, params, request, signal }: NamespaceCall, write: (config: Config, key: string, version: number | undefined) => Promise<T>
+  call: NamespaceCall, write: (config: Config, key: string, version: number | undefined) => Promise<T>
 ): Promise<T> {
+  const { client, params, request, signal } = call
   const [config, key, conditions] = [client.config(params.text('project')), params.text('key'), preconditionsOf(request)]
+  checkMayWrite(call, configKeys(config.project).head(key), `change the project "${config.project}"`)
   if (conditions.match === undefined && conditions.noneMatch === undefined) return await write(config, key, undefined)
   for (;;) {
     const version = (await config.get(key, { signal }))?.version
