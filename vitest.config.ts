@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config'
+import { packageAlias as alias } from './integration/package-alias.js'
 
 export default defineConfig({
   test: {
@@ -6,7 +7,7 @@ export default defineConfig({
       {
         // No real network, clock or disk (storage tests use a temporary directory). The files share their modules: loading them anew for each file
         // took half of the time.
-        test: { name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/simulation/**'], isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 120_000 }
+        test: { name: 'unit', alias, include: ['test/**/*.test.ts'], exclude: ['test/simulation/**'], isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 120_000 }
       },
       {
         // zlib must be replaced before any source file is loaded, whichever test file a worker runs first.
@@ -16,6 +17,7 @@ export default defineConfig({
         // Real processes. Each file starts several, so more files at a time than cores would only make leaders time out.
         test: {
           name: 'integration',
+          alias,
           include: ['integration/**/*.test.ts', 'examples/**/*.test.ts'],
           exclude: ['integration/long/**'],
           globalSetup: 'integration/bundle.ts',
@@ -28,7 +30,7 @@ export default defineConfig({
       },
       {
         // Proofs that take minutes each. `npm run test:long` runs them, `npm test` does not.
-        test: { name: 'long', include: ['integration/long/**/*.test.ts'], globalSetup: 'integration/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
+        test: { name: 'long', alias, include: ['integration/long/**/*.test.ts'], globalSetup: 'integration/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
       }
     ]
   }

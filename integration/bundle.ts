@@ -3,6 +3,7 @@ import { copyFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'vite'
+import { packageAlias } from './package-alias.js'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const output = join(root, 'dist/bundled')
@@ -21,6 +22,7 @@ export async function setup (): Promise<void> {
     configFile: false,
     root,
     logLevel: 'warn',
+    resolve: { alias: packageAlias },
     plugins: [{
       name: 'keep-urls',
       // Modules that several programs share end up in other files.

@@ -7,7 +7,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 
 async function client (address: string, namespace: string): Promise<void> {
   // A node without a data directory stores nothing and has a new identity at each start. That is all a client needs.

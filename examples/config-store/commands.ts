@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { ConfigChange, ConfigEntry, ConfigVersion } from '../../src/index.js'
+import type { ConfigChange, ConfigEntry, ConfigVersion } from 'raftmesh'
 
 /** A key as the API writes it: `project:key`. */
 export const configKey = z.string().regex(/^[\w.-]{1,100}:.+$/s, 'must have the form project:key')

@@ -1,6 +1,6 @@
-import { CompactedError } from '../../src/index.js'
+import { CompactedError } from 'raftmesh'
 import { parseContent } from './commands.js'
-import type { Config } from '../../src/index.js'
+import type { Config } from 'raftmesh'
 
 /** Yields the whole configuration of a project, now and after each change, until the signal aborts. */
 export async function * followConfig (config: Config, signal?: AbortSignal): AsyncGenerator<Record<string, unknown>> {

@@ -1,7 +1,7 @@
-import { ConflictError, NotFoundError } from '../../src/index.js'
+import { ConflictError, NotFoundError } from 'raftmesh'
 import { keepTrying } from '../support/keep-trying.js'
 import { lastingSession } from '../support/lasting-session.js'
-import type { Cluster, JoinOptions, RaftNode, Session } from '../../src/index.js'
+import type { Cluster, JoinOptions, RaftNode, Session } from 'raftmesh'
 
 /** Prefix of the names in the list of projects. */
 const PREFIX = 'projects/'

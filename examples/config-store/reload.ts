@@ -9,7 +9,7 @@
 import { spawn } from 'node:child_process'
 import { rename, writeFile } from 'node:fs/promises'
 import { z } from 'zod'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 import { toMultiaddr } from '../support/address.js'
 import { keepTrying } from '../support/keep-trying.js'
 import { readSettings } from '../support/settings.js'

@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { prometheusMetrics } from '@libp2p/prometheus-metrics'
 import { register } from 'prom-client'
 import { z } from 'zod'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 import { toMultiaddr, toUrl } from '../support/address.js'
 import { apiToken } from '../support/http-app.js'
 import { serveUntilStopped } from '../support/http-server.js'
@@ -11,7 +11,7 @@ import { NodeDirectory } from '../support/node-directory.js'
 import { readSettings } from '../support/settings.js'
 import { configApi } from './api.js'
 import { Projects } from './projects.js'
-import type { JoinOptions } from '../../src/index.js'
+import type { JoinOptions } from 'raftmesh'
 
 const settings = readSettings({
   RAFT_NODE_ID: z.string().default(hostname()),

@@ -1,4 +1,4 @@
-import type { BootstrapOptions } from '../../src/index.js'
+import type { BootstrapOptions } from 'raftmesh'
 
 export interface BootstrapSettings {
   /** Addresses of the first nodes by their ids, the same on all of them. Empty for a single node. */

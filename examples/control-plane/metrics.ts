@@ -1,5 +1,5 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
-import type { Cluster } from '../../src/index.js'
+import type { Cluster } from 'raftmesh'
 
 /** Upper limits of the classes of `raft_apply_latency`, in ms. */
 const LATENCIES = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000]

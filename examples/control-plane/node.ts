@@ -1,10 +1,10 @@
 import { multiaddr } from '@multiformats/multiaddr'
-import { createNode, InvalidArgumentError } from '../../src/index.js'
+import { createNode, InvalidArgumentError } from 'raftmesh'
 import { toMultiaddr } from '../support/address.js'
 import { bootstrapOf } from './bootstrap.js'
 import { raftMetrics } from './metrics.js'
 import type { Registry } from 'prom-client'
-import type { Cluster, RaftNode, StateMachine } from '../../src/index.js'
+import type { Cluster, RaftNode, StateMachine } from 'raftmesh'
 import type { BootstrapSettings } from './bootstrap.js'
 import type { Mutation } from './tenants.js'
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Command, StateMachine } from '../../src/index.js'
+import type { Command, StateMachine } from 'raftmesh'
 
 /** A change of the replicated state. */
 export const mutation = z.discriminatedUnion('type', [

@@ -7,7 +7,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 
 const NS = '/raft/cron-example'
 const directory = await mkdtemp(join(tmpdir(), 'raftmesh-cron-'))

@@ -1,9 +1,9 @@
 /** For the tests: a node in a process of its own that runs jobs, and can hang at a given point of a run. */
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 import { Cron } from '../../src/recipes/cron/cron.js'
 import { systemClock } from '../../src/async/clock.js'
 import { emit, release, serve } from '../support/rpc.js'
-import type { Cluster, KeyValue, RaftNode, Txn } from '../../src/index.js'
+import type { Cluster, KeyValue, RaftNode, Txn } from 'raftmesh'
 import type { NewJob, Run } from '../../src/recipes/cron/types.js'
 
 /** Where the worker hangs: after it was given a run and before it reports the start, or in the handler. */

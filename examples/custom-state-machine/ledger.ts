@@ -1,4 +1,4 @@
-import type { Command, StateMachine } from '../../src/index.js'
+import type { Command, StateMachine } from 'raftmesh'
 
 export type LedgerCommand =
   | { type: 'deposit', account: string, amount: number }

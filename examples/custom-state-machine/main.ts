@@ -6,10 +6,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode, ExactlyOnce, openCommandSession } from '../../src/index.js'
+import { createNode, ExactlyOnce, openCommandSession } from 'raftmesh'
 import { Ledger, decodeResult, encodeCommand } from './ledger.js'
 import type { LedgerCommand, LedgerResult } from './ledger.js'
-import type { Cluster, CommandSession, RaftNode } from '../../src/index.js'
+import type { Cluster, CommandSession, RaftNode } from 'raftmesh'
 
 const directory = await mkdtemp(join(tmpdir(), 'raftmesh-ledger-'))
 const NAMESPACE = '/raft/ledger'

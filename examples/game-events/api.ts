@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { NotFoundError } from '../../src/index.js'
+import { NotFoundError } from 'raftmesh'
 import { createApp, sendEvents } from '../support/http-app.js'
 import { lastingSession } from '../support/lasting-session.js'
 import { decodeEvent, encodeEvent, gameEvent } from './events.js'
 import { workerNumber } from './worker-number.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Hono } from 'hono'
-import type { Cluster, EventLog, LogEvent } from '../../src/index.js'
+import type { Cluster, EventLog, LogEvent } from 'raftmesh'
 import type { NodeDirectory } from '../support/node-directory.js'
 
 /** Number of critical events to keep. */

@@ -1,5 +1,5 @@
 /** Starts three workers on this machine: `npm run example -- game-events` */
-import { generateEncryptionKey } from '../../src/keys/index.js'
+import { generateEncryptionKey } from 'raftmesh'
 import { runThreeNodes, showRequest } from '../support/three-nodes.js'
 
 const key = generateEncryptionKey()

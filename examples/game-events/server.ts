@@ -1,6 +1,6 @@
 /** One worker. See README.md for its settings. */
 import { z } from 'zod'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 import { toMultiaddr } from '../support/address.js'
 import { apiToken } from '../support/http-app.js'
 import { serveUntilStopped } from '../support/http-server.js'

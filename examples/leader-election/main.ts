@@ -7,8 +7,8 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode } from '../../src/index.js'
-import type { Cluster, RaftNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
+import type { Cluster, RaftNode } from 'raftmesh'
 
 const text = (value: Uint8Array): string => new TextDecoder().decode(value)
 const seen: string[] = []

@@ -7,8 +7,8 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode, LockLostError } from '../../src/index.js'
-import type { Cluster } from '../../src/index.js'
+import { createNode, LockLostError } from 'raftmesh'
+import type { Cluster } from 'raftmesh'
 
 /** An external storage. It knows nothing about locks, but refuses tokens lower than the highest one that it has seen. */
 class Storage {

@@ -6,7 +6,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 
 async function main (dataDir: string): Promise<void> {
   await using server = await createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })

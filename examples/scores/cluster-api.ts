@@ -2,10 +2,10 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import { multiaddr } from '@multiformats/multiaddr'
 import { HTTPException } from 'hono/http-exception'
 import { z } from 'zod'
-import { InvalidArgumentError } from '../../src/index.js'
+import { InvalidArgumentError } from 'raftmesh'
 import { nodeId, peerOf, publicKeyOf } from './identity.js'
 import type { Hono, MiddlewareHandler } from 'hono'
-import type { Cluster, RaftNode } from '../../src/index.js'
+import type { Cluster, RaftNode } from 'raftmesh'
 import type { ScoreMachine } from './score-machine.js'
 
 export interface ClusterApiOptions {

@@ -1,6 +1,6 @@
 import { publicKeyFromRaw } from '@libp2p/crypto/keys'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
-import { InvalidArgumentError } from '../../src/index.js'
+import { InvalidArgumentError } from 'raftmesh'
 import type { PeerId } from '@libp2p/interface'
 
 /** Length of an Ed25519 public key. */

@@ -1,5 +1,5 @@
 import { perform } from './actions.js'
-import type { Command, StateMachine } from '../../src/index.js'
+import type { Command, StateMachine } from 'raftmesh'
 import type { Action, Change, Documents } from './actions.js'
 import type { DocumentFiles } from './files.js'
 

@@ -1,6 +1,6 @@
-import { ConflictError, openCommandSession } from '../../src/index.js'
+import { ConflictError, openCommandSession } from 'raftmesh'
 import { encodeCommand } from './score-machine.js'
-import type { Cluster, CommandSession } from '../../src/index.js'
+import type { Cluster, CommandSession } from 'raftmesh'
 import type { ScoreCommand } from './score-machine.js'
 
 /** Sends commands to the replicated state. Each one is executed once, even if the leader dies before it responds. */

@@ -2,7 +2,7 @@
 import { scryptSync } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { WebSocketServer } from 'ws'
-import { createNode, ExactlyOnce } from '../../src/index.js'
+import { createNode, ExactlyOnce } from 'raftmesh'
 import { toMultiaddr, toUrl } from '../support/address.js'
 import { serveUntilStopped } from '../support/http-server.js'
 import { keepTrying } from '../support/keep-trying.js'

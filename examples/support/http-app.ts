@@ -5,7 +5,7 @@ import { csrf } from 'hono/csrf'
 import { HTTPException } from 'hono/http-exception'
 import { streamSSE } from 'hono/streaming'
 import { z } from 'zod'
-import { ConflictError, InvalidArgumentError, MembershipError, NotFoundError, RaftMeshError, TooLargeError } from '../../src/index.js'
+import { ConflictError, InvalidArgumentError, MembershipError, NotFoundError, RaftMeshError, TooLargeError } from 'raftmesh'
 import type { Context } from 'hono'
 import type { SSEMessage } from 'hono/streaming'
 

@@ -5,7 +5,7 @@ import { emit } from './rpc.js'
 import type { Server } from 'node:http'
 import type { Hono } from 'hono'
 import type { WebSocketServer } from 'ws'
-import type { Cluster } from '../../src/index.js'
+import type { Cluster } from 'raftmesh'
 
 export interface HttpService {
   readonly app: Hono

@@ -1,4 +1,4 @@
-import type { Client, Cluster, Session } from '../../src/index.js'
+import type { Client, Cluster, Session } from 'raftmesh'
 
 /** How long the group waits for the process of a session that it does not hear from, in ms. */
 const TTL_MS = 60_000

@@ -1,7 +1,7 @@
 import type { ProfilerMethods } from './profiler.js'
 import type {
   BatchOperation, ClusterState, ClusterStats, Consistency, JoinOptions, NodeLimitOptions, NodeStats, Role, Written
-} from '../../src/index.js'
+} from 'raftmesh'
 
 /** The join options that can be sent to another process. */
 export type RemoteJoinOptions = Omit<JoinOptions, 'signal' | 'machine'>

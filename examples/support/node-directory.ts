@@ -1,6 +1,6 @@
 import { keepTrying } from './keep-trying.js'
 import type { PeerId } from '@libp2p/interface'
-import type { Cluster } from '../../src/index.js'
+import type { Cluster } from 'raftmesh'
 
 /**
  * One text for each node of a group, such as the URL of its HTTP server. The texts are stored in the group, so that every node knows those of

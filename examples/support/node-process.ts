@@ -4,12 +4,12 @@
 import { setImmediate, setTimeout as pause } from 'node:timers/promises'
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { collectGarbage } from './collect-garbage.js'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 import { profilerMethods } from './profiler.js'
 import { emit, release, serve } from './rpc.js'
 import type { NodeEvents, NodeMethods, RemoteMember } from './node-api.js'
 import type { Method } from './rpc.js'
-import type { Cluster, ClusterState } from '../../src/index.js'
+import type { Cluster, ClusterState } from 'raftmesh'
 
 type RunningNode = Awaited<ReturnType<typeof createNode>>
 

@@ -8,9 +8,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNode } from '../../src/index.js'
+import { createNode } from 'raftmesh'
 import { Tenants } from './tenants.js'
-import type { RaftNode } from '../../src/index.js'
+import type { RaftNode } from 'raftmesh'
 
 const count = Number(process.argv[2] ?? 20)
 /** Number of customers that are created at the same time. */

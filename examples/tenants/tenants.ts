@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { PeerId } from '@libp2p/interface'
-import type { Client, Cluster, RaftNode, Watch } from '../../src/index.js'
+import type { Client, Cluster, RaftNode, Watch } from 'raftmesh'
 
 /** Number of nodes that host each tenant. With three, one may fail. */
 const COPIES = 3
