@@ -109,14 +109,14 @@ export const commands = {
   'member ls': { positionals: ['NS'], summary: 'same as members', options: reach },
   'member add': {
     positionals: ['NS', 'PEER'],
-    summary: 'allow a removed node to return, and wait until it is a member',
+    summary: 'make a node a voter, even if it was removed; says so if it joins but gets no vote',
     options: {
       learner: { type: 'boolean', help: 'keep it a learner until it is promoted' },
       incarnation: { type: 'string', value: 'ID', help: 'add the node with this incarnation now, without waiting for its request' },
       ...change
     }
   },
-  'member promote': { positionals: ['NS', 'PEER'], summary: 'give a learner a vote', options: change },
+  'member promote': { positionals: ['NS', 'PEER'], summary: 'give a learner a lasting vote, even if the number of voters is then even', options: change },
   'member demote': { positionals: ['NS', 'PEER'], summary: 'make a voter a learner until it is promoted', options: change },
   'member replace': { positionals: ['NS', 'OLD', 'NEW'], summary: 'give the vote of one member to another', options: change },
   'member remove': { positionals: ['NS', 'PEER'], summary: 'remove a member; it can only return after "member add"', options: change },

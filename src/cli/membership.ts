@@ -2,19 +2,19 @@ import { systemClock } from '../async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
 import { printLines, table, toJson } from './output.js'
 import { READY_MS } from './reach.js'
-import type { Client, MemberChangeOptions } from '../service/api/api.js'
+import type { Client, MemberChangeOptions, VoteResult } from '../service/api/api.js'
 import type { Parsed } from './args.js'
 import type { Context } from './context.js'
 
-type Change = (client: Client, peers: readonly string[], options: MemberChangeOptions, parsed: Parsed) => Promise<void>
+type Change = (client: Client, peers: readonly string[], options: MemberChangeOptions, parsed: Parsed) => Promise<VoteResult | void>
 
 /** The commands that change members, with the text to print when they are done. */
 const changes: Readonly<Record<string, readonly [Change, string]>> = {
   'member add': [async (client, [peer = ''], options, parsed) => {
     const add = parsed.flag('learner') ? client.addLearner : client.addVoter
-    await add(peer, parsed.text('incarnation'), options)
+    return await add(peer, parsed.text('incarnation'), options)
   }, 'is a member'],
-  'member promote': [async (client, [peer = ''], options) => { await client.promote(peer, options) }, 'is a voter'],
+  'member promote': [async (client, [peer = ''], options) => await client.promote(peer, options), 'is a voter'],
   'member demote': [async (client, [peer = ''], options) => { await client.demote(peer, options) }, 'is a learner'],
   'member remove': [
     async (client, [peer = ''], options) => { await client.removeServer(peer, options) },
@@ -31,8 +31,9 @@ export async function changeMembers (client: Client, parsed: Parsed, { signal, o
   if (found === undefined) throw new InvalidArgumentError(`"${parsed.command}" changes no members`)
   const [change, done] = found
   const [, ...peers] = parsed.positionals
-  await change(client, peers, { signal, force: parsed.flag('force') }, parsed)
-  output.out(json ? toJson({ changed: peers }) : `${peers[0]} ${done}`)
+  const result: Partial<VoteResult> = await change(client, peers, { signal, force: parsed.flag('force') }, parsed) ?? {}
+  const lack = result.voter === false ? `, but has no vote: ${result.reason}. "raftmesh member promote" asks for it again` : ''
+  output.out(json ? toJson({ changed: peers, ...result }) : `${peers[0]} ${done}${lack}`)
   return 0
 }
 

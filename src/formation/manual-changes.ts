@@ -11,6 +11,8 @@ export interface ManualChangePorts {
   readonly namespace: string
   readonly group: Pick<StewardGroup, 'liveMembers' | 'status'>
   readonly steward: Steward
+  /** Resolves once the group has the command set for appointed voters. Rejects with the members that are too old for it. */
+  readonly requireAppointments: () => Promise<void>
   /** Resolves after `ms` milliseconds. */
   readonly pause: (ms: number) => Promise<void>
 }
@@ -33,9 +35,10 @@ const NAMES = { 'add-voter': 'adding', 'add-learner': 'adding', promote: 'promot
 
 /**
  * Makes a membership change that a person requested. Works only on the leader. A new voter is added as a learner first, and gets its vote
- * once it has caught up. Resolves with the index of the resulting configuration.
+ * once it has caught up. Resolves with the index of the resulting configuration. A node that had to be invited may still be a
+ * learner then.
  *
- * @throws MembershipError with the reason, if the change would be unsafe or useless, or was not possible within `timeoutMs`; NotLeaderError
+ * @throws MembershipError with the reason, if the change would be unsafe or impossible, or was not possible within `timeoutMs`; NotLeaderError
  */
 export async function changeByHand (
   ports: ManualChangePorts, wanted: readonly ManualChange[], options: ManualChangeOptions
@@ -62,25 +65,33 @@ export async function changeByHand (
       const liveMembers = await group.liveMembers()
       const view = steward.view()
       const outcome = planByHand({ ...view, liveMembers }, wanted, options)
-      // A node that was invited and has joined gets its vote without another manual change.
+      // A node that was invited and has joined is a member. Older callers expect success at this point, so the vote is a
+      // request of its own (see `requestVote`).
       if (outcome.type === 'done' || (isInvited && outcome.type !== 'invited')) return view.status.configurationIndex
       isInvited ||= outcome.type === 'invited'
       const isFinal = liveMembers.size === view.status.progress.length || clock.now() - startedAt >= Math.min(UNSAFE_MS, options.timeoutMs)
       if (outcome.type === 'refused' || (outcome.type === 'unsafe' && isFinal)) {
         throw new MembershipError(`${what} was refused: ${outcome.why}`)
       }
-      if (outcome.type === 'plan') {
+      if (outcome.type === 'outdated') {
+        await ports.requireAppointments()
+        // That was a change of the configuration, but not of the members.
+        expectedIndex = undefined
+      } else if (outcome.type === 'plan') {
         try {
           const index = await steward.make(outcome.plan, view.status)
           expectedIndex = undefined
-          if (isOneStep) return index
+          // Nothing is written if the policy has no room for the record. The same plan would then be made again and again.
+          if (isOneStep || index === view.status.configurationIndex) return index
           continue
         } catch (error) {
           // Another change was made first: plan again with the new configuration.
           if (!(error instanceof MembershipError) || expectedIndex !== undefined) throw error
         }
       } else if ('why' in outcome) why = outcome.why
-      else why = `it may join, but has not sent a join request yet: start peer ${outcome.peers.join(', ')}, or check that it is connected`
+      else if (outcome.type === 'invited') {
+        why = `it may join, but has not sent a join request yet: start peer ${outcome.peers.join(', ')}, or check that it is connected`
+      }
     }
     if (clock.now() - startedAt >= options.timeoutMs) {
       throw new MembershipError(`${what} was given up after ${Math.round(options.timeoutMs)} ms: ${why}`)

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { COMMAND_SET } from '../../src/command-set.js'
 import { MembershipError } from '../../src/errors.js'
 import { changeByHand } from '../../src/formation/manual-changes.js'
 import { Steward } from '../../src/formation/steward.js'
@@ -11,13 +12,18 @@ import type { GroupShape } from './group.js'
 let clock: ManualClock
 let group: FakeGroup
 let steward: Steward
+/** Peers that do not know the newest command set. */
+let outdated: string[]
 
-beforeEach(() => { clock = new ManualClock() })
+beforeEach(() => {
+  clock = new ManualClock()
+  outdated = []
+})
 afterEach(async () => { await steward.close() })
 
 /** Creates a leader that has known its group for `knownFor` ms. All learners want a vote, unless `candidates` is set. */
 async function lead (shape: GroupShape, { candidates = shape.learners ?? [], knownFor = 1_000 }: { candidates?: string[], knownFor?: number } = {}): Promise<void> {
-  group = new FakeGroup(shape)
+  group = new FakeGroup({ commandSet: COMMAND_SET, ...shape })
   steward = new Steward({ clock, random: () => 0, group, records, admit: async () => {}, onFaultTolerance: () => {}, onProgress: () => {} })
   steward.setLeading(true)
   for (const member of candidates) await ask(member)
@@ -26,13 +32,17 @@ async function lead (shape: GroupShape, { candidates = shape.learners ?? [], kno
 
 async function ask (member: string, byHand = false): Promise<void> {
   const [peer = '', incarnation = ''] = member.split('.')
-  await steward.join({ namespace: '/raft/test', clusterId: new Uint8Array(32), peer, incarnation, voter: true, addresses: [], nonce: new Uint8Array(16), configurationIndex: group.status().configurationIndex, byHand })
+  await steward.join({ namespace: '/raft/test', clusterId: new Uint8Array(32), peer, incarnation, voter: true, addresses: [], nonce: new Uint8Array(16), configurationIndex: group.status().configurationIndex, byHand, commandSet: COMMAND_SET })
 }
 
 async function change (wanted: ManualChange[], options: Partial<ManualChangeOptions> = {}): Promise<string | undefined> {
   let outcome: string | undefined
   const pause = async (ms: number): Promise<void> => { await new Promise<void>(resolve => { clock.setTimer(ms, resolve) }) }
-  const run = changeByHand({ clock, namespace: '/raft/test', group, steward, pause }, wanted, { force: false, leaving: false, timeoutMs: 5_000, ...options })
+  const requireAppointments = async (): Promise<void> => {
+    if (outdated.length > 0) throw new MembershipError(`too old: ${outdated.join()}`)
+    group.shape = { ...group.shape, commandSet: COMMAND_SET, configurationIndex: group.status().configurationIndex + 1 }
+  }
+  const run = changeByHand({ clock, namespace: '/raft/test', group, steward, requireAppointments, pause }, wanted, { force: false, leaving: false, timeoutMs: 5_000, ...options })
     .then(() => { outcome = 'done' }, (error: Error) => { outcome = error instanceof MembershipError ? error.message : `${error.name}: ${error.message}` })
   await clock.advance(6_000)
   await run
@@ -131,10 +141,10 @@ describe('adding a member manually', () => {
     expect(group.changes).toEqual([['add-learner C.1'], ['add-voter C.1']])
   })
 
-  it('refuses a fourth voter, which would not make the group safer, and keeps the node as a learner', async () => {
+  it('adds a fourth voter', async () => {
     await lead({ voters: ['A.1', 'B.1', 'C.1'] })
-    expect(await change([{ op: 'add-voter', peer: 'D', incarnation: '1' }])).toMatch(/4 voters survive no more failures than 3: peer D stays a learner/)
-    expect(group.changes).toEqual([['add-learner D.1']])
+    expect(await change([{ op: 'add-voter', peer: 'D', incarnation: '1' }])).toBe('done')
+    expect(group.changes).toEqual([['add-learner D.1'], ['add-voter D.1']])
   })
 
   it('does not promote a learner that was added as a learner', async () => {
@@ -170,6 +180,106 @@ describe('changing votes manually', () => {
     expect(await change([{ op: 'promote', peer: 'C' }])).toMatch(/given up after 5000 ms: peer C does not answer/)
     group.shape = { ...group.shape, silent: [], commit: 50_000, match: { 'C.1': 10 } }
     expect(await change([{ op: 'promote', peer: 'C' }])).toMatch(/peer C has not caught up/)
+  })
+})
+
+describe('a vote that an operator gave', () => {
+  const FOUR = ['A.1', 'B.1', 'C.1', 'D.1']
+  const promote = (peer: string): ManualChange => ({ op: 'promote', peer })
+  const voters = (): string[] => [...group.status().configuration.voters].sort()
+  const appointed = (): readonly string[] | undefined => records.read(group.status().configuration).appointed
+  /** No learner asks for a vote, as with the role `learner`. */
+  const leadFour = async (learners: string[] = []): Promise<void> => {
+    await lead({ voters: ['A.1', 'B.1', 'C.1'], learners: ['D.1', ...learners] }, { candidates: [] })
+    expect(await change([promote('D')])).toBe('done')
+  }
+  const silence = async (silent: string[], ms = 30_000): Promise<void> => {
+    group.shape = { ...group.shape, silent }
+    steward.changed()
+    await clock.advance(ms)
+  }
+
+  it('lasts under a new leader, which writes nothing more', async () => {
+    await leadFour()
+    await steward.close()
+    await lead({ ...group.shape, voters: ['B.1', 'A.1', 'C.1', 'D.1'] }, { knownFor: 120_000 })
+    expect([voters(), group.changes]).toEqual([FOUR, []])
+  })
+
+  it.each(['C.1', 'D.1'])('is not touched by a short outage of %s, and is given back after a long one', async down => {
+    await leadFour()
+    await silence([down], 8_000)
+    expect(voters()).toEqual(FOUR)
+    await silence([down])
+    expect(voters()).toEqual(FOUR.filter(voter => voter !== down))
+    await silence([])
+    expect(voters()).toEqual(FOUR)
+  })
+
+  it('passes to the new incarnation of a node that lost its disk', async () => {
+    await leadFour()
+    await silence(['D.1'], 3_000)
+    const joined = ask('D.2')
+    await clock.advance(30_000)
+    await joined
+    expect(voters()).toEqual(['A.1', 'B.1', 'C.1', 'D.2'])
+  })
+
+  it.each(['demote', 'remove'] as const)('ends with %s', async op => {
+    await leadFour()
+    expect(await change([{ op, peer: 'D' }])).toBe('done')
+    await clock.advance(30_000)
+    expect([voters(), appointed()]).toEqual([['A.1', 'B.1', 'C.1'], ['A', 'B', 'C']])
+  })
+
+  it('lets a fifth node vote, but not a sixth, and stays when the fifth leaves', async () => {
+    await leadFour(['E.1', 'F.1'])
+    await ask('E.1')
+    await clock.advance(5_000)
+    await ask('F.1')
+    await clock.advance(30_000)
+    expect(voters()).toEqual([...FOUR, 'E.1'])
+    await change([remove('F')], { leaving: true })
+    await change([remove('E')], { leaving: true })
+    expect(voters()).toEqual(FOUR)
+  })
+
+  it('moves with replace, which adds no voter', async () => {
+    await leadFour(['E.1'])
+    expect(await change([{ op: 'demote', peer: 'B' }, promote('E')])).toBe('done')
+    await clock.advance(30_000)
+    expect(voters()).toEqual(['A.1', 'C.1', 'D.1', 'E.1'])
+    await change([{ op: 'demote', peer: 'E' }])
+    expect(await change([{ op: 'demote', peer: 'B' }, promote('E')])).toMatch(/peer B has no vote to give away/)
+  })
+
+  it('may exceed maxVoters, but not nine voters', async () => {
+    const peers = [...'ABCDEFGHIJ']
+    await lead({ voters: peers.slice(0, 5).map(peer => `${peer}.1`), learners: peers.slice(5).map(peer => `${peer}.1`) })
+    for (const [i, peer] of peers.slice(5, 9).entries()) expect([await change([promote(peer)]), voters().length]).toEqual(['done', 6 + i])
+    expect(await change([promote('J')])).toMatch(/at most 9 voters/)
+  })
+
+  it('makes the group wait for that voter before it is ready', async () => {
+    await leadFour()
+    await silence(['D.1'])
+    group.shape = { ...group.shape, commit: 50_000, match: { 'D.1': 10 } }
+    await silence([])
+    expect(await steward.readiness()).toMatchObject({ ready: false, why: expect.stringMatching(/should have 4/) as string })
+    group.shape = { ...group.shape, match: {} }
+    await silence([])
+    expect(await steward.readiness()).toEqual({ ready: true, faultTolerance: 1, why: '' })
+  })
+
+  it('is not recorded while a member is too old: a third voter is added, and a fourth waits for the upgrade', async () => {
+    outdated = ['B']
+    await lead({ voters: ['A.1', 'B.1'], learners: ['C.1', 'D.1'], commandSet: 2 }, { candidates: [] })
+    expect(await change([promote('C')])).toBe('done')
+    expect(await change([promote('D')])).toBe('too old: B')
+    expect([voters().length, appointed()]).toEqual([3, undefined])
+    outdated = []
+    expect(await change([promote('D')], { expectedIndex: group.status().configurationIndex })).toBe('done')
+    expect(voters()).toEqual(FOUR)
   })
 })
 

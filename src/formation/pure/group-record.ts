@@ -7,6 +7,11 @@ export interface GroupRecord {
   readonly removed: readonly MemberId[]
   /** Peers that an operator made learners, sorted. They never get a vote automatically. */
   readonly learners: readonly string[]
+  /**
+   * Peers that an operator made voters, sorted. They vote whenever they keep up, even if that makes the number of voters even. Absent if
+   * there are none, and always before the group has the command set for it.
+   */
+  readonly appointed?: readonly string[]
   /** Members that do not respond, with the start of their absence (wall clock, in ms). */
   readonly absent: Readonly<Record<MemberId, number>>
 }
@@ -20,9 +25,10 @@ export function isRemoved ({ removed }: GroupRecord, peer: string): boolean {
   return removed.some(member => peerOf(member) === peer)
 }
 
-/** Records that an operator removed these members. */
+/** Records that an operator removed these members. That ends their appointments. */
 export function recordRemoval (record: GroupRecord, members: readonly MemberId[]): GroupRecord {
-  return { ...record, removed: [...record.removed.filter(other => !members.includes(other)), ...members].slice(-MAX_REMOVED) }
+  const rest = members.reduce((noted, member) => recordAppointment(noted, peerOf(member), false), record)
+  return { ...rest, removed: [...record.removed.filter(other => !members.includes(other)), ...members].slice(-MAX_REMOVED) }
 }
 
 /** Records that an operator lets the peer return. */
@@ -34,6 +40,16 @@ export function recordReturn (record: GroupRecord, peer: string): GroupRecord {
 export function recordLearner (record: GroupRecord, peer: string, staysLearner: boolean): GroupRecord {
   if (record.learners.includes(peer) === staysLearner) return record
   return { ...record, learners: staysLearner ? [...record.learners, peer].sort() : record.learners.filter(other => other !== peer) }
+}
+
+export function isAppointed ({ appointed = [] }: GroupRecord, member: MemberId): boolean { return appointed.includes(peerOf(member)) }
+
+/** Records an operator's decision that the peer votes, or ends that decision. */
+export function recordAppointment (record: GroupRecord, peer: string, votes: boolean): GroupRecord {
+  const { appointed = [], ...rest } = record
+  if (appointed.includes(peer) === votes) return record
+  const next = votes ? [...appointed, peer].sort() : appointed.filter(other => other !== peer)
+  return next.length === 0 ? rest : { ...rest, appointed: next }
 }
 
 export function recordAbsent (record: GroupRecord, absent: Readonly<Record<MemberId, number>>): GroupRecord {
@@ -49,8 +65,9 @@ export function pruneRecord (record: GroupRecord, { voters, learners }: Configur
   const removed = new Set(changes.filter(({ op }) => op === 'remove').map(({ member }) => member))
   const members = [...voters, ...learners, ...changes.map(({ member }) => member)].filter(member => !removed.has(member))
   const peers = new Set(members.map(peerOf))
+  const gone = (record.appointed ?? []).filter(peer => !peers.has(peer))
   return {
-    ...record,
+    ...gone.reduce((rest, peer) => recordAppointment(rest, peer, false), record),
     learners: record.learners.filter(peer => peers.has(peer) || ![...removed].some(member => peerOf(member) === peer)),
     absent: Object.fromEntries(Object.entries(record.absent).filter(([member]) => members.includes(member)))
   }

@@ -1,7 +1,9 @@
+import { commandSetOf, NEEDED_SETS } from '../../command-set.js'
 import { incarnationOf, memberId, peerOf } from '../../wire/link/member-id.js'
-import { recordLearner, recordRemoval, recordReturn } from './group-record.js'
+import { recordAppointment, recordLearner, recordRemoval, recordReturn } from './group-record.js'
 import { changesToVoters, chooseVoters, formerMembers, hopefulLearners, readyLearners } from './steward-plan.js'
-import { unsafeReason, voterCount } from './voters.js'
+import { MAX_VOTERS, unsafeReason, voterCount } from './voters.js'
+import type { GroupRecord } from './group-record.js'
 import type { Plan, StewardView } from './steward-plan.js'
 import type { MemberId } from '../../raft/types.js'
 
@@ -39,11 +41,12 @@ export interface ManualView extends StewardView {
  * - `wait`: not possible yet, for this reason.
  * - `unsafe`: too few voters respond, or too few would be left.
  * - `refused`: impossible with the present members.
+ * - `outdated`: the group must have the command set for appointed voters first.
  * - `invited`: these peers may join, but must send a join request themselves.
  */
 export type ManualOutcome =
   | { readonly type: 'plan', readonly plan: Plan }
-  | { readonly type: 'done' }
+  | { readonly type: 'done' | 'outdated' }
   | { readonly type: 'wait' | 'unsafe' | 'refused', readonly why: string }
   | { readonly type: 'invited', readonly peers: readonly string[] }
 
@@ -58,6 +61,7 @@ export function planByHand (view: ManualView, wanted: readonly ManualChange[], o
   const promoted: MemberId[] = []
   const added: MemberId[] = []
   const invited: string[] = []
+  const appointed: MemberId[] = []
   let noted = record
   for (const change of wanted) {
     const { op, peer } = change
@@ -67,6 +71,7 @@ export function planByHand (view: ManualView, wanted: readonly ManualChange[], o
     // It never became a member, or has already left.
     if (member === undefined && options.leaving) continue
     if (member === undefined && !isAdd) return refused(`peer ${peer} is no member: see "member ls" or members() for the members`)
+    if (op !== 'add-voter' && op !== 'promote') noted = recordAppointment(noted, peer, false)
     if (op === 'remove') {
       removed.push(...members)
       if (!options.leaving) noted = recordRemoval(recordLearner(noted, peer, false), members)
@@ -92,12 +97,24 @@ export function planByHand (view: ManualView, wanted: readonly ManualChange[], o
     if (member === undefined) continue
     if (op === 'add-learner' || op === 'demote') {
       if (voters.includes(member)) demoted.push(member)
-    } else if (!voters.includes(member)) promoted.push(member)
+    } else {
+      appointed.push(member)
+      if (!voters.includes(member)) promoted.push(member)
+    }
   }
 
-  const outcome = revoteByHand(view, { removed, demoted, promoted }, options)
+  const outcome = revoteByHand({ ...view, record: appoint(noted, appointed) }, { removed, demoted, promoted }, options)
   if (outcome !== undefined && !('after' in outcome)) return outcome
   const after = outcome?.after ?? voters
+  const grows = promoted.length > 0 && removed.length + demoted.length === 0
+  const isEven = grows && voterCount(after.length) !== after.length
+  const idle = wanted.find(({ op }) => op === 'demote')
+  if (isEven && idle !== undefined) return refused(`peer ${idle.peer} has no vote to give away: to add a voter, promote the other peer`)
+  if (commandSetOf(status.configuration) >= NEEDED_SETS.appointedVoters) {
+    // If the group would not choose this number by itself, the operator wants all of these voters. Otherwise, the new one would only take
+    // the place of another.
+    noted = appoint(noted, grows && voterCount(after.length, view.options.maxVoters) !== after.length ? after : appointed)
+  } else if (isEven) return { type: 'outdated' }
   const changes = [...changesToVoters(voters, after, removed), ...added.map(member => ({ op: 'add-learner' as const, member }))]
   if (changes.length === 0 && noted === record) return invited.length > 0 ? { type: 'invited', peers: invited } : { type: 'done' }
   const force = options.force || options.leaving
@@ -105,6 +122,10 @@ export function planByHand (view: ManualView, wanted: readonly ManualChange[], o
   if (why !== undefined) return { type: 'unsafe', why }
   const reason = options.leaving ? 'a member leaves' : 'an operator requested it'
   return { type: 'plan', plan: { changes, ...(noted === record ? {} : { record: noted }), why: reason } }
+}
+
+function appoint (record: GroupRecord, members: readonly MemberId[]): GroupRecord {
+  return members.reduce((noted, member) => recordAppointment(noted, peerOf(member), true), record)
 }
 
 interface Votes { readonly removed: readonly MemberId[], readonly demoted: readonly MemberId[], readonly promoted: readonly MemberId[] }
@@ -127,11 +148,10 @@ function revoteByHand (
   const keep = voters.filter(voter => !removed.includes(voter) && !demoted.includes(voter))
   if (keep.length === voters.length) {
     if (promoted.length === 0) return undefined
-    const count = voters.length + promoted.length
-    if (voterCount(count) === count) return { after: [...voters, ...promoted].sort() }
+    if (voters.length + promoted.length <= MAX_VOTERS) return { after: [...voters, ...promoted].sort() }
     return refused(
-      `${count} voters survive no more failures than ${voterCount(count)}: peer ${promoted.map(peerOf).join(', ')} stays a learner, ` +
-      'and gets a vote automatically as soon as that helps; to give it the vote of another member, demote or remove that member'
+      `a group has at most ${MAX_VOTERS} voters, so peer ${promoted.map(peerOf).join(', ')} stays a learner; ` +
+      'to give it the vote of another member, demote or remove that member'
     )
   }
   const unfit = [...removed, ...demoted]

@@ -1,6 +1,7 @@
 import { peerOf } from '../../wire/link/member-id.js'
+import { isAppointed } from './group-record.js'
 import { mayChange } from './steward-plan.js'
-import { faultTolerance, voterCount } from './voters.js'
+import { faultTolerance, MAX_VOTERS, voterCount } from './voters.js'
 import type { StewardView } from './steward-plan.js'
 import type { MemberId } from '../../raft/types.js'
 
@@ -22,7 +23,7 @@ export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | '
 
 /** Returns whether the group is ready: as many voters respond as its members allow, and with three or more voters at least one may fail. */
 export function readinessOf (view: ReadinessView): Readiness {
-  const { status, liveMembers, options } = view
+  const { status, liveMembers, record, options } = view
   const { voters } = status.configuration
   const alive = voters.filter(voter => liveMembers.has(voter))
   const tolerance = faultTolerance(voters, voter => liveMembers.has(voter))
@@ -32,7 +33,9 @@ export function readinessOf (view: ReadinessView): Readiness {
     const silent = voters.filter(voter => !liveMembers.has(voter))
     return not(`no voter may fail, as ${silent.length} of ${voters.length} do not answer: ${silent.join(', ')}`)
   }
-  const wanted = voterCount(alive.length + comingVoters(view).length, options.maxVoters)
+  const able = [...alive, ...comingVoters(view)]
+  const appointed = Math.min(MAX_VOTERS, able.filter(member => isAppointed(record, member)).length)
+  const wanted = Math.max(voterCount(able.length, options.maxVoters), appointed)
   if (alive.length < wanted) return not(`it has ${alive.length} voters that answer, and should have ${wanted}: a learner is catching up`)
   return { ready: true, faultTolerance: tolerance, why: '' }
 }
@@ -42,6 +45,6 @@ export function readinessOf (view: ReadinessView): Readiness {
  */
 function comingVoters ({ status, health, candidates, record, options, liveMembers, knowsCandidates }: ReadinessView): MemberId[] {
   return status.configuration.learners.filter(learner =>
-    (candidates.has(learner) || !knowsCandidates) && !record.learners.includes(peerOf(learner)) &&
+    (candidates.has(learner) || isAppointed(record, learner) || !knowsCandidates) && !record.learners.includes(peerOf(learner)) &&
     (liveMembers.has(learner) || (record.absent[learner] === undefined && health.silentFor(learner) < options.replaceMs)))
 }

@@ -1,7 +1,7 @@
 import { commandSetOf } from '../../command-set.js'
 import { peerOf } from '../../wire/link/member-id.js'
-import { recordAbsent, recordReturn } from './group-record.js'
-import { faultTolerance, voterCount, votersAfter } from './voters.js'
+import { isAppointed, recordAbsent, recordReturn } from './group-record.js'
+import { faultTolerance, MAX_VOTERS, voterCount, votersAfter } from './voters.js'
 import type { GroupRecord } from './group-record.js'
 import type { HealthOptions, MemberHealth } from './member-health.js'
 import type { MemberChange, MemberId, RaftStatus } from '../../raft/types.js'
@@ -37,7 +37,7 @@ export interface StewardView {
   readonly status: RaftStatus
   readonly health: MemberHealth
   readonly applicants: readonly Applicant[]
-  /** Members that have recently requested a vote. A learner that doesn't request one never gets it. */
+  /** Members that have recently requested a vote. A learner that doesn't request one gets it only from an operator. */
   readonly candidates: ReadonlySet<MemberId>
   readonly record: GroupRecord
   readonly options: StewardOptions
@@ -120,19 +120,27 @@ export function readyLearners (view: Pick<StewardView, 'status' | 'health' | 'ca
 export function hopefulLearners (view: Pick<StewardView, 'status' | 'health' | 'candidates' | 'record'>): MemberId[] {
   const { status, health, candidates, record } = view
   return status.configuration.learners
-    .filter(member => candidates.has(member) && health.isActive(member) && !record.learners.includes(peerOf(member)))
+    .filter(member => candidates.has(member) || isAppointed(record, member))
+    .filter(member => health.isActive(member) && !record.learners.includes(peerOf(member)))
     // A peer with two incarnations must not get two votes.
     .filter(member => formerMembers(status, member).length === 0)
 }
 
-/** Chooses the best voters from those in `keep` and from learners in `ready` that may replace others. Earlier learners are preferred. */
+/**
+ * Chooses the best voters from those in `keep` and from learners in `ready` that may replace others. Earlier learners are preferred. There
+ * is always room for the leader and for the members that an operator appointed.
+ */
 export function chooseVoters (
-  { status, health, options }: Pick<StewardView, 'status' | 'health' | 'options'>, keep: readonly MemberId[], ready: readonly MemberId[]
+  { status, health, record, options }: Pick<StewardView, 'status' | 'health' | 'record' | 'options'>,
+  keep: readonly MemberId[], ready: readonly MemberId[]
 ): MemberId[] {
-  const worth = (member: MemberId): number => member === status.id ? 2 : health.isActive(member) ? 1 : 0
-  const pool = [...[...keep].sort((a, b) => worth(b) - worth(a) || (a < b ? -1 : 1)), ...ready]
+  const hasSeat = (member: MemberId): boolean => member === status.id || isAppointed(record, member)
+  const worth = (member: MemberId): number => member === status.id ? 4 : (health.isActive(member) ? 2 : 0) + (hasSeat(member) ? 1 : 0)
+  const first = [...keep, ...ready.filter(hasSeat)].sort((a, b) => worth(b) - worth(a) || (a < b ? -1 : 1))
+  const pool = [...first, ...ready.filter(learner => !hasSeat(learner))]
   // If the group already has more voters than `maxVoters`, an operator wanted that, so the number stays.
-  return pool.slice(0, voterCount(pool.length, Math.max(options.maxVoters, status.configuration.voters.length))).sort()
+  const useful = voterCount(pool.length, Math.max(options.maxVoters, status.configuration.voters.length))
+  return pool.slice(0, Math.max(useful, Math.min(MAX_VOTERS, first.filter(hasSeat).length))).sort()
 }
 
 /** Returns the changes that make `after` the voters and remove `gone`. Other former voters stay as learners. */
@@ -200,8 +208,8 @@ function revote (view: StewardView): Plan | undefined {
   const { voters } = status.configuration
   const dead = voters.filter(voter => voter !== status.id && health.silentFor(voter) >= options.replaceMs)
   const after = chooseVoters(view, voters.filter(voter => !dead.includes(voter)), readyLearners(view))
-  if (!isHealthy(view, after) || !isBetter(view, after)) return undefined
   const changes = changesToVoters(voters, after)
+  if (changes.length === 0 || !isHealthy(view, after) || !isBetter(view, after)) return undefined
   const gain = changes.filter(({ op }) => op === 'add-voter').length
   const lost = dead.filter(voter => !after.includes(voter))
   if (lost.length > 0) {
@@ -214,15 +222,16 @@ function revote (view: StewardView): Plan | undefined {
 }
 
 /**
- * Returns whether more voters may fail with `after`. If the number is the same, more live voters or a more useful number of voters counts
- * as better.
+ * Returns whether more voters may fail with `after`. If the number is the same, more live voters, more appointed ones or a more useful
+ * number of voters counts as better.
  */
 function isBetter (view: StewardView, after: readonly MemberId[]): boolean {
-  const { status: { configuration: { voters } }, health } = view
+  const { status: { configuration: { voters } }, health, record } = view
   const isActive = (member: MemberId): boolean => health.isActive(member)
   const gain = faultTolerance(after, isActive) - faultTolerance(voters, isActive)
   if (gain !== 0) return gain > 0
   if (after.filter(isActive).length > voters.filter(isActive).length) return true
+  if (after.some(member => !voters.includes(member) && isAppointed(record, member))) return true
   // Wait if a learner may soon bring the number of voters to a useful one.
   return voterCount(voters.length) !== voters.length && hopefulLearners(view).length === 0
 }

@@ -1,8 +1,8 @@
 import type { Configuration, MemberChange, MemberId } from '../../raft/types.js'
 
 /**
- * Possible numbers of voters. Two voters keep a second copy of all data. Beyond that, an even number survives no more failures than the odd
- * number below it.
+ * Numbers of voters that a group chooses by itself. Two voters keep a second copy of all data. Beyond that, an even number survives no more
+ * failures than the odd number below it.
  */
 const VOTER_COUNTS = [1, 2, 3, 5, 7, 9]
 /** Maximum number of voters in a group. */

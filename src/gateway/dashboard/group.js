@@ -38,8 +38,11 @@ function drawActions (app, { peer, voter, answers }) {
     voter
       ? action('Take vote', `Take the vote of ${name}?`, 'It keeps its data and becomes a learner.',
         async () => { await request(member, { method: 'PUT', query: { ns }, body: { voter: false } }) })
-      : action('Give vote', `Give ${name} a vote?`, 'It then counts for the majority.',
-        async () => { await request(member, { method: 'PUT', query: { ns }, body: { voter: true } }) }),
+      : action('Give vote', `Give ${name} a vote?`, 'It then counts for the majority, until you take its vote. An even number of voters survives no more failures than one voter less.',
+        async () => {
+          const result = await request(member, { method: 'PUT', query: { ns }, body: { voter: true } })
+          if (result?.voter === false) throw new Error(`${name} is a member, but has no vote: ${result.reason}`)
+        }),
     action('Remove', `Remove ${name} from ${ns}?`, 'It can return only after somebody adds it again. A change that would stop the group is refused.',
       async () => { await request(member, { method: 'DELETE', query: { ns } }) }, 'danger'))
 }

@@ -4,8 +4,10 @@ import { queryFlag } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
 
 const tag = 'Members'
-const refused = { description: 'The change would be unsafe or has no use. The message says why' }
+const refused = { description: 'The change would be unsafe or is impossible. The message says why' }
 const force = z.boolean().default(false).describe('Accept that no voter may fail afterwards')
+
+const withoutVote = z.object({ voter: z.literal(false), reason: z.string().describe('Why the vote was not given') })
 
 const member = z.object({
   peer: z.string(),
@@ -44,12 +46,21 @@ export const memberEndpoints: readonly Endpoint[] = [
     summary: 'Add a node, allow a removed one to return, or change whether a member votes',
     admin: true,
     body: z.strictObject({ voter: z.boolean().default(true), force }),
-    answers: { 204: { description: 'The change is committed' }, 409: refused },
+    answers: {
+      202: { description: 'The node has joined, but has no vote. Repeat the request', body: withoutVote },
+      204: { description: 'The change is committed' },
+      409: refused
+    },
     handle: async ({ client, params, body: { voter, force }, signal }) => {
       const peer = params.text('peer')
       const present = (await client.members({ signal })).members.find(member => member.peer.toString() === peer)
-      if (present === undefined) await (voter ? client.addVoter : client.addLearner)(peer, undefined, { force, signal })
-      else if (present.voter !== voter) await (voter ? client.promote : client.demote)(peer, { force, signal })
+      const options = { force, signal }
+      if (voter) {
+        // A voter is promoted as well, so that its vote lasts.
+        const result = present === undefined ? await client.addVoter(peer, undefined, options) : await client.promote(peer, options)
+        if (!result.voter) return Response.json(result, { status: 202 })
+      } else if (present === undefined) await client.addLearner(peer, undefined, options)
+      else if (present.voter) await client.demote(peer, options)
       return new Response(null, { status: 204 })
     }
   }),

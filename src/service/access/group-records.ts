@@ -7,10 +7,11 @@ const MAX_ENTRIES = 1_024
 const MAX_NAME = 256
 
 /** Encodes the record as a part of the policy's text. An empty record adds nothing. */
-export function encodeRecord ({ removed, learners, absent }: GroupRecord = emptyRecord): { members?: object } {
+export function encodeRecord ({ removed, learners, appointed = [], absent }: GroupRecord = emptyRecord): { members?: object } {
   const members = {
     ...(removed.length === 0 ? {} : { removed }),
     ...(learners.length === 0 ? {} : { learners }),
+    ...(appointed.length === 0 ? {} : { appointed }),
     ...(Object.keys(absent).length === 0 ? {} : { absent })
   }
   return Object.keys(members).length === 0 ? {} : { members }
@@ -22,18 +23,20 @@ export function decodeRecord (value: unknown): { record?: GroupRecord } {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new InvalidArgumentError('The record of members in the policy is not an object')
   }
-  const { removed = [], learners = [], absent = {}, ...rest } = value as Record<string, unknown>
+  const { removed = [], learners = [], appointed = [], absent = {}, ...rest } = value as Record<string, unknown>
   const unknown = Object.keys(rest)
   if (unknown.length > 0) {
     throw new InvalidArgumentError('The record of members has fields that this version does not know ' +
       `(${unknown.join(', ').slice(0, 100)}): upgrade this node`)
   }
-  if (!areNames(removed) || !areNames(learners)) throw new InvalidArgumentError('The record of members must hold lists of names')
+  if (!areNames(removed) || !areNames(learners) || !areNames(appointed)) {
+    throw new InvalidArgumentError('The record of members must hold lists of names')
+  }
   const hasTimes = typeof absent === 'object' && absent !== null && Object.values(absent).every(Number.isSafeInteger)
   if (!hasTimes || !areNames(Object.keys(absent))) {
     throw new InvalidArgumentError('The record of members must have a time for each absent member')
   }
-  return { record: { removed, learners, absent: absent as Record<string, number> } }
+  return { record: { removed, learners, ...(appointed.length === 0 ? {} : { appointed }), absent: absent as Record<string, number> } }
 }
 
 function areNames (value: unknown): value is string[] {

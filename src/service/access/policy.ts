@@ -96,6 +96,13 @@ export function encodePolicy ({ provisional, merge, admission, authorized, roles
   })
 }
 
+/** Returns the policy without the appointed voters. No client needs them, and an old one cannot decode a policy that has them. */
+export function policyForClients (policy: Policy): Policy {
+  if (policy.record === undefined) return policy
+  const { removed, learners, absent } = policy.record
+  return { ...policy, record: { removed, learners, absent } }
+}
+
 /** @throws InvalidArgumentError if the text is not the result of {@link encodePolicy} in this version */
 export function decodePolicy (text: string): Policy {
   let parsed: unknown

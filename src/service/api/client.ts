@@ -1,5 +1,5 @@
 import type { BackupOperations } from './backup.js'
-import type { LeaveOptions, MemberOperations, ReadyOptions } from './membership.js'
+import type { LeaveOptions, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterStats } from './stats.js'
 import type { KeyRing, KeyRingInit, Secret } from '../../keys/index.js'
@@ -72,9 +72,9 @@ export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOpera
   ready: (options?: ReadyOptions & { member?: PeerId | string | undefined }) => Promise<void>
   /**
    * Asks the group to make the node that this client runs on a voter, even if an operator removed it. The node must also have joined the
-   * namespace, or it cannot take part.
+   * namespace, or it cannot take part. The result says whether it got its vote: see `Cluster.joinVoter`.
    */
-  joinVoter: (options?: AbortOptions & { incarnation?: string | undefined }) => Promise<void>
+  joinVoter: (options?: AbortOptions & { incarnation?: string | undefined }) => Promise<VoteResult>
   /** Asks a member which peers serve the namespace, and for their addresses. The addresses are signed by each peer itself. */
   exchangePeers: (options?: AbortOptions) => Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>>
   /** Returns the peers that serve the namespace, as far as this client knows. */

@@ -1,6 +1,6 @@
 import type { BackupOperations } from './backup.js'
 import type { LimitOptions } from './join-options.js'
-import type { LeaveOptions, Member, MemberOperations, ReadyOptions } from './membership.js'
+import type { LeaveOptions, Member, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterState, ClusterStats, OtherGroup } from './stats.js'
 import type { VerifyOperations } from './verification.js'
@@ -76,12 +76,12 @@ export interface Cluster
   /** Returns all members as this one knows them, voters and learners. Empty while the group is forming. */
   members: () => Member[]
   /**
-   * Asks the group to make this node a voter, even if an operator removed it. Resolves once it is a member. It gets its vote as soon as
-   * that lets more voters fail.
+   * Asks the group to make this node a voter, even if an operator removed it. The vote lasts, as with `promote`. If the node becomes
+   * a member but cannot get its vote, the result says so.
    *
    * @throws UnavailableError if this node is not a member within the timeout. It continues to ask
    */
-  joinVoter: (options?: AbortOptions) => Promise<void>
+  joinVoter: (options?: AbortOptions) => Promise<VoteResult>
   /**
    * Leaves the group for good, and closes the handle. Hands over the leadership first, and gives a learner the time to take this member's
    * place. Afterwards you may delete the node's data of this namespace. If the node joins again, it is a new member.

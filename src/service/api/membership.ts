@@ -37,6 +37,14 @@ export interface MemberChangeOptions extends ChangeOptions {
   force?: boolean | undefined
 }
 
+/** The outcome of a request for a vote. */
+export interface VoteResult {
+  /** Whether the group has confirmed that the node votes. If not, the node is a member, and `promote` asks for its vote again. */
+  readonly voter: boolean
+  /** Why the vote was not given, for people. Absent if it was. */
+  readonly reason?: string | undefined
+}
+
 export interface ReadyOptions extends AbortOptions {
   /** How long to wait, in ms. Default: no limit. */
   timeout?: Duration | undefined
@@ -55,7 +63,7 @@ export interface LeaveOptions extends AbortOptions {
  * Changes the members by hand. A group replaces dead voters by itself, so this is rarely needed. Members can do it, and so can clients with
  * the role `admin`.
  *
- * All methods resolve once the change is committed. A change that is unsafe or has no use is refused with MembershipError, whose message
+ * All methods resolve once the change is committed. A change that is unsafe or impossible is refused with MembershipError, whose message
  * says why. They also throw NotAuthorizedError if the client has no right to change members, NoLeaderError if there is no leader within the
  * timeout, and UnknownOutcomeError if the response was lost.
  */
@@ -64,14 +72,21 @@ export interface MemberOperations {
    * Adds a node as a voter, or allows a removed node to return. The node must run and have joined the namespace. It catches up as a learner
    * first, and then gets its vote. Leave `incarnation` out: the node names it when it joins.
    *
-   * @throws MembershipError if one more voter would not let one more fail. The node is then a learner, and gets a vote as soon as that
-   * helps
+   * The vote lasts, as with `promote`. If the node joins during the call but cannot get its vote, the result says so.
+   *
+   * @throws MembershipError if the node does not join in time, or is a member already and cannot get a vote
    */
-  addVoter: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<void>
+  addVoter: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<VoteResult>
   /** Adds a node as a learner, or allows a removed node to return as one. It gets no vote until somebody calls `promote`. */
   addLearner: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<void>
-  /** Makes a learner a voter. */
-  promote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>
+  /**
+   * Makes a learner a voter, even if the number of voters is then even or above `maxVoters`. The vote lasts until the member is demoted or
+   * removed. A member that is down for longer than `replaceAfter` gets it back when it has caught up.
+   *
+   * @throws MembershipError if the member does not catch up in time, if the group has nine voters, or if the number would be even and a
+   * member is too old for that
+   */
+  promote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<VoteResult>
   /** Makes a voter a learner, until somebody calls `promote`. Another learner gets its vote, if there is one. */
   demote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>
   /** Gives the vote of the member `old` to the learner `successor`, in one step. `old` remains a learner. */

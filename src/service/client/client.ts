@@ -7,7 +7,7 @@ import { ClientRequests } from './client-requests.js'
 import { GatheredReads } from '../kv/gathered-reads.js'
 import { GatheredWrites } from '../kv/gathered-writes.js'
 import { KvHandle } from '../kv/handle.js'
-import { checkLeave, checkReady, encodeChanges, memberChanges } from '../member/member-changes.js'
+import { checkLeave, checkReady, encodeChanges, memberChanges, requestVote } from '../member/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/when-ready.js'
 import { checkPeer } from '../api/options.js'
@@ -23,7 +23,7 @@ import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js
 import { warnOfIgnored } from '../../arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
-  SessionOptions, Verification, VerifyOptions
+  SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../api/api.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../kv/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -273,7 +273,7 @@ export class Client extends KvHandle implements ClientApi {
     }
   }
 
-  async joinVoter (options?: AbortOptions & { incarnation?: string }): Promise<void> {
+  async joinVoter (options?: AbortOptions & { incarnation?: string }): Promise<VoteResult> {
     warnOfIgnored(options, 'joinVoter', ['signal', 'incarnation'])
     for (let tries = 1; ; tries++) {
       const { clusterId, configurationIndex } = await this.members({ signal: options?.signal })
@@ -283,7 +283,7 @@ export class Client extends KvHandle implements ClientApi {
         // Not a write, so it may be sent again. The group adds each incarnation only once.
         await this.#requests.request('joinVoter', { join },
           (response, peer) => part(response.joined, 'the outcome of joining', peer), options)
-        return
+        return await requestVote(this.#changes, checkPeer(this.init.self, 'this node'), { signal: options?.signal })
       } catch (error) {
         // The request names the configuration that it was signed for. If another node has joined meanwhile, it must be signed again.
         if (!(error instanceof MembershipError) || tries === JOIN_TRIES) throw error

@@ -3,7 +3,7 @@ import { warnOfIgnored } from '../../arguments.js'
 import { copyOf } from '../../bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './availability.js'
-import { checkLeave, checkReady, memberChanges } from './member-changes.js'
+import { checkLeave, checkReady, memberChanges, requestVote } from './member-changes.js'
 import { whenReady } from './when-ready.js'
 import { emptyPolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../access/policy-edits.js'
@@ -30,7 +30,7 @@ import type { Scrubber } from './scrubber.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
-  RoleOptions, Session, SessionOptions, Verification, VerifyOptions, WriteOptions
+  RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../api/api.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../kv/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -206,19 +206,20 @@ export class Cluster extends KvHandle implements ClusterApi {
     return group === undefined ? [] : viewMembers(group, membership.addressesOf, this.host.node.names)
   }
 
-  async addVoter (...change: Parameters<ClusterApi['addVoter']>): Promise<void> { await this.#changes.addVoter(...change) }
+  async addVoter (...change: Parameters<ClusterApi['addVoter']>): Promise<VoteResult> { return await this.#changes.addVoter(...change) }
   async addLearner (...change: Parameters<ClusterApi['addLearner']>): Promise<void> { await this.#changes.addLearner(...change) }
-  async promote (...change: Parameters<ClusterApi['promote']>): Promise<void> { await this.#changes.promote(...change) }
+  async promote (...change: Parameters<ClusterApi['promote']>): Promise<VoteResult> { return await this.#changes.promote(...change) }
   async demote (...change: Parameters<ClusterApi['demote']>): Promise<void> { await this.#changes.demote(...change) }
   async replace (...change: Parameters<ClusterApi['replace']>): Promise<void> { await this.#changes.replace(...change) }
   async removeServer (...change: Parameters<ClusterApi['removeServer']>): Promise<void> { await this.#changes.removeServer(...change) }
 
-  async joinVoter (options?: AbortOptions): Promise<void> {
+  async joinVoter (options?: AbortOptions): Promise<VoteResult> {
     warnOfIgnored(options, 'joinVoter')
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
     const { timeoutMs, signal } = this.#requestOptions(options)
     this.host.membership.insist()
     await this.#member.whenMember(timeoutMs, signal)
+    return await requestVote(this.#changes, this.host.node.self, { signal })
   }
 
   async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }

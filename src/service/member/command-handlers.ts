@@ -3,7 +3,7 @@ import { checkIncarnation, decodeChanges } from './member-changes.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../access/kv-rights.js'
 import { checkEdit, policyOf } from '../access/policy-edits.js'
-import { encodePolicy } from '../access/policy.js'
+import { encodePolicy, policyForClients } from '../access/policy.js'
 import { checkCommand, checkKey } from '../api/kv-limits.js'
 import { checkPeer } from '../api/options.js'
 import { memberList } from '../protocol/group-view.js'
@@ -289,7 +289,7 @@ const readPolicy: Handler<unknown> = async ({ member, membership }, _body, optio
   membership.access.checkAdmin(by, 'see the policy')
   const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
   const { configuration, configurationIndex } = group.status()
-  return { policy: { text: encodePolicy(policyOf(configuration)), configurationIndex } }
+  return { policy: { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex } }
 }
 
 const transfer: Handler<NonNullable<Request['transfer']>> = async (host, { peer }, options, { by }) => {

@@ -1,7 +1,7 @@
 import { changeByHand, Joiner, signJoin, Steward, Strangers } from '../../formation/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { pause } from '../../async/signals.js'
-import { COMMAND_SET, commandSetOf } from '../../command-set.js'
+import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../command-set.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
 import { memberPeers } from './namespace-peers.js'
@@ -142,7 +142,12 @@ export class GroupMembership implements Visited {
     const { group, member: { namespace }, access, node: { clock } } = this.init
     const { force = false, leaving = false, expectedIndex, timeoutMs } = options
     for (const { op, peer } of changes) if (op === 'add-voter' || op === 'add-learner') access.checkAdd(peer)
-    const ports = { clock, namespace, group, steward: this.#steward, pause: async (ms: number) => { await pause(clock, ms) } }
+    const ports = {
+      clock, namespace, group,
+      steward: this.#steward,
+      requireAppointments: async () => { await this.commandSets?.require(NEEDED_SETS.appointedVoters, 'An even number of voters') },
+      pause: async (ms: number) => { await pause(clock, ms) }
+    }
     // Gives up a little before the caller does, so that the caller learns the reason.
     return await changeByHand(ports, changes, { force, leaving, expectedIndex, timeoutMs: timeoutMs * 0.8 })
   }

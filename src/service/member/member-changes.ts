@@ -1,10 +1,10 @@
-import { InvalidArgumentError } from '../../errors.js'
+import { InvalidArgumentError, RaftMeshError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkOptions } from '../../arguments.js'
 import { ChangeOp } from '../../wire/index.js'
 import { checkPeer } from '../api/options.js'
 import { checkMemberChange } from '../api/validate.js'
 import type { WhenReadyOptions } from './when-ready.js'
-import type { LeaveOptions, MemberChangeOptions, MemberOperations, ReadyOptions } from '../api/api.js'
+import type { LeaveOptions, MemberChangeOptions, MemberOperations, ReadyOptions, VoteResult } from '../api/api.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { ManualChange } from '../../formation/index.js'
 import type { ChangeMembers as ChangeMembersMessage } from '../../wire/index.js'
@@ -33,19 +33,43 @@ export function memberChanges (change: ChangeMembers): Changes {
   const one = (op: ManualChange['op']) => async (peer: PeerId | string, options?: MemberChangeOptions): Promise<void> => {
     await run([{ op, peer: idOf(peer, 'peer') }], options)
   }
-  const add = (op: ManualChange['op']): Changes['addVoter'] => async (peer, incarnation, options) => {
+  const add = (op: ManualChange['op']): Changes['addLearner'] => async (peer, incarnation, options) => {
     if (incarnation !== undefined) checkIncarnation(incarnation)
     await run([{ op, peer: idOf(peer, 'peer'), incarnation }], options)
   }
+  const promote: Changes['promote'] = async (peer, options) => {
+    await one('promote')(peer, options)
+    return { voter: true }
+  }
   return {
-    addVoter: add('add-voter'),
+    addVoter: async (peer, incarnation, options) => {
+      await add('add-voter')(peer, incarnation, options)
+      // Without an incarnation, the leader may have invited the node. It then responds as soon as the node is a learner.
+      return incarnation === undefined ? await requestVote({ promote }, peer, options) : { voter: true }
+    },
     addLearner: add('add-learner'),
-    promote: one('promote'),
+    promote,
     demote: one('demote'),
     removeServer: one('remove'),
     replace: async (old, successor, options) => {
       await run([{ op: 'demote', peer: idOf(old, 'old') }, { op: 'promote', peer: idOf(successor, 'successor') }], options)
     }
+  }
+}
+
+/**
+ * Asks for the vote of a node that has just been accepted as a member. That part has succeeded, so a failure is reported in the result. It
+ * rejects only if the caller aborts.
+ */
+export async function requestVote (
+  { promote }: Pick<Changes, 'promote'>, peer: PeerId | string, options: MemberChangeOptions | undefined
+): Promise<VoteResult> {
+  try {
+    return await promote(peer, { signal: options?.signal, force: options?.force })
+  } catch (error) {
+    options?.signal?.throwIfAborted()
+    if (!(error instanceof RaftMeshError)) throw error
+    return { voter: false, reason: error.message }
   }
 }
 

@@ -158,6 +158,7 @@ export class Nemesis {
       case 'remove': this.remove(node); break
       case 'removeUnheard': this.removeUnheard(); break
       case 'foreign': this.foreigner.speak(); break
+      case 'vote': this.vote(); break
       case 'transfer': this.transfer(); break
       case 'clockJump': node.wallOffset += random.int(-60_000, 60_000); break
       case 'snapshot':
@@ -280,6 +281,16 @@ export class Nemesis {
     }
     host.cluster.removeServer(node.peer, { force: this.random.chance(0.7) }).then(() => { end('ok') }, (error: Error) => { end(error.name) })
     if (this.random.chance(0.7)) this.world.scheduler.after(this.random.int(50, 1_000), () => { bringBack(node) })
+  }
+
+  /** Gives a learner a vote like an operator, whatever the number of voters is then. */
+  private vote (): void {
+    for (const host of this.leader()?.hosts.values() ?? []) {
+      const learners = host.leading ? host.cluster.members().filter(({ voter }) => !voter) : []
+      if (learners.length === 0) continue
+      const end = (outcome: string): void => { this.world.trace(`vote by hand: ${outcome}`) }
+      host.cluster.promote(this.random.pick(learners).peer).then(() => { end('ok') }, (error: Error) => { end(error.name) })
+    }
   }
 
   private transfer (): void {

@@ -61,7 +61,7 @@ export interface Plan {
 
 export const faultKinds = [
   'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove', 'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign',
-  'stoppedRow', 'runningRow', 'olderCopy', 'verify'
+  'stoppedRow', 'runningRow', 'olderCopy', 'verify', 'vote'
 ] as const
 export type FaultKind = typeof faultKinds[number]
 
@@ -120,6 +120,7 @@ export function drawPlan (random: Random): Plan {
       clockJump: every(0.2, 200, 800),
       snapshot: every(0.2, 200, 600),
       foreign: every(0.2, 50, 300),
+      vote: Infinity,
       ...NO_DAMAGE
     },
     programs: []
@@ -132,6 +133,12 @@ export function withDamage (plan: Plan, random: Random): Plan {
   if (plan.meetAfterMs !== undefined || !random.chance(0.3)) return plan
   const kind = random.pick(['stoppedRow', 'stoppedRow', 'runningRow', 'runningRow', 'olderCopy'] as const)
   return { ...plan, every: { ...plan.every, [kind]: random.int(50, 200), verify: random.chance(0.6) ? random.int(100, 600) : Infinity } }
+}
+
+/** Adds an operator who gives votes to learners, so that groups have even numbers of voters. It has its own random generator, too. */
+export function withVotes (plan: Plan, random: Random): Plan {
+  if (plan.nodes < 4 || plan.meetAfterMs !== undefined || !random.chance(0.6)) return plan
+  return { ...plan, every: { ...plan.every, vote: random.int(100, 400) } }
 }
 
 /** Draws the programs. They have their own random generator, so a new kind of program does not change the rest of a seed. */

@@ -2,7 +2,7 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms, withDamage } from './plan.js'
+import { drawPlan, drawPrograms, withDamage, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
 import { judge } from './verdict.js'
@@ -46,6 +46,7 @@ const BRING_BACK_MS = 500
 const CLOSE_MS = 30_000
 /** Makes the seed of the damage differ from those of the plan and the programs. */
 const DAMAGE_SEED = 0x5bd1e995
+const VOTES_SEED = 0x707e5
 /** More events than this at one moment are treated as an endless loop. */
 const MAX_AT_ONCE = 100_000
 
@@ -70,7 +71,8 @@ export class World {
 
   constructor (readonly seed: number, protected readonly options: RunOptions = {}) {
     this.random = new Random(seed)
-    this.plan = { ...withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), programs: drawPrograms(new Random(~seed)), ...options.plan }
+    const drawn = withVotes(withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), new Random(seed ^ VOTES_SEED))
+    this.plan = { ...drawn, programs: drawPrograms(new Random(~seed)), ...options.plan }
     this.tracing = options.trace !== undefined
     const { nodes, clients, network, drift, namespaces } = this.plan
     this.mesh = new Mesh(this.scheduler, this.random.fork(), network, () => this.nodes)

@@ -280,6 +280,36 @@ export const stories: readonly Story[] = [
     }
   },
   {
+    name: 'a fourth voter that an operator added outlasts outages, a lost disk and a restart of all',
+    setting: { nodes: 4, founded: [[0, 1, 2]] },
+    needs: ['replacement', 'checked changes'],
+    run: async people => {
+      const [a, , , fourth] = people.all
+      const allVote = async (): Promise<void> => {
+        await people.ready(...people.all)
+        await people.sleep(20_000)
+        await people.until('all four nodes vote', 0, () => people.all.every(node => people.isVoter(node)))
+      }
+      await people.start(people.all)
+      await people.ready(...people.all)
+      await people.inTime('the vote is given', 20_000, async () => { await people.handle(a).addVoter(fourth.peer) })
+      await allVote()
+      for (const down of [people.leader() ?? a, fourth]) {
+        await people.kill(down)
+        await people.sleep(30_000)
+        await people.start(down)
+        await allVote()
+      }
+      await people.kill(fourth)
+      await people.wipe(fourth)
+      await people.start(fourth)
+      await allVote()
+      for (const node of people.all) await people.kill(node)
+      await people.start(people.all)
+      await allVote()
+    }
+  },
+  {
     name: 'two groups that were founded apart meet, and both report the other one',
     setting: { nodes: 6, entries: machine => machine < 3 ? [0, 1, 2] : [3, 4, 5], founded: [[0, 1, 2], [3, 4, 5]] },
     needs: ['other groups reported'],

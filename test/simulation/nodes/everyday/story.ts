@@ -7,7 +7,7 @@ export type Feature =
   | 'founding by majority'
   /** A request waits while its group forms. */
   | 'writes wait for formation'
-  /** Failed voters are replaced after `replaceAfter`, and the number of voters stays odd. */
+  /** Failed voters are replaced after `replaceAfter`, and the number of voters stays odd unless an operator decides otherwise. */
   | 'replacement'
   /** Manual membership changes pass the same checks as automatic ones, and a removal by an operator is permanent. */
   | 'checked changes'
