@@ -110,7 +110,7 @@ declare module 'raftmesh' {
     }) => Promise<void>;
     joinVoter: (options?: AbortOptions & {
       incarnation?: string | undefined;
-    }) => Promise<void>;
+    }) => Promise<VoteResult>;
     exchangePeers: (options?: AbortOptions) => Promise<Array<{
       peer: PeerId;
       addresses: Multiaddr[];
@@ -153,7 +153,7 @@ declare module 'raftmesh' {
     state: () => ClusterState;
     waitForLeader: (options?: AbortOptions) => Promise<PeerId>;
     members: () => Member[];
-    joinVoter: (options?: AbortOptions) => Promise<void>;
+    joinVoter: (options?: AbortOptions) => Promise<VoteResult>;
     leave: (options?: LeaveOptions) => Promise<void>;
     ready: (options?: ReadyOptions) => Promise<void>;
     policy: () => GroupPolicy;
@@ -895,9 +895,9 @@ declare module 'raftmesh' {
   }
   export type MemberId = string;
   export interface MemberOperations {
-    addVoter: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<void>;
+    addVoter: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<VoteResult>;
     addLearner: (peer: PeerId | string, incarnation?: string, options?: MemberChangeOptions) => Promise<void>;
-    promote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
+    promote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<VoteResult>;
     demote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
     replace: (old: PeerId | string, successor: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
     removeServer: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<void>;
@@ -1474,6 +1474,10 @@ declare module 'raftmesh' {
   }
   export interface VerifyOptions extends AbortOptions {
     timeout?: Duration | undefined;
+  }
+  export interface VoteResult {
+    readonly voter: boolean;
+    readonly reason?: string | undefined;
   }
   export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
     readonly revision: number;

@@ -116,7 +116,7 @@ export const commands = {
       ...change
     }
   },
-  'member promote': { positionals: ['NS', 'PEER'], summary: 'give a learner a lasting vote, even if the number of voters is then even', options: change },
+  'member promote': { positionals: ['NS', 'PEER'], summary: 'give a learner a lasting vote, also a fourth one', options: change },
   'member demote': { positionals: ['NS', 'PEER'], summary: 'make a voter a learner until it is promoted', options: change },
   'member replace': { positionals: ['NS', 'OLD', 'NEW'], summary: 'give the vote of one member to another', options: change },
   'member remove': { positionals: ['NS', 'PEER'], summary: 'remove a member; it can only return after "member add"', options: change },

@@ -38,7 +38,7 @@ const NAMES = { 'add-voter': 'adding', 'add-learner': 'adding', promote: 'promot
  * once it has caught up. Resolves with the index of the resulting configuration. A node that had to be invited may still be a
  * learner then.
  *
- * @throws MembershipError with the reason, if the change would be unsafe or impossible, or was not possible within `timeoutMs`; NotLeaderError
+ * @throws MembershipError with the reason, if the change is unsafe or impossible, or was not made within `timeoutMs`; NotLeaderError
  */
 export async function changeByHand (
   ports: ManualChangePorts, wanted: readonly ManualChange[], options: ManualChangeOptions
