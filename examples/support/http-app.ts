@@ -1,6 +1,7 @@
 import { Hono } from 'hono'
 import { bearerAuth } from 'hono/bearer-auth'
 import { bodyLimit } from 'hono/body-limit'
+import { except } from 'hono/combine'
 import { csrf } from 'hono/csrf'
 import { HTTPException } from 'hono/http-exception'
 import { streamSSE } from 'hono/streaming'
@@ -29,8 +30,9 @@ export function createApp ({ token, describeError = error => ({ error }) }: AppO
   const app = new Hono()
   if (token !== undefined) app.use(bearerAuth({ token }))
   app.use(bodyLimit({ maxSize: MAX_BODY }))
-  // Browsers ask before they send other methods to another site, and get no permission.
-  app.post('*', csrf())
+  // Browsers ask before they send other methods to another site, and get no permission. They name the origin of every POST, so a request
+  // without one comes from a program such as curl, which labels its body as a form by default.
+  app.post('*', except(c => c.req.header('Origin') === undefined && c.req.header('Sec-Fetch-Site') === undefined, csrf()))
   app.onError((error, c) => {
     if (error instanceof HTTPException) return error.getResponse()
     const status = statusOf(error)
