@@ -8,10 +8,12 @@ import { NodeDirectory } from '../support/node-directory.js'
 import { readSettings } from '../support/settings.js'
 import { gameApi } from './api.js'
 
+const RAFT_PORT = 5_000
+
 const settings = readSettings({
   HTTP_ADDR: z.string().default('127.0.0.1:8080'),
-  RAFT_ADDR: z.string().default('0.0.0.0:5000'),
-  MASTER_URL: z.url().optional(),
+  RAFT_ADDR: z.string().default(`0.0.0.0:${RAFT_PORT}`),
+  MASTER_URL: z.url({ hostname: /./, error: 'must be the URL of a worker, such as tcp://10.0.0.1:5000' }).optional(),
   WORKER_ID: z.string().max(100).optional(),
   DATA_DIR: z.string().default('./data'),
   HEARTBEAT_INTERVAL: z.coerce.number().default(500),
@@ -21,7 +23,8 @@ const settings = readSettings({
   CLUSTER_KEY: z.string().min(32).optional()
 })
 
-const master = settings.MASTER_URL === undefined ? undefined : toMultiaddr(new URL(settings.MASTER_URL).host)
+const masterUrl = settings.MASTER_URL === undefined ? undefined : new URL(settings.MASTER_URL)
+const master = masterUrl === undefined ? undefined : toMultiaddr(`${masterUrl.hostname}:${masterUrl.port || RAFT_PORT}`)
 await using node = await createNode({
   dataDir: settings.DATA_DIR,
   listen: [toMultiaddr(settings.RAFT_ADDR)],
