@@ -93,25 +93,25 @@ declare module 'raftmesh' {
   export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable {
     readonly namespace: string;
     readonly clusterId: string | undefined;
-    apply: (command: Uint8Array, options?: AbortOptions) => Promise<{
+    apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{
       index: number;
       result: Uint8Array;
     }>;
     session: (options?: SessionOptions) => Promise<Session>;
-    barrier: (options?: AbortOptions) => Promise<number>;
-    members: (options?: AbortOptions) => Promise<RemoteMembers>;
+    barrier: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<number>;
+    members: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<RemoteMembers>;
     stats: (options?: AbortOptions & {
       member?: PeerId | string | undefined;
     }) => Promise<ClusterStats>;
-    policy: (options?: AbortOptions) => Promise<GroupPolicy>;
+    policy: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<GroupPolicy>;
     leave: (member: PeerId | string, options?: LeaveOptions) => Promise<void>;
     ready: (options?: ReadyOptions & {
       member?: PeerId | string | undefined;
     }) => Promise<void>;
-    joinVoter: (options?: AbortOptions & {
+    joinVoter: (options?: Pick<ReadOptions, 'signal' | 'peer'> & {
       incarnation?: string | undefined;
     }) => Promise<VoteResult>;
-    exchangePeers: (options?: AbortOptions) => Promise<Array<{
+    exchangePeers: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<Array<{
       peer: PeerId;
       addresses: Multiaddr[];
     }>>;
@@ -589,6 +589,7 @@ declare module 'raftmesh' {
     removeAfter?: Duration | undefined;
     leaseReads?: boolean | undefined;
     repair?: boolean | undefined;
+    advertise?: boolean | undefined;
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
     admission?: 'open' | 'key' | 'allow-list' | AdmissionFunction | undefined;
     encryptAtRest?: boolean | undefined;
@@ -1173,6 +1174,8 @@ declare module 'raftmesh' {
   export interface ReadOptions extends AbortOptions {
     consistency?: Consistency | undefined;
     maxAge?: Duration | undefined;
+    barrier?: boolean | Duration | undefined;
+    peer?: PeerId | Multiaddr | string | undefined;
   }
   export interface ReadResult {
     readonly row: Row | undefined;
@@ -1499,6 +1502,7 @@ declare module 'raftmesh' {
   }
   export interface WriteOptions extends AbortOptions {
     forward?: boolean | undefined;
+    peer?: PeerId | Multiaddr | string | undefined;
   }
   export interface Written {
     readonly revision: number;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { BusyError, NotLeaderError, ProtocolVersionError, TooLargeError, UnavailableError } from '../src/errors.js'
 import { decodeCommandFrame, encodeCommandHello } from '../src/wire/command/commands.js'
 import { FramedStream } from '../src/wire/stream/framed-stream.js'
-import { COMMAND_PROTOCOL, CommandConnections, CommandFrame, CommandServer, Consistency, RequestLostError, namespaceProtocol } from '../src/wire/index.js'
+import { AdvertisedNamespaces, COMMAND_PROTOCOL, CommandConnections, CommandFrame, CommandServer, Consistency, RequestLostError, namespaceProtocol } from '../src/wire/index.js'
 import type { WireNode } from './wire-nodes.js'
 import type { CommandConnection, CommandHandler, CommandOptions, CommandServerOptions, Request, RequestBody, RequestContext, Response } from '../src/wire/index.js'
 import type { Stream } from '@libp2p/interface'
@@ -316,11 +316,12 @@ describe('command service', () => {
   })
 
   it('registers protocols for a limited number of namespaces, and reuses the place of a removed one', async () => {
-    const s = await serve(async request => ({ got: { found: true, value: bytes(request.namespace) } }), { advertise: 2 })
-    for (const n of ['/raft/a', '/raft/b', '/raft/c']) await s.addNamespace(n)
+    const s = await serve(async request => ({ got: { found: true, value: bytes(request.namespace) } }))
+    const advertised = new AdvertisedNamespaces(2, [s])
+    for (const n of ['/raft/a', '/raft/b', '/raft/c']) await advertised.add(n)
     const protocols = (): string[] => server.libp2p.getProtocols().filter(p => p.startsWith(COMMAND_PROTOCOL))
     expect(protocols()).toEqual([COMMAND_PROTOCOL, '/raft/v1/raft/a', '/raft/v1/raft/b'])
-    await s.removeNamespace('/raft/a')
+    await advertised.remove('/raft/a')
     expect(protocols()).toEqual([COMMAND_PROTOCOL, '/raft/v1/raft/b', '/raft/v1/raft/c'])
 
     // On the protocol of a namespace, requests can omit the namespace, and may not name another one.

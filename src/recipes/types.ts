@@ -4,6 +4,8 @@ import type { JsonKeyValue, StandardSchema } from './json-types.js'
 import type { Recipes } from './recipes.js'
 import type { AbortOptions } from '../async/signals.js'
 import type { Duration } from '../values.js'
+import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** A key: bytes, or a string for its UTF-8 bytes. Keys that begin with a zero byte are reserved: the recipes keep their state there. */
 export type Key = string | Uint8Array
@@ -33,12 +35,24 @@ export type Changes<T> = { [K in keyof T]?: T[K] | undefined }
 export interface WriteOptions extends AbortOptions {
   /** On a follower: `true` (default) forwards the write to the leader, `false` throws NotLeaderError, which names the leader. */
   forward?: boolean | undefined
+  /** The member that a client sends the write to, and that forwards it to the leader: see {@link ReadOptions.peer}. */
+  peer?: PeerId | Multiaddr | string | undefined
 }
 
 export interface ReadOptions extends AbortOptions {
   consistency?: Consistency | undefined
   /** Maximum age in ms for `bounded` reads. Default 1,000. */
   maxAge?: Duration | undefined
+  /**
+   * `true`: the member first applies everything that was committed before the call, so the read is `linearizable` whatever `consistency`
+   * says. A duration does the same, and is the timeout of the read. `false` or 0 (default): `consistency` decides.
+   */
+  barrier?: boolean | Duration | undefined
+  /**
+   * The member that a client asks, as a peer id or as an address that ends in `/p2p/<peer id>`. No other member is tried. Members, and
+   * the writes of recipes, refuse this option. Default: the client chooses, usually the leader.
+   */
+  peer?: PeerId | Multiaddr | string | undefined
 }
 
 /**

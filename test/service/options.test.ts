@@ -60,6 +60,7 @@ describe('resolveJoinOptions', () => {
       removeMs: 86_400_000,
       leaseReads: false,
       repair: true,
+      advertise: true,
       admission: 'open', encryptAtRest: false
     })
   })

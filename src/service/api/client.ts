@@ -5,7 +5,7 @@ import type { ClusterStats } from './stats.js'
 import type { KeyRing, KeyRingInit, Secret } from '../../keys/index.js'
 import type { VerifyOperations } from './verification.js'
 import type { Recipes } from '../../recipes/recipes.js'
-import type { KeyValue, Session, SessionOptions } from '../../recipes/types.js'
+import type { KeyValue, ReadOptions, Session, SessionOptions } from '../../recipes/types.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -55,17 +55,17 @@ export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOpera
    */
   readonly clusterId: string | undefined
   /** Sends a command to the group's own state machine: see `Cluster.apply`. */
-  apply: (command: Uint8Array, options?: AbortOptions) => Promise<{ index: number, result: Uint8Array }>
+  apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{ index: number, result: Uint8Array }>
   /** Opens a session, whose writes are done exactly once: see `Cluster.session`. */
   session: (options?: SessionOptions) => Promise<Session>
   /** Resolves with a log index that includes everything that was committed before the call. Later `stale` reads include it, too. */
-  barrier: (options?: AbortOptions) => Promise<number>
+  barrier: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<number>
   /** Asks a member for the list of members. */
-  members: (options?: AbortOptions) => Promise<RemoteMembers>
+  members: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<RemoteMembers>
   /** Asks a member how it sees the group. The result is about that member. Default: any member. */
   stats: (options?: AbortOptions & { member?: PeerId | string | undefined }) => Promise<ClusterStats>
   /** Asks a member who may join, read and write. */
-  policy: (options?: AbortOptions) => Promise<GroupPolicy>
+  policy: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<GroupPolicy>
   /** Makes a member leave the group: see `Cluster.leave`. The client must know the member's address, and have the role `admin`. */
   leave: (member: PeerId | string, options?: LeaveOptions) => Promise<void>
   /** Waits until a member is ready: see `Cluster.ready`. Default: any member. */
@@ -74,9 +74,9 @@ export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOpera
    * Asks the group to make the node that this client runs on a voter, even if an operator removed it. The node must also have joined the
    * namespace, or it cannot take part. The result says whether it got its vote: see `Cluster.joinVoter`.
    */
-  joinVoter: (options?: AbortOptions & { incarnation?: string | undefined }) => Promise<VoteResult>
+  joinVoter: (options?: Pick<ReadOptions, 'signal' | 'peer'> & { incarnation?: string | undefined }) => Promise<VoteResult>
   /** Asks a member which peers serve the namespace, and for their addresses. The addresses are signed by each peer itself. */
-  exchangePeers: (options?: AbortOptions) => Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>>
+  exchangePeers: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>>
   /** Returns the peers that serve the namespace, as far as this client knows. */
   peers: () => PeerId[]
   /** Closes the client. Its watches end, and its leases and sessions are no longer renewed. */

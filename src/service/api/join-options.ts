@@ -141,6 +141,11 @@ export interface JoinOptions extends AbortOptions {
    */
   repair?: boolean | undefined
   /**
+   * Whether the namespace may get protocol names of its own, within the node's limit `advertise`. Every peer that connects can then see
+   * that this node hosts it. Default: true without an `encryptionKey`, false with one.
+   */
+  advertise?: boolean | undefined
+  /**
    * Secret of at least 32 bytes that all members and clients of the namespace share. It encrypts everything that this node sends for the
    * namespace (AES-256-GCM), and messages without it are refused. Pass a `KeyRing` to change the key while the group runs. Default: none.
    */

@@ -82,8 +82,8 @@ export interface RaftInit {
    */
   store?: NodeStore | undefined
   /**
-   * Maximum number of namespaces that get a protocol name of their own, by which other peers see that this node serves them. Namespaces
-   * with an `encryptionKey` never get one. Default 8.
+   * Maximum number of namespaces that get protocol names of their own, by which other peers see that this node serves them. Namespaces
+   * with an `encryptionKey` get them only if `join` has `advertise: true`. Default 8.
    */
   advertise?: number | undefined
   /**
@@ -132,7 +132,7 @@ export interface CreateNodeOptions extends AbortOptions {
   privateKey?: PrivateKey | undefined
   /** Also finds nodes on the local network. Default false. */
   mdns?: boolean | undefined
-  /** Maximum number of namespaces with a protocol name of their own: see {@link RaftInit.advertise}. Default 8. */
+  /** Maximum number of namespaces with protocol names of their own: see {@link RaftInit.advertise}. Default 8. */
   advertise?: number | undefined
   /** Spread the leaders of all groups evenly over the nodes: see {@link RaftInit.balanceLeaders}. Default true. */
   balanceLeaders?: boolean | undefined

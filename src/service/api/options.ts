@@ -48,6 +48,7 @@ export interface ResolvedJoinOptions {
   readonly removeMs: number
   readonly leaseReads: boolean
   readonly repair: boolean
+  readonly advertise: boolean
   readonly keepsFailed?: boolean
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
@@ -80,7 +81,7 @@ export const KEEP_FAILED = Symbol('keep failed')
 
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'replaceAfter',
-  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair'
+  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise'
 ]
 
 /**
@@ -118,6 +119,8 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
       : checkDuration(options.removeAfter, DAY, 'removeAfter', { min: 1_000, max: 365 * DAY }),
     leaseReads,
     repair: checkBoolean(options.repair, true, 'repair'),
+    // identify shows the protocols to everybody, but a key is meant to hide who the members are.
+    advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     keys,
@@ -189,13 +192,24 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
 
 function checkClientPeers (peers: unknown): Array<PeerId | Multiaddr> {
   if (!Array.isArray(peers)) throw new InvalidArgumentError(`peers must be an array of peer ids and multiaddrs, got ${describe(peers)}`)
-  return peers.map((peer: unknown) => {
-    if (!isMultiaddr(peer) && !(typeof peer === 'string' && /[/:]/.test(peer))) return checkPeer(peer, 'An entry of peers')
-    const address = checkAddress(peer, 'peers')
-    if (address.getComponents().some(part => part.name === 'p2p')) return address
-    throw new InvalidArgumentError(`The address ${peer.toString()} in peers names no peer id: add /p2p/<peer id>, ` +
+  return peers.map((peer: unknown) => checkPeerOrAddress(peer, 'peers', 'An entry of peers'))
+}
+
+/**
+ * Returns a peer id, or an address that ends in one. Both may be given as strings. `option` and `what` name it in error messages.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkPeerOrAddress (peer: unknown, option: string, what = option): PeerId | Multiaddr {
+  if (!isMultiaddr(peer) && !(typeof peer === 'string' && /[/:]/.test(peer))) return checkPeer(peer, what)
+  const address = checkAddress(peer, option)
+  const id = address.getComponents().findLast(part => part.name === 'p2p')
+  if (id === undefined) {
+    throw new InvalidArgumentError(`The address ${peer.toString()} in ${option} names no peer id: add /p2p/<peer id>, ` +
       'or pass the address as bootstrap to createNode')
-  })
+  }
+  checkPeer(id.value, what)
+  return address
 }
 
 /** @throws EncryptionKeyError for a key that is too short or not base64 */

@@ -2,7 +2,7 @@ import { isMultiaddr } from '@multiformats/multiaddr'
 import { BusyError, EncryptionKeyError, ForeignClusterError, NotAuthorizedError, UnknownNamespaceError } from '../../errors.js'
 import { hex } from '../../bytes.js'
 import { rendezvousCids } from '../../formation/index.js'
-import { COMMAND_PROTOCOL, namespaceProtocol } from '../../wire/index.js'
+import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../../wire/index.js'
 import { peerIdOrNone } from '../peers/addresses.js'
 import { MAX_PEERS_EXCHANGED } from '../peers/peer-exchange.js'
 import { SearchSteps } from './search-steps.js'
@@ -60,15 +60,17 @@ export class ClientFinder implements PeerFinder {
     events.addEventListener('peer:connect', this.#onConnect)
     this.#topologies = Promise.all([
       registrar.register(COMMAND_PROTOCOL, { onConnect: peer => { this.#met(peer) } }),
-      registrar.register(namespaceProtocol(namespace), { onConnect: peer => { if (!peer.equals(node.self)) routing.hosts(peer) } })
+      ...canAdvertise(namespace)
+        ? [registrar.register(namespaceProtocol(namespace), { onConnect: peer => { if (!peer.equals(node.self)) routing.hosts(peer) } })]
+        : []
     ])
     this.#topologies.catch((error: Error) => { this.#log.error('cannot watch for peers: %s', error.message) })
   }
 
-  search (): void {
+  search (wanted?: PeerId | Multiaddr): void {
     this.#addSelf()
     for (const { remotePeer } of this.node.components.connectionManager.getConnections()) this.#tryPeer(remotePeer)
-    for (const target of this.named) {
+    for (const target of wanted === undefined ? this.named : [wanted, ...this.named]) {
       if (isMultiaddr(target)) this.#dial(target)
       else this.#tryPeer(target)
     }

@@ -3,7 +3,7 @@ import {
   asError, BusyError, EncryptionKeyError, ForeignClusterError, NoLeaderError, NotLeaderError, RaftMeshError, UnavailableError,
   UnknownNamespaceError
 } from '../../errors.js'
-import { peerIdOrNone } from '../peers/addresses.js'
+import { peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
 import { pause } from '../../async/signals.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
@@ -19,6 +19,7 @@ import type { Clock } from '../../async/clock.js'
 import type { Join, RequestBody, Response } from '../../wire/index.js'
 import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Finds peers that may serve a client's namespace, and adds them to the client's routing. */
 export interface PeerFinder {
@@ -26,8 +27,8 @@ export interface PeerFinder {
   reach: (peer: PeerId, via: PeerId) => Promise<boolean>
   /** Asks a peer for the present members, unless that was done a moment ago. */
   refresh: (via: PeerId) => void
-  /** Starts every step of the search that is not running. Called repeatedly while the client has no peer to use. */
-  search: () => void
+  /** Starts every step of the search that is not running, and tries `wanted`. Called repeatedly while the client has no peer to use. */
+  search: (wanted?: PeerId | Multiaddr) => void
   /** Describes how the steps ended, for the error of a search that found no peer. */
   report: () => string
   close: () => void
@@ -39,6 +40,8 @@ export interface ClientInit {
   readonly port: CommandPort
   /** Peer id of this node. */
   readonly self?: string
+  /** True: `port` reaches only this node, whichever peer a request is for. */
+  readonly isLocal?: boolean
   readonly clock: Clock
   readonly random: () => number
   /** Returns 16 random hex digits, which nobody can guess. */
@@ -75,7 +78,7 @@ export interface ClientRequestOptions extends AbortOptions {
   /** Default: the timeout of the client's options. */
   readonly timeoutMs?: number
   /** Sends the request only to this peer. */
-  readonly at?: PeerId
+  readonly at?: PeerId | Multiaddr
   /** Called with the error of each attempt that fails. */
   readonly onFailedAttempt?: (error: Error) => void
 }
@@ -134,16 +137,18 @@ export class ClientRequests {
     try {
       return await attempt(timeoutMs)
     } catch (err) {
-      return await this.#retry(what, err, attempt, startedAt, { signal, write, timeoutMs })
+      return await this.#retry(what, err, attempt, startedAt, { signal, write, timeoutMs, at })
     }
   }
 
   async #retry<T> (
-    what: string, failed: unknown, attempt: Attempt<T>, startedAt: number, limits: AbortOptions & { write: boolean, timeoutMs: number }
+    what: string, failed: unknown, attempt: Attempt<T>, startedAt: number,
+    { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
   ): Promise<T> {
     const { clock, random, namespace } = this.init
     const report = (): string => this.routing.report()
-    return await retry(failed, attempt, startedAt, { ...limits, clock, random, report, what: `${what} in ${namespace}` })
+    const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
+    return await retry(failed, attempt, startedAt, { ...limits, clock, random, report, what: `${what} in ${where}` })
   }
 
   /**
@@ -168,7 +173,7 @@ export class ClientRequests {
       while (this.#group.id === undefined) {
         const startedAt = clock.now()
         await meet(requestMs).catch(async (error: unknown) => {
-          await this.#retry(what, error, meet, startedAt, { signal, write, timeoutMs: requestMs })
+          await this.#retry(what, error, meet, startedAt, { signal, write, timeoutMs: requestMs, at })
         })
       }
     } finally {
@@ -209,6 +214,8 @@ export class ClientRequests {
         throw new NoLeaderError(`Another group has just taken over ${this.init.namespace}, and this client has followed it: try again`)
       }
       this.#learn(peer, error, signal)
+      // The address that the caller gave may be newer than those that this node knows.
+      if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)
       if (error instanceof BusyError && waitMs > 0) this.routing.busy(peer)
       this.#checkOpen()
       throw error
@@ -237,8 +244,11 @@ export class ClientRequests {
     }
   }
 
-  #pick (waits: boolean, anyone: boolean, at?: PeerId): PeerId | undefined {
-    if (at !== undefined) return this.routing.knows(at) ? at : undefined
+  #pick (waits: boolean, anyone: boolean, at?: PeerId | Multiaddr): PeerId | undefined {
+    if (at !== undefined) {
+      const peer = peerOfAddress(at)
+      return this.routing.knows(peer) ? peer : undefined
+    }
     if (anyone) return this.routing.pickAny()
     return waits ? this.routing.pickToWait() : this.routing.pick()
   }
@@ -268,7 +278,7 @@ export class ClientRequests {
       () => { /* the member goes on forwarding */ })
   }
 
-  async #find (ms: number, signal: AbortSignal | undefined, at?: PeerId): Promise<PeerId> {
+  async #find (ms: number, signal: AbortSignal | undefined, at?: PeerId | Multiaddr): Promise<PeerId> {
     const { clock } = this.init
     const until = clock.now() + ms
     for (;;) {
@@ -277,9 +287,9 @@ export class ClientRequests {
       if (peer !== undefined) return peer
       const left = until - clock.now()
       if (left <= 0) {
-        throw this.#nobodyFound(at)
+        throw this.#nobodyFound(at === undefined ? undefined : peerOfAddress(at))
       }
-      this.#finder.search()
+      this.#finder.search(at)
       // The wait ends as soon as the search finds a peer. Failed steps of the search are repeated after it.
       await this.routing.change(Math.min(left, 500), signal)
     }
@@ -289,7 +299,10 @@ export class ClientRequests {
     const report = this.#finder.report()
     const details = report === '' ? '' : ` (${report})`
     if (at !== undefined) {
-      return new NoPeerError(`Peer ${at.toString()} cannot be reached${details}: check that it runs, and give the client its address`)
+      const advice = this.#group.trusts(at)
+        ? 'check that it runs, and give the client its address'
+        : "it is neither in the client's option peers nor a member that those have named"
+      return new NoPeerError(`Peer ${at.toString()} cannot be reached, or is no member of ${this.init.namespace}${details}: ${advice}`)
     }
     if (this.init.options.trust === 'named') {
       return new NoPeerError(`No peer that this client trusts can be reached and serves ${this.init.namespace}${details}: ` +

@@ -10,7 +10,7 @@ import { KvHandle } from '../kv/handle.js'
 import { checkLeave, checkReady, encodeChanges, memberChanges, requestVote } from '../member/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/when-ready.js'
-import { checkPeer } from '../api/options.js'
+import { checkPeer, checkPeerOrAddress } from '../api/options.js'
 import { printableName } from '../api/node-name.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
@@ -23,7 +23,7 @@ import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js
 import { warnOfIgnored } from '../../arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
-  SessionOptions, Verification, VerifyOptions, VoteResult
+  ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../api/api.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../kv/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -38,6 +38,9 @@ import type { AbortOptions } from '../../async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
+type CallOptions = Pick<ReadOptions, 'signal' | 'peer'>
+
+const CALL_OPTIONS = ['signal', 'peer']
 const JOIN_TRIES = 5
 /** Longest single request whether a member is ready, in ms. */
 const READY_MS = 10_000
@@ -63,7 +66,7 @@ export class Client extends KvHandle implements ClientApi {
     const { clock, random, log, self } = init
     this.namespace = init.namespace
     this.#requests = new ClientRequests(init)
-    this.context = { self, clock, random, log, signal: this.#requests.signal }
+    this.context = { self, clock, random, log, signal: this.#requests.signal, checkPeer: peer => { this.#chosen(peer) } }
     const { namespace } = this
     this.#writes = new GatheredWrites({
       namespace, clock, send: async (what, command, options) => await this.send(what, command, true, options)
@@ -81,8 +84,8 @@ export class Client extends KvHandle implements ClientApi {
   /** Not longer than the client waits for a member that does not respond at all. */
   protected get pollMs (): number { return Math.min(MAX_POLL_MS, this.init.options.attemptMs) }
 
-  async apply (command: Uint8Array, options?: AbortOptions): Promise<Proposed> {
-    warnOfIgnored(options, 'apply', ['signal', 'timeoutMs'])
+  async apply (command: Uint8Array, options?: CallOptions): Promise<Proposed> {
+    warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])
     if (!(command instanceof Uint8Array)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
     return await this.send('apply', new Uint8Array(command), false, options)
@@ -97,7 +100,7 @@ export class Client extends KvHandle implements ClientApi {
   async send (what: string, command: Uint8Array, kv: boolean, options?: ProposeOptions): Promise<Proposed> {
     const read: Read<Proposed> = (response, peer) => part(response.proposed, 'the result of a proposal', peer, true)
     return await this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
-      signal: options?.signal, write: true, timeoutMs: options?.timeoutMs
+      signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, at: this.#chosen(options?.peer)
     })
   }
 
@@ -127,6 +130,7 @@ export class Client extends KvHandle implements ClientApi {
       (response, peer) => decodeResponse(response, peer, brief), {
         signal: options?.signal,
         timeoutMs: options?.timeoutMs,
+        at: this.#chosen(options?.peer),
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',
         waitMs: 'waitMs' in brief ? brief.waitMs : 0,
@@ -141,10 +145,10 @@ export class Client extends KvHandle implements ClientApi {
     return await openSession({ handle: this, context, newId, pollMs, requestMs, attemptMs, send }, options)
   }
 
-  async barrier (options?: AbortOptions): Promise<number> {
-    warnOfIgnored(options, 'barrier')
+  async barrier (options?: CallOptions): Promise<number> {
+    warnOfIgnored(options, 'barrier', CALL_OPTIONS)
     const { index, revision = 0 } = await this.#requests.request('barrier', { barrier: {} },
-      (response, peer) => part(response.index, 'an index', peer), { signal: options?.signal })
+      (response, peer) => part(response.index, 'an index', peer), this.#route(options))
     this.#barrierRevision = Math.max(this.#barrierRevision, revision)
     return index
   }
@@ -154,10 +158,10 @@ export class Client extends KvHandle implements ClientApi {
     return await this.#requests.request('watch', { barrier: {} }, read, { signal: options?.signal })
   }
 
-  async members (options?: AbortOptions): Promise<RemoteMembers> {
-    warnOfIgnored(options, 'members')
+  async members (options?: CallOptions): Promise<RemoteMembers> {
+    warnOfIgnored(options, 'members', CALL_OPTIONS)
     const { members, clusterId, configurationIndex, leader, term, provisional } = await this.#requests.request('members', { members: {} },
-      (response, peer) => part(response.memberList, 'a list of members', peer), options)
+      (response, peer) => part(response.memberList, 'a list of members', peer), this.#route(options))
     return readable('a list of members', () => ({
       clusterId: hex(clusterId),
       ...(leader === undefined ? {} : { leader: peerIdFromString(leader) }),
@@ -197,10 +201,10 @@ export class Client extends KvHandle implements ClientApi {
     await this.#changePolicy('cancelMerge', cancelMergeEdit(clusterId), options)
   }
 
-  async policy (options?: AbortOptions): Promise<GroupPolicy> {
-    warnOfIgnored(options, 'policy')
+  async policy (options?: CallOptions): Promise<GroupPolicy> {
+    warnOfIgnored(options, 'policy', CALL_OPTIONS)
     const { text } = await this.#requests.request('policy', { readPolicy: {} },
-      (response, peer) => part(response.policy, 'a policy', peer), options)
+      (response, peer) => part(response.policy, 'a policy', peer), this.#route(options))
     return readable('a policy', () => viewPolicy(decodePolicy(text)))
   }
 
@@ -222,9 +226,15 @@ export class Client extends KvHandle implements ClientApi {
     return { clusterId, manifest, chunk: async position => (await read(position, manifest.id, peer)).part.data }
   }
 
-  readonly #changes = memberChanges(async (changes, { signal, ...options }) => {
-    await this.#administer('a membership change', { changeMembers: encodeChanges(changes, options) }, readIndex, { signal, write: true })
-  })
+  /** Returns the changes of members. `at`: the only member that is asked. */
+  #changesAt (at?: PeerId): ReturnType<typeof memberChanges> {
+    return memberChanges(async (changes, { signal, ...options }) => {
+      const changeMembers = encodeChanges(changes, options)
+      await this.#administer('a membership change', { changeMembers }, readIndex, { signal, write: true, at })
+    })
+  }
+
+  readonly #changes = this.#changesAt()
 
   readonly addVoter = this.#changes.addVoter
   readonly addLearner = this.#changes.addLearner
@@ -273,17 +283,19 @@ export class Client extends KvHandle implements ClientApi {
     }
   }
 
-  async joinVoter (options?: AbortOptions & { incarnation?: string }): Promise<VoteResult> {
-    warnOfIgnored(options, 'joinVoter', ['signal', 'incarnation'])
+  async joinVoter (options?: CallOptions & { incarnation?: string }): Promise<VoteResult> {
+    warnOfIgnored(options, 'joinVoter', [...CALL_OPTIONS, 'incarnation'])
+    const route = this.#route(options)
     for (let tries = 1; ; tries++) {
-      const { clusterId, configurationIndex } = await this.members({ signal: options?.signal })
+      const { clusterId, configurationIndex } = await this.members({ signal: options?.signal, peer: options?.peer })
       const group = { clusterId: Uint8Array.from(Buffer.from(clusterId, 'hex')), configurationIndex }
       const join = await this.init.signJoin(group, options?.incarnation)
       try {
         // Not a write, so it may be sent again. The group adds each incarnation only once.
         await this.#requests.request('joinVoter', { join },
-          (response, peer) => part(response.joined, 'the outcome of joining', peer), options)
-        return await requestVote(this.#changes, checkPeer(this.init.self, 'this node'), { signal: options?.signal })
+          (response, peer) => part(response.joined, 'the outcome of joining', peer), route)
+        const changes = this.#changesAt(route.at === undefined ? undefined : peerOfAddress(route.at))
+        return await requestVote(changes, checkPeer(this.init.self, 'this node'), { signal: options?.signal })
       } catch (error) {
         // The request names the configuration that it was signed for. If another node has joined meanwhile, it must be signed again.
         if (!(error instanceof MembershipError) || tries === JOIN_TRIES) throw error
@@ -291,10 +303,10 @@ export class Client extends KvHandle implements ClientApi {
     }
   }
 
-  async exchangePeers (options?: AbortOptions): Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>> {
-    warnOfIgnored(options, 'exchangePeers')
+  async exchangePeers (options?: CallOptions): Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>> {
+    warnOfIgnored(options, 'exchangePeers', CALL_OPTIONS)
     const { peers } = await this.#requests.request('exchangePeers', { exchangePeers: { peers: [], serving: false } },
-      (response, peer) => part(response.peerList, 'a list of peers', peer), options)
+      (response, peer) => part(response.peerList, 'a list of peers', peer), this.#route(options))
     const found = await Promise.all(peers.map(async (info: PeerInfo) => {
       const peer = peerIdOrNone(info.peer)
       if (peer === undefined) return []
@@ -311,6 +323,16 @@ export class Client extends KvHandle implements ClientApi {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
+  #route (options: CallOptions | undefined): ClientRequestOptions { return { ...options, at: this.#chosen(options?.peer) } }
+
+  /** Checks the option `peer` of a call. */
+  #chosen (peer: unknown): PeerId | Multiaddr | undefined {
+    if (peer === undefined) return undefined
+    const chosen = checkPeerOrAddress(peer, 'peer')
+    if (this.init.isLocal !== true || peerOfAddress(chosen).toString() === this.init.self) return chosen
+    throw new InvalidArgumentError(`A client from clientFor() asks only its own node, not ${chosen.toString()}: leave out the option peer`)
+  }
+
   async #changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
     const expectedIndex = checkExpectedIndex(options)
     const action = { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } }
@@ -321,7 +343,7 @@ export class Client extends KvHandle implements ClientApi {
    * Sends a request with the rights of the node whose operator token this client has, if any. Only that node accepts the token, and
    * forwards the request.
    */
-  async #administer<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions): Promise<T> {
+  async #administer<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions & { at?: PeerId }): Promise<T> {
     const { operatorToken, peers: [home] } = this.init.options
     if (operatorToken === undefined || home === undefined) return await this.#requests.request(what, action, read, options)
     const at = peerOfAddress(home)

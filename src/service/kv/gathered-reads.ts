@@ -5,7 +5,7 @@ import type { AskOptions } from './handle.js'
 import type { Clock } from '../../async/clock.js'
 import type { Answer, Query, RequiredFreshness } from '../protocol/queries.js'
 
-type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs'>
+type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs' | 'peer'>
 
 /** Sends a query of one key, or of many. */
 export interface SendRead {
@@ -21,7 +21,7 @@ const MAX_KEYS = 64
 /** Maximum bytes of the keys in one request. */
 const MAX_KEY_BYTES = 1 << 20
 
-/** Sends the reads of single keys of a turn together, which needs one read index. */
+/** Sends the reads of single keys of a turn together, which needs one read index. Reads with different options do not share a request. */
 export class GatheredReads {
   readonly #gatherer: Gatherer<Uint8Array, Shared, Answer<'row'>>
 
@@ -35,16 +35,16 @@ export class GatheredReads {
     })
   }
 
-  ask ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs }: AskOptions = {}): Promise<Answer<'row'>> {
-    const isPlain = timeoutMs === undefined && consistency !== 'bounded'
-    const kind = isPlain ? consistency : `${consistency} ${maxAge} ${timeoutMs}`
-    return this.#gatherer.call(key, { kind, options: { consistency, maxAge, timeoutMs }, size: key.byteLength, signal })
+  ask ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions = {}): Promise<Answer<'row'>> {
+    const isPlain = timeoutMs === undefined && peer === undefined && consistency !== 'bounded'
+    const kind = isPlain ? consistency : `${consistency} ${maxAge} ${timeoutMs} ${String(peer)}`
+    return this.#gatherer.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
   }
 
   async #send (
-    keys: readonly Uint8Array[], { timeoutMs, ...wanted }: Shared, signal: AbortSignal | undefined
+    keys: readonly Uint8Array[], { timeoutMs, peer, ...wanted }: Shared, signal: AbortSignal | undefined
   ): Promise<ReadonlyArray<Answer<'row'> | Error>> {
-    const options = { signal, timeoutMs }
+    const options = { signal, timeoutMs, peer }
     if (keys.length === 1) return [await this.send({ type: 'row', key: keys[0], ...wanted }, options)]
     const found: Array<Answer<'row'> | Error> = []
     // Large values take several responses.

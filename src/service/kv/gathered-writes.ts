@@ -47,11 +47,11 @@ export class GatheredWrites {
     })
   }
 
-  propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, alone }: ProposeOptions = {}): Promise<Proposed> {
-    const isPlain = timeoutMs === undefined && forward === undefined
+  propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, peer, alone }: ProposeOptions = {}): Promise<Proposed> {
+    const isPlain = timeoutMs === undefined && forward === undefined && peer === undefined
     return this.#gatherer.call(new Write(what, command), {
-      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? '' : `${timeoutMs} ${forward}`,
-      options: isPlain ? PLAIN : { timeoutMs, forward },
+      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? '' : `${timeoutMs} ${forward} ${String(peer)}`,
+      options: isPlain ? PLAIN : { timeoutMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,
       signal
     })

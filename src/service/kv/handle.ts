@@ -1,10 +1,10 @@
-import { UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../bytes.js'
 import { handOver } from '../../free.js'
 import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../arguments.js'
 import {
-  spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact,
-  toDelete, toDeleteRange, toKey, toSet, toText, toTxn
+  spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan, toBatch,
+  toCompact, toDelete, toDeleteRange, toKey, toSet, toText, toTxn
 } from './kv-operations.js'
 import { formatJson, parseJson } from '../api/json.js'
 import { readResult, readResultOf } from '../protocol/kv-results.js'
@@ -57,6 +57,8 @@ export interface HandleContext {
   readonly log: (format: string, ...args: unknown[]) => void
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
+  /** Checks the option `peer` of a call. Only clients have it. */
+  readonly checkPeer?: (peer: unknown) => void
 }
 
 export interface ProposeOptions extends WriteOptions {
@@ -65,7 +67,7 @@ export interface ProposeOptions extends WriteOptions {
   /** The result may be large, so the command must not share a response with others. */
   readonly alone?: boolean
 }
-export interface AskOptions extends AbortOptions {
+export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
 }
@@ -160,7 +162,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
-    return (await this.ask(new RowQuery(toKey(key), resolveRead(options)), options)).row?.value
+    return (await this.ask(new RowQuery(toKey(key), resolveRead(options)), this.#askOptions(options))).row?.value
   }
 
   async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
@@ -175,17 +177,18 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
-    return await this.ask(new RowQuery(toKey(key), resolveRead(options)), options)
+    return await this.ask(new RowQuery(toKey(key), resolveRead(options)), this.#askOptions(options))
   }
 
   async keys (options?: KeysOptions): Promise<string[]> {
     const { limit, ...query } = resolveKeys(options)
+    const asking = this.#askOptions(options)
     const found: string[] = []
     let { span } = query
     while (found.length < limit) {
       const { rows, more } = await this.ask({
         type: 'rows', ...query, span, limit: Math.min(PAGE, limit - found.length), keysOnly: true, reverse: false
-      }, options)
+      }, asking)
       for (const { key } of rows) found.push(toText(key))
       if (!more) break
       span = spanAfter(span, lastKey(rows), false)
@@ -194,7 +197,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async scan (options?: ScanOptions): Promise<Page> {
-    const { rows, more, revision, age } = await this.ask({ type: 'rows', ...resolveScan(options) }, options)
+    const { rows, more, revision, age } = await this.ask({ type: 'rows', ...resolveScan(options) }, this.#askOptions(options))
     return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
   }
 
@@ -306,12 +309,31 @@ export abstract class KvHandle implements KeyValue, Recipes {
     }
   }
 
+  #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
+    if (options === undefined) return undefined
+    this.#checkPeer(options)
+    const barrier = resolveBarrier(options.barrier)
+    return typeof barrier === 'number' ? { signal: options.signal, peer: options.peer, timeoutMs: barrier } : options
+  }
+
+  #checkPeer (options: Pick<ReadOptions, 'peer'> | undefined): void {
+    if (options?.peer === undefined) return
+    const { checkPeer } = this.context
+    if (checkPeer === undefined) {
+      throw new InvalidArgumentError(`The option peer is for clients, and this handle is a member of ${this.namespace}: ` +
+        `to ask another member, use node.client('${this.namespace}')`)
+    }
+    checkPeer(options.peer)
+  }
+
   async #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
+    this.#checkPeer(options)
     const { result } = await this.propose(what, command, options)
     return { revision: readResultOf('written', result).revision }
   }
 
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
+    this.#checkPeer(options)
     return readTxn((await this.propose(what, encode(command), options)).result, command)
   }
 }

@@ -24,9 +24,9 @@ export async function updateJson<T> (
   context: RecipeContext, codec: JsonCodec<T>, key: Uint8Array, change: (current: T | undefined) => unknown, options: JsonUpdateOptions = {}
 ): Promise<T> {
   checkFunction(change, 'The second argument of update')
-  checkOptions(options, ['maxAttempts', 'lease', 'forward', 'signal'], 'the options of update')
+  checkOptions(options, ['maxAttempts', 'lease', 'forward', 'peer', 'signal'], 'the options of update')
   const { kv, clock, random } = context
-  const { signal, forward } = options
+  const { signal, forward, peer } = options
   const maxAttempts = checkInteger(options.maxAttempts ?? DEFAULT_ATTEMPTS, 1, MAX_ATTEMPTS, 'maxAttempts')
   const lease = options.lease === undefined ? undefined : checkLease(options.lease)
   const compute = async (row: Row | undefined): Promise<Encoded<T>> => {
@@ -35,14 +35,14 @@ export async function updateJson<T> (
   }
   using linked = new LinkedSignal([signal, context.signal])
   for (let attempt = 1; ; attempt++) {
-    const { row } = await kv.read(key, { signal })
+    const { row } = await kv.read(key, { signal, peer })
     linked.signal.throwIfAborted()
     const { text, value } = await raceSignal(compute(row), linked.signal)
     const { succeeded } = await kv.txn({
       // Not the version: it begins at 1 again when the key is deleted and created anew.
       compare: [{ key, modRevision: row?.modRevision ?? 0 }],
       then: [{ type: 'set', key, value: text, lease: lease ?? (row?.lease === 0 ? undefined : row?.lease) }]
-    }, { signal, forward })
+    }, { signal, forward, peer })
     if (succeeded) return value
     if (attempt === maxAttempts) {
       throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +

@@ -24,10 +24,12 @@ export const MAX_PAGE = 10_000
 
 const DEFAULT_MAX_AGE = 1_000
 const DEFAULT_TTL = 10_000
+/** Longest timeout of a barrier, in ms. */
+const MAX_BARRIER = 24 * 60 * 60_000
 const MAX_INDEX = Number.MAX_SAFE_INTEGER
 const rangeKeys = ['key', 'prefix', 'from', 'to']
-const writeKeys = ['signal', 'forward']
-const readKeys = ['consistency', 'maxAge', 'signal']
+const writeKeys = ['signal', 'forward', 'peer']
+const readKeys = ['consistency', 'maxAge', 'barrier', 'peer', 'signal']
 /** Freshness of reads without options. Most reads have none, so they share this object. */
 const DEFAULT_READ = freshness({})
 
@@ -139,13 +141,24 @@ export function resolveRead (options?: ReadOptions): RequiredFreshness {
   return freshness(options)
 }
 
-function freshness ({ consistency, maxAge }: ReadOptions): RequiredFreshness {
+function freshness ({ consistency, maxAge, barrier }: ReadOptions): RequiredFreshness {
   const found = {
     consistency: resolveConsistency(consistency),
     maxAge: checkDuration(maxAge, DEFAULT_MAX_AGE, 'maxAge', { min: 0, max: 2 ** 31 })
   }
   if (maxAge !== undefined && found.consistency !== 'bounded') throw new InvalidArgumentError('maxAge goes with consistency "bounded"')
-  return found
+  // A barrier is the first step of a linearizable read, so one request does both, at one member.
+  return resolveBarrier(barrier) === false ? found : { consistency: 'linearizable', maxAge: DEFAULT_MAX_AGE }
+}
+
+/** Returns whether a read has a barrier, or the timeout in ms if it has one with a timeout. */
+export function resolveBarrier (barrier: unknown = false): boolean | number {
+  if (typeof barrier === 'boolean') return barrier
+  if (typeof barrier !== 'number' && typeof barrier !== 'string') {
+    throw new InvalidArgumentError(`barrier must be true, false or a timeout such as 2000 or "2s", got ${describe(barrier)}`)
+  }
+  const ms = checkDuration(barrier, 0, 'barrier', { min: 0, max: MAX_BARRIER })
+  return ms === 0 ? false : Math.ceil(ms)
 }
 
 export interface ResolvedScan extends RequiredFreshness {

@@ -1,3 +1,4 @@
+import { isPrivateKey } from '@libp2p/interface'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
@@ -28,7 +29,7 @@ import type {
 import type { EntryPoint } from '../../formation/index.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { KadDHTComponents } from '@libp2p/kad-dht'
-import type { Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
+import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pOptions } from 'libp2p'
 
@@ -67,16 +68,20 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   const invalid: Error[] = []
   const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
   const listen = listenAddresses(options, bootstrap)
+  checkPrivateKey(options.privateKey)
   options.signal?.throwIfAborted()
 
   let node: RaftNode | undefined
+  let logger: NodeLogger | undefined
+  // Created late, because libp2p makes the logger that it wraps.
+  const loggerOf = (base: ComponentLogger): NodeLogger => logger ??= new NodeLogger(base, options)
   const store = options.dataDir === undefined ? undefined : await openNodeStore(options.dataDir, { signal: options.signal })
   let libp2p: Libp2p<Services> | undefined
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
-    libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints }))
-    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options)
+    libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints, loggerOf }))
+    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
   } catch (error) {
     await libp2p?.stop()
@@ -93,13 +98,14 @@ interface Parts {
   announce: string[]
   useMdns: boolean
   entryPoints: () => EntryPoint[]
+  loggerOf: (base: ComponentLogger) => NodeLogger
 }
 
-function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns, entryPoints }: Parts): Libp2pOptions<Services> {
+function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns, entryPoints, loggerOf }: Parts): Libp2pOptions<Services> {
   const own: Libp2pOptions = options.libp2p ?? {}
   const services: NonNullable<Libp2pOptions<Services>['services']> = {
-    identify: components => repeatedIdentify()(withLogger(components, options)),
-    identifyPush: components => delayedIdentifyPush()(withLogger(components, options)),
+    identify: components => repeatedIdentify()(withLogger(components, loggerOf(components.logger))),
+    identifyPush: components => delayedIdentifyPush()(withLogger(components, loggerOf(components.logger))),
     // kad-dht pings several peers at the same time. With the default of one outbound stream, these pings fail.
     ping: ping({ maxOutboundStreams: 8 }),
     dht: components => {
@@ -119,7 +125,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    }, isUnlisted(options))
+    }, isUnlisted(options), loggerOf)
   }
   return {
     nodeInfo: { name: 'raftmesh' },
@@ -161,9 +167,9 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
 
   constructor (
     readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, bootstrap: Multiaddr[], invalid: readonly Error[],
-    dialDiscovered: boolean, options: CreateNodeOptions
+    dialDiscovered: boolean, options: CreateNodeOptions, logger: NodeLogger
   ) {
-    const log = new NodeLogger(libp2p.logger, options).forComponent('raft:node')
+    const log = logger.forComponent('raft:node')
     super(log)
     for (const error of invalid) log.error('%s', error.message)
     this.#dialer = new BootstrapDialer(bootstrap, {
@@ -216,6 +222,14 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
+}
+
+function checkPrivateKey (key: unknown): void {
+  if (key === undefined || key === null || isPrivateKey(key)) return
+  // Only the type is shown, because the value may be a secret.
+  const kind = key instanceof Uint8Array ? 'bytes' : key === '' ? 'an empty string' : `a value of type ${typeof key}`
+  throw new InvalidArgumentError(`privateKey must be a private key of libp2p, got ${kind}: make one with generateKeyPair or ` +
+    'privateKeyFromProtobuf of @libp2p/crypto/keys, or leave the option out')
 }
 
 function listenAddresses ({ dataDir, listen, libp2p }: CreateNodeOptions, bootstrap: readonly Multiaddr[]): string[] {

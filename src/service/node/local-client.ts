@@ -33,6 +33,7 @@ export function makeLocalClient ({ node, principal, serve, namespace, clusterId,
       request: async (_peer, body, { signal }) => copyResponseBytes({ id: 0, ...await serve(body, { peer: principal, signal }) })
     },
     self: node.self.toString(),
+    isLocal: true,
     clock: node.clock,
     random: node.random,
     newId: node.newId,

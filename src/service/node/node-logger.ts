@@ -92,8 +92,8 @@ export class NodeLogger implements ComponentLogger {
 }
 
 /** Returns libp2p's components with a logger that also writes to the logger of the program. */
-export function withLogger<T extends { logger: ComponentLogger }> (components: T, options: LogOptions): T & { logger: NodeLogger } {
-  return Object.create(components, { logger: { value: new NodeLogger(components.logger, options) } }) as T & { logger: NodeLogger }
+export function withLogger<T extends { logger: ComponentLogger }> (components: T, logger: NodeLogger): T & { logger: NodeLogger } {
+  return Object.create(components, { logger: { value: logger } }) as T & { logger: NodeLogger }
 }
 
 function checkLogger (logger: Logger): Logger {

@@ -5,7 +5,7 @@ import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespa
 import { Engine } from '../../engine/index.js'
 import { KvBudgets } from '../../machine/index.js'
 import { openNodeStore } from '../../storage/index.js'
-import { CommandConnections, CommandServer, LinkManager, PartialFrames } from '../../wire/index.js'
+import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames } from '../../wire/index.js'
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
 import { AddressBook } from '../peers/address-book.js'
 import { AddressNotes } from '../peers/address-notes.js'
@@ -28,7 +28,7 @@ import { JoinLimit } from '../peers/join-limit.js'
 import { PeerExchange } from '../peers/peer-exchange.js'
 import { checkLeave } from '../member/member-changes.js'
 import { makeLocalClient } from './local-client.js'
-import { withLogger } from './node-logger.js'
+import { NodeLogger, withLogger } from './node-logger.js'
 import { NodeNames } from '../peers/node-names.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
@@ -46,14 +46,13 @@ import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../api/api.js'
 import type { NodeContext, RaftComponents } from '../peers/node-context.js'
-import type { NodeLogger } from './node-logger.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/command-handlers.js'
 import type { KeyRing } from '../../keys/index.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { NamespaceKeys, Request } from '../../wire/index.js'
-import type { Logger, PeerId, Startable } from '@libp2p/interface'
+import type { ComponentLogger, Logger, PeerId, Startable } from '@libp2p/interface'
 
 /** Time between two changes of policy that the groups of a node make by themselves, in ms. Each costs all members some CPU time. */
 const POLICY_SPACING_MS = 1_000
@@ -76,6 +75,7 @@ interface Running {
   readonly ownStore: boolean
   readonly links: LinkManager
   readonly server: CommandServer
+  readonly advertised: AdvertisedNamespaces
   readonly connections: CommandConnections
   readonly partial: PartialFrames
   readonly rendezvous: Rendezvous
@@ -215,11 +215,10 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         policyTurns: new Spacing(clock, POLICY_SPACING_MS),
         makeGuest: (namespace, clusterId, options, trusts) => this.#makeClient(namespace, options, { clusterId, trusts })
       }
-      const server = new CommandServer(components, handle, {
-        ...requests, partial, keys, advertise: this.#init.advertise, maxStreams: limits.streams
-      })
+      const server = new CommandServer(components, handle, { ...requests, partial, keys, maxStreams: limits.streams })
+      const advertised = new AdvertisedNamespaces(this.#init.advertise, [server, links])
       const ownStore = this.#init.store === undefined
-      this.running = { node, balancer, store, ownStore, links, connections, server, partial, rendezvous, serve: handle }
+      this.running = { node, balancer, store, ownStore, links, connections, server, advertised, partial, rendezvous, serve: handle }
       // The protocols are registered here, so that identify includes them from the beginning. Streams are opened only after the start,
       // because the other services are starting now, too.
       if (store !== undefined) {
@@ -302,7 +301,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     checkNamespace(namespace)
     const resolved = resolveJoinOptions(options)
     options?.signal?.throwIfAborted()
-    const { node, server } = this.#open()
+    const { node, advertised } = this.#open()
     if (node.store === undefined) {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
         `give raft() or createNode() one, or use client('${namespace}')`)
@@ -313,8 +312,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     }
     const host = new NamespaceHost(namespace, resolved, node, () => {
       this.#hosts.delete(namespace)
-      // Another namespace may get the protocol name of this one. libp2p stores that on disk, which fails if the disk is full.
-      server.removeNamespace(namespace).catch((error: Error) => {
+      // Another namespace may get the place of this one among the protocols. libp2p stores that on disk, which fails if the disk is full.
+      advertised.remove(namespace).catch((error: Error) => {
         this.#log.error('%s is closed, but the list of protocols could not be updated: %e', namespace, error)
       })
     })
@@ -322,8 +321,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
     try {
       await host.open({ signal: options?.signal })
-      // identify shows the protocols to everybody. So a namespace with a key has none of its own, and is served by the common one.
-      if (resolved.keys === undefined) await server.addNamespace(namespace)
+      if (resolved.advertise) await advertised.add(namespace)
     } catch (error) {
       await host.close()
       throw error
@@ -452,11 +450,16 @@ function isSecret (given: string, secret: string | undefined): boolean {
  * StoreIdentityError or StoreCorruptError
  */
 export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft {
-  return raftService(init, false)
+  // Copied so that an `init` of null reaches the service's constructor, which throws InvalidArgumentError.
+  return raftService(init, false, base => new NodeLogger(base, { ...init }))
 }
 
-/** Creates the raft service. `isUnlisted`: the node's options give it no way to find other nodes or to be found. */
-export function raftService (init: RaftInit, isUnlisted: boolean): (components: RaftComponents) => Raft {
-  // Copied so that an `init` of null reaches the constructor, which throws InvalidArgumentError.
-  return components => new RaftService(withLogger(components, { ...init }), init, isUnlisted)
+/**
+ * Creates the raft service. `isUnlisted`: the node's options give it no way to find other nodes or to be found. `loggerOf` returns the
+ * node's logger, given that of libp2p.
+ */
+export function raftService (
+  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger
+): (components: RaftComponents) => Raft {
+  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted)
 }

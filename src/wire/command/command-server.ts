@@ -1,13 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { systemClock } from '../../async/clock.js'
 import { BusyError, ClosedError, InvalidArgumentError, MalformedFrameError } from '../../errors.js'
-import { COMMAND_PROTOCOL, namespaceProtocol } from './commands.js'
+import { COMMAND_PROTOCOL, namespaceProtocol } from '../protocol-names.js'
 import { CommandStream } from './command-stream.js'
 import { BrokenSealError } from '../stream/errors.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { LogLimit } from '../stream/log-limit.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
+import type { NamespaceService } from '../advertised-namespaces.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { NamespaceKeys } from './command-opener.js'
 import type { CommandOptions } from './command-connections.js'
@@ -20,11 +21,6 @@ import type { Registrar } from '@libp2p/interface-internal'
 export type CommandHandler = (request: Request, context: RequestContext) => Promise<Omit<Response, 'id'>>
 
 export interface CommandServerOptions extends Omit<CommandOptions, 'dialTimeoutMs'> {
-  /**
-   * Number of namespaces that get a protocol name of their own, which libp2p's identify shows to peers. Default 8. An identify message can
-   * hold about 390 names. A node with more cannot be identified at all.
-   */
-  advertise?: number
   /** Maximum number of command streams that one peer may have open to this node. Default 16. */
   maxStreams?: number
   /** Encryption keys of the namespaces on this node. Default: no namespace has one. */
@@ -54,14 +50,12 @@ const noKeys: NamespaceKeys = { ringOf: () => undefined, hosts: () => true }
 
 interface PeerLoad { streams: number, inflight: number, bytes: number }
 
-/** Serves the command protocols of a node: one for all its namespaces, and one for each of the first `advertise` namespaces. */
-export class CommandServer implements AsyncDisposable {
+/** Serves the command protocols of a node: one for all its namespaces, and one for each advertised namespace. */
+export class CommandServer implements NamespaceService, AsyncDisposable {
   readonly #log: Logger
   readonly #limit: LogLimit
   readonly #streams = new Set<CommandStream>()
   readonly #peers = new Map<string, PeerLoad>()
-  /** Namespaces on this node, in the order in which they were added. */
-  readonly #hosted = new Set<string>()
   /** Namespaces with a protocol name of their own. */
   readonly #advertised = new Set<string>()
   readonly #counters = { requests: 0, busy: 0, malformed: 0, refused: 0, sealRefused: 0, sealBroken: 0 }
@@ -81,22 +75,16 @@ export class CommandServer implements AsyncDisposable {
     if (this.#started) return
     this.#started = true
     await this.#register(COMMAND_PROTOCOL)
-    await this.#advertise()
   }
 
-  /** Adds a namespace of this node. If `advertise` namespaces have a protocol of their own, it is only served by the common one. */
-  async addNamespace (namespace: string): Promise<void> {
-    namespaceProtocol(namespace)
-    this.#hosted.add(namespace)
-    await this.#advertise()
+  async serveNamespace (namespace: string): Promise<void> {
+    if (this.#closed) return
+    this.#advertised.add(namespace)
+    await this.#register(namespaceProtocol(namespace), namespace)
   }
 
-  async removeNamespace (namespace: string): Promise<void> {
-    this.#hosted.delete(namespace)
-    if (this.#advertised.delete(namespace) && this.#started) {
-      await unhandle(this.components.registrar, namespaceProtocol(namespace), this.#log)
-    }
-    await this.#advertise()
+  async dropNamespace (namespace: string): Promise<void> {
+    if (this.#advertised.delete(namespace)) await unhandle(this.components.registrar, namespaceProtocol(namespace), this.#log)
   }
 
   stats (): CommandServerStats {
@@ -117,17 +105,6 @@ export class CommandServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
-
-  /** Registers protocol names in the order in which namespaces were added. A namespace keeps its name when later ones exceed the limit. */
-  async #advertise (): Promise<void> {
-    if (!this.#started || this.#closed) return
-    for (const namespace of this.#hosted) {
-      if (this.#advertised.size >= (this.options.advertise ?? 8)) return
-      if (this.#advertised.has(namespace)) continue
-      this.#advertised.add(namespace)
-      await this.#register(namespaceProtocol(namespace), namespace)
-    }
-  }
 
   async #register (protocol: string, namespace?: string): Promise<void> {
     await this.components.registrar.handle(protocol, (stream, connection) => { this.#onStream(stream, connection, namespace) }, {
@@ -172,12 +149,8 @@ export class CommandServer implements AsyncDisposable {
       },
       handle: (request, context) => {
         this.#counters.requests++
-        if (request.namespace === '' && namespace !== undefined) request.namespace = namespace
-        if (namespace !== undefined && request.namespace !== namespace) {
-          const message = `a request for ${request.namespace} arrived on the protocol of ${namespace}: use ${COMMAND_PROTOCOL}`
-          return Promise.reject(new InvalidArgumentError(message))
-        }
-        return this.handle(request, context)
+        const refusal = namespace === undefined ? undefined : restrict(request, namespace)
+        return refusal === undefined ? this.handle(request, context) : Promise.reject(refusal)
       },
       onError: (text) => {
         const held = this.#limit.pass(`failed ${peer}`)
@@ -225,3 +198,11 @@ export class CommandServer implements AsyncDisposable {
   }
 }
 
+/** Fills in the namespace of a request that arrived on the protocol of that namespace. Returns an error if it concerns other ones. */
+function restrict (request: Request, namespace: string): InvalidArgumentError | undefined {
+  if (request.namespace === '') request.namespace = namespace
+  const isForNode = request.leaderLoad !== undefined || request.meet !== undefined
+  if (request.namespace === namespace && !isForNode) return undefined
+  const subject = isForNode ? 'the whole node' : request.namespace.slice(0, 255)
+  return new InvalidArgumentError(`a request for ${subject} arrived on the protocol of ${namespace}: use ${COMMAND_PROTOCOL}`)
+}

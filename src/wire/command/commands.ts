@@ -1,6 +1,4 @@
-import {
-  InvalidNamespaceError, MalformedFrameError, NotLeaderError, ProtocolVersionError, RaftMeshError, UnknownOutcomeError
-} from '../../errors.js'
+import { MalformedFrameError, NotLeaderError, ProtocolVersionError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
 import { CommandFrame } from './pb/command.js'
@@ -11,17 +9,6 @@ import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/
 
 export const COMMAND_MAJOR = 1
 export const COMMAND_MINOR = 1
-
-/** The protocol of the command service, for all namespaces of a node. */
-export const COMMAND_PROTOCOL = '/raft/v1'
-
-/** Returns the protocol of the command service for one namespace only: `/raft/v1/raft/cron` for `/raft/cron`. */
-export function namespaceProtocol (namespace: string): string {
-  if (!namespace.startsWith('/')) {
-    throw new InvalidNamespaceError(`"${namespace}" is not a namespace: expected /raft/<segment>[/<segment>…]`)
-  }
-  return COMMAND_PROTOCOL + namespace
-}
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384

@@ -1,4 +1,8 @@
-import { BusyError, EncryptionKeyError, MalformedFrameError, ProtocolVersionError, UnavailableError } from '../../errors.js'
+import { hex } from '../../bytes.js'
+import {
+  BusyError, EncryptionKeyError, ForeignClusterError, MalformedFrameError, ProtocolVersionError, UnavailableError
+} from '../../errors.js'
+import { TRANSPORT_PROTOCOL } from '../protocol-names.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import { MAJOR, MINOR, decodeLinkFrame, encodeHello, encodeRefusal, decodeHello } from './link-frames.js'
 import { LinkSeal } from './link-seal.js'
@@ -17,7 +21,7 @@ import type { Connection, Stream } from '@libp2p/interface'
 const HELLO_TIMEOUT_MS = 10_000
 const CLOSE_TIMEOUT_MS = 1_000
 
-/** Maximum number of streams that one peer may have open to this node. Enough for all lanes and snapshots while they are being replaced. */
+/** Maximum number of streams that one peer may have open on one protocol. Enough for all lanes and snapshots while they are replaced. */
 export function maxStreamsPerPeer (snapshots: number): number { return 8 + 2 * snapshots }
 
 export interface InboundHost {
@@ -45,6 +49,10 @@ interface Inbound {
   readonly peer: string
   readonly framed: FramedStream
   readonly connection: Connection
+  /** The namespace of the stream's protocol, if the protocol serves only one. */
+  readonly namespace: string | undefined
+  /** Set when the stream was refused. Frames that were already on their way are ignored. */
+  isRefused?: boolean
   lane?: Lane
   seal?: LinkSeal
   receiver?: SnapshotReceiver
@@ -55,28 +63,30 @@ interface Inbound {
 export class InboundStreams {
   readonly #awaitingHello = new Set<FramedStream>()
   readonly #receivers = new Map<string, Set<SnapshotReceiver>>()
-  /** Number of open streams of each peer, over all its connections. */
+  /** Number of open streams of each peer and protocol, over all its connections. */
   readonly #open = new Map<string, number>()
   #closing = false
 
   constructor (private readonly host: InboundHost) {}
 
-  readonly onStream = (stream: Stream, connection: Connection): void => {
+  onStream (stream: Stream, connection: Connection, namespace?: string): void {
     const remote = connection.remotePeer.toString()
-    const open = this.#open.get(remote) ?? 0
+    const counted = remote + (namespace ?? '')
+    const open = this.#open.get(counted) ?? 0
     if (open >= maxStreamsPerPeer(this.host.maxSnapshotStreams)) {
       this.host.counters.refusalsOut++
       this.host.warn(`streams ${remote}`, `refused a stream of ${remote}, which has ${open} streams of the Raft link open already`)
       stream.abort(new BusyError(`${remote} has ${open} streams of the Raft link open already`))
       return
     }
-    this.#open.set(remote, open + 1)
+    this.#open.set(counted, open + 1)
     const timer = this.host.clock.setTimer(HELLO_TIMEOUT_MS, () => {
       inbound.framed.abort(new Error(`the peer sent no hello within ${HELLO_TIMEOUT_MS} ms`))
     })
     const inbound: Inbound = {
       peer: remote,
       connection,
+      namespace,
       framed: new FramedStream(stream, {
         maxFrameBytes: this.host.maxFrameBytes,
         partial: this.host.partial,
@@ -86,7 +96,7 @@ export class InboundStreams {
         },
         onClose: error => {
           timer.cancel()
-          this.#countClosed(remote)
+          this.#countClosed(counted)
           this.#onClose(inbound, error)
         }
       })
@@ -94,10 +104,10 @@ export class InboundStreams {
     this.#awaitingHello.add(inbound.framed)
   }
 
-  #countClosed (peer: string): void {
-    const left = (this.#open.get(peer) ?? 1) - 1
-    if (left === 0) this.#open.delete(peer)
-    else this.#open.set(peer, left)
+  #countClosed (counted: string): void {
+    const left = (this.#open.get(counted) ?? 1) - 1
+    if (left === 0) this.#open.delete(counted)
+    else this.#open.set(counted, left)
   }
 
   close (): void {
@@ -110,10 +120,25 @@ export class InboundStreams {
   #onBytes (inbound: Inbound, bytes: Uint8Array): void {
     this.host.counters.framesIn++
     this.host.counters.bytesIn += bytes.byteLength
+    if (inbound.isRefused === true) return
     const frame = decodeLinkFrame(bytes)
+    if (inbound.namespace !== undefined && this.#refuseForeign(inbound, inbound.namespace, frame)) return
     if (inbound.lane === undefined) this.#onHello(inbound, frame)
     else if (inbound.receiver !== undefined) this.#onSnapshotFrame(inbound, inbound.receiver, frame)
     else this.host.onFrame(frame, inbound.peer, inbound.seal)
+  }
+
+  /**
+   * Refuses the stream of a namespace if the frame names any other group. Returns whether it did. Sealed boxes need not be opened for that,
+   * because a box may only contain messages of the group that it names.
+   */
+  #refuseForeign (inbound: Inbound, namespace: string, { batches, sealed, offer }: LinkFrame): boolean {
+    const parts = [...batches, ...sealed?.boxes ?? [], ...(offer === undefined ? [] : [offer])]
+    const foreign = parts.find(({ clusterId }) => this.host.groups.hosted(clusterId)?.namespace !== namespace)
+    if (foreign === undefined) return false
+    this.#refuse(inbound, ForeignClusterError.name, `cluster ${hex(foreign.clusterId.subarray(0, 32))} is not this node's group of ` +
+      `${namespace}, which is all that this protocol serves: use ${TRANSPORT_PROTOCOL} for other namespaces`)
+    return true
   }
 
   #onSnapshotFrame (inbound: Inbound, receiver: SnapshotReceiver, frame: LinkFrame): void {
@@ -141,7 +166,7 @@ export class InboundStreams {
       inbound.lane = lane
       if (salt !== undefined) this.#sendHello(inbound, lane, salt)
       if (lane === 'snapshot') this.#receiveSnapshot(inbound)
-      else this.host.link(inbound.peer).accept(lane, inbound.framed, inbound.connection)
+      else this.host.link(inbound.peer).accept(lane, inbound.framed, inbound.connection, inbound.namespace)
     }
   }
 
@@ -167,7 +192,7 @@ export class InboundStreams {
     this.#receivers.set(peer, set)
   }
 
-  #onClose ({ peer, framed, lane, receiver }: Inbound, error?: Error): void {
+  #onClose ({ peer, framed, lane, namespace, receiver }: Inbound, error?: Error): void {
     this.#awaitingHello.delete(framed)
     if (error instanceof MalformedFrameError) {
       this.host.counters.malformed++
@@ -179,11 +204,13 @@ export class InboundStreams {
       set?.delete(receiver)
       if (set?.size === 0) this.#receivers.delete(peer)
     } else if (lane !== undefined) {
-      this.host.existingLink(peer)?.onInboundClosed(lane, framed)
+      this.host.existingLink(peer)?.onInboundClosed(lane, framed, namespace)
     }
   }
 
-  #refuse ({ framed, peer }: Inbound, code: string, message: string): void {
+  #refuse (inbound: Inbound, code: string, message: string): void {
+    const { framed, peer } = inbound
+    inbound.isRefused = true
     this.host.counters.refusalsOut++
     this.host.warn(`refuse ${peer}`, `refused a stream of ${peer}: ${message}`)
     framed.send([encodeRefusal(code, message)])

@@ -16,8 +16,6 @@ import type { SnapshotChunk } from '../../storage/types.js'
 export const MAJOR = 1
 export const MINOR = 0
 
-export const TRANSPORT_PROTOCOL = '/raft/v1/transport'
-
 /**
  * The content of a stream: appends go on `log`, all other Raft messages on `control`, and each snapshot on a `snapshot` stream of its own.
  */

@@ -6,7 +6,8 @@ import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { GroupKeys } from './group-keys.js'
 import { InboundStreams, maxStreamsPerPeer } from './inbound-streams.js'
 import { Link } from './link.js'
-import { TRANSPORT_PROTOCOL, decodeLinkFrame, decodeHello } from './link-frames.js'
+import { namespaceTransportProtocol, TRANSPORT_PROTOCOL } from '../protocol-names.js'
+import { decodeLinkFrame, decodeHello } from './link-frames.js'
 import { LinkSeal, unsealedFrame } from './link-seal.js'
 import { linkCounters } from './link-stats.js'
 import { LogLimit } from '../stream/log-limit.js'
@@ -15,6 +16,7 @@ import { decodeGroupMessages, MAX_FRAME_ENTRIES } from './messages.js'
 import { sendSnapshot } from './snapshot-sender.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
+import type { NamespaceService } from '../advertised-namespaces.js'
 import type { LinkHost } from './link.js'
 import type { LinkComponents, LinkOptions } from './link-options.js'
 import type { LinkStats } from './link-stats.js'
@@ -36,7 +38,7 @@ const MEMBER_TAG_VALUE = 100
 const CLOSE_TIMEOUT_MS = 1_000
 
 /** Implements {@link Network} over libp2p, with one {@link Link} to each peer that all groups share. */
-export class LinkManager implements Network, AsyncDisposable {
+export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   /** Encryption keys of the groups. A group must be added before the engine opens it. */
   readonly groupKeys = new GroupKeys()
   readonly #clock: Clock
@@ -48,6 +50,8 @@ export class LinkManager implements Network, AsyncDisposable {
   readonly #host: LinkHost
   readonly #lanesToFlush = new Set<OutLane>()
   readonly #inbound: InboundStreams
+  /** Namespaces with a protocol name of their own. */
+  readonly #advertised = new Set<string>()
   readonly #closing = new AbortController()
   #handler: NetworkHandler | undefined
   #flushTimer: Timer | undefined
@@ -134,16 +138,31 @@ export class LinkManager implements Network, AsyncDisposable {
     this.#started = true
     this.components.events.addEventListener('connection:open', this.#onConnectionOpen)
     this.components.events.addEventListener('connection:close', this.#onConnectionClose)
-    await this.components.registrar.handle(TRANSPORT_PROTOCOL, this.#inbound.onStream, {
+    await this.#register(TRANSPORT_PROTOCOL)
+    this.#lastTick = this.#clock.now()
+    this.#armTick()
+    for (const peer of this.#wantedPeers) this.#hold(peer)
+  }
+
+  /** Accepts lanes and snapshots of a namespace on its own protocol, too. This node still sends on the shared lanes. */
+  async serveNamespace (namespace: string): Promise<void> {
+    if (this.#closing.signal.aborted) return
+    this.#advertised.add(namespace)
+    await this.#register(namespaceTransportProtocol(namespace), namespace)
+  }
+
+  async dropNamespace (namespace: string): Promise<void> {
+    if (this.#advertised.delete(namespace)) await unhandle(this.components.registrar, namespaceTransportProtocol(namespace), this.#log)
+  }
+
+  async #register (protocol: string, namespace?: string): Promise<void> {
+    await this.components.registrar.handle(protocol, (stream, connection) => { this.#inbound.onStream(stream, connection, namespace) }, {
       // The real limit is in `inbound`, which counts the streams of each peer and reports when it refuses one. libp2p counts them for each
       // connection, so its limit must be higher.
       maxInboundStreams: 4 * maxStreamsPerPeer(this.options.maxSnapshotStreams ?? 4),
       maxOutboundStreams: 64,
       runOnLimitedConnection: this.#host.runOnLimitedConnection
     })
-    this.#lastTick = this.#clock.now()
-    this.#armTick()
-    for (const peer of this.#wantedPeers) this.#hold(peer)
   }
 
   send (frame: GroupFrame): void {
@@ -218,6 +237,7 @@ export class LinkManager implements Network, AsyncDisposable {
     this.components.events.removeEventListener('connection:open', this.#onConnectionOpen)
     this.components.events.removeEventListener('connection:close', this.#onConnectionClose)
     if (this.#started) await unhandle(this.components.registrar, TRANSPORT_PROTOCOL, this.#log)
+    for (const namespace of this.#advertised) await this.dropNamespace(namespace)
     this.#inbound.close()
     const signal = AbortSignal.timeout(CLOSE_TIMEOUT_MS)
     await Promise.all([...this.#links.values()].map(async link => link.close(signal)))

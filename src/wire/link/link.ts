@@ -1,5 +1,5 @@
 import { Backoff } from '../../async/backoff.js'
-import { TRANSPORT_PROTOCOL } from './link-frames.js'
+import { TRANSPORT_PROTOCOL } from '../protocol-names.js'
 import { OutLane } from './out-lane.js'
 import { asError } from '../../errors.js'
 import type { FramedStream } from '../stream/framed-stream.js'
@@ -52,6 +52,8 @@ export interface LinkHost {
 // A lane that lived shorter than this did not work. It is opened again after a back-off, not at once.
 const STABLE_MS = 1_000
 
+const laneKey = (lane: Lane, namespace = ''): string => lane + namespace
+
 /**
  * The link to one peer: this node's two outgoing lanes, the peer's lanes to this node, and whether the peer is up.
  *
@@ -63,7 +65,8 @@ const STABLE_MS = 1_000
 export class Link {
   readonly control: OutLane
   readonly log: OutLane
-  readonly #inbound = new Map<Lane, { framed: FramedStream, connection: Connection }>()
+  /** The peer's lanes, by {@link laneKey}. */
+  readonly #inbound = new Map<string, { framed: FramedStream, connection: Connection }>()
   readonly #backoff: Backoff
   #held = false
   #closed = false
@@ -114,10 +117,11 @@ export class Link {
     }
   }
 
-  /** Uses a lane that the peer opened. It replaces the peer's previous lane of the same kind. */
-  accept (lane: Lane, framed: FramedStream, connection: Connection): void {
-    const last = this.#inbound.get(lane)
-    this.#inbound.set(lane, { framed, connection })
+  /** Uses a lane that the peer opened, for one namespace or for all. It replaces the peer's previous lane of the same kind and protocol. */
+  accept (lane: Lane, framed: FramedStream, connection: Connection, namespace?: string): void {
+    const key = laneKey(lane, namespace)
+    const last = this.#inbound.get(key)
+    this.#inbound.set(key, { framed, connection })
     if (last !== undefined) {
       last.framed.abort(new Error(`replaced by a new ${lane} lane`))
       // The peer has moved its lane to another connection. Most likely, the old connection is dead and only this node has not
@@ -130,9 +134,10 @@ export class Link {
   }
 
   /** Called when a lane of the peer has closed. */
-  onInboundClosed (lane: Lane, framed: FramedStream): void {
-    if (this.#inbound.get(lane)?.framed !== framed) return
-    this.#inbound.delete(lane)
+  onInboundClosed (lane: Lane, framed: FramedStream, namespace?: string): void {
+    const key = laneKey(lane, namespace)
+    if (this.#inbound.get(key)?.framed !== framed) return
+    this.#inbound.delete(key)
     if (!this.#held && this.#inbound.size === 0) this.host.onIdle(this)
   }
 
