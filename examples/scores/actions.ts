@@ -1,7 +1,7 @@
 import { z } from 'zod'
 
 /** Ids are also the names of files. */
-const id = z.string().regex(/^[a-z0-9][\w-]{0,63}$/i, 'must consist of letters, digits, _ and -, and begin with a letter or digit')
+export const id = z.string().regex(/^[a-z0-9][\w-]{0,63}$/i, 'must consist of letters, digits, _ and -, and begin with a letter or digit')
 const name = z.string().trim().min(1).max(60)
 
 /** What users can do, as `POST /api/action` takes it. */

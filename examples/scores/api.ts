@@ -5,13 +5,13 @@ import { createApp } from '../support/http-app.js'
 import { besideSource } from '../support/program.js'
 import { action } from './actions.js'
 import type { Hono } from 'hono'
-import type { Documents } from './actions.js'
-import type { ScoreMachine } from './score-machine.js'
-import type { Scores } from './scores.js'
+import type { Action, Documents } from './actions.js'
 
 export interface ScoresApiOptions {
-  readonly scores: Scores
-  readonly machine: ScoreMachine
+  /** Carries out the action of a user. Rejects with ConflictError if the rules refuse it. */
+  readonly act: (user: string, action: Action) => Promise<void>
+  /** Returns the documents, with every action that any node has accepted before the call. */
+  readonly latest: () => Promise<Documents>
   /** Signs the tokens of users. It is the same on all nodes, so every node accepts them. */
   readonly tokenKey: string
 }
@@ -30,7 +30,7 @@ const pages: Record<string, { file: string, type: string }> = {
 }
 
 /** Creates the app with the pages and the API for users. */
-export function scoresApi ({ scores, machine, tokenKey }: ScoresApiOptions): Hono {
+export function scoresApi ({ act, latest, tokenKey }: ScoresApiOptions): Hono {
   const app = createApp({})
   for (const [path, { file, type }] of Object.entries(pages)) {
     app.get(path, async c => c.body(await readFile(besideSource(import.meta.url, `pages/${file}`)), 200, {
@@ -45,18 +45,13 @@ export function scoresApi ({ scores, machine, tokenKey }: ScoresApiOptions): Hon
     return c.json({ token: await sign({ sub: user, exp: Math.floor(Date.now() / 1_000) + TOKEN_SECONDS }, tokenKey, 'HS256') })
   })
 
-  // Any node checks the token and takes the action. raftmesh passes it on to the leader, with the name of the caller.
+  // Any node checks the token and takes the action.
   app.post('/api/action', jwt({ secret: tokenKey, alg: 'HS256' }), async c => {
     const { sub } = c.get('jwtPayload') as { sub: string }
-    await scores.execute({ type: 'action', user: sub, action: action.parse(await c.req.json()) })
+    await act(sub, action.parse(await c.req.json()))
     return c.json({ ok: true })
   })
 
-  // Responses include every action that any node has accepted before the request.
-  const latest = async (): Promise<Documents> => {
-    await scores.cluster.barrier()
-    return machine.documents
-  }
   app.get('/api/games', async c => c.json({ games: Object.values((await latest()).games) }))
   app.get('/api/teams', async c => c.json({ teams: Object.values((await latest()).teams) }))
   return app

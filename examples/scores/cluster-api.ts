@@ -1,26 +1,32 @@
-import { createHash, timingSafeEqual } from 'node:crypto'
-import { multiaddr } from '@multiformats/multiaddr'
 import { HTTPException } from 'hono/http-exception'
 import { z } from 'zod'
-import { InvalidArgumentError } from 'raftmesh'
+import { InvalidArgumentError, MembershipError } from 'raftmesh'
+import { toUrl } from '../support/address.js'
+import { discoverAddresses } from './discovery.js'
 import { nodeId, peerOf, publicKeyOf } from './identity.js'
+import { SECRET_HEADER } from './secret.js'
 import type { Hono, MiddlewareHandler } from 'hono'
 import type { Cluster, RaftNode } from 'raftmesh'
 import type { ScoreMachine } from './score-machine.js'
+import type { SecretCheck } from './secret.js'
+import type { Credentials } from './tls.js'
 
 export interface ClusterApiOptions {
   readonly node: RaftNode
   readonly cluster: Cluster
   readonly machine: ScoreMachine
-  /** Secret that requests must have in the header `X-Raft-Secret`. */
-  readonly secret: string
+  readonly isSecret: SecretCheck
+  readonly credentials: Credentials
 }
 
 /** How long to wait for a node that should join, in ms. */
 const CONTACT_MS = 10_000
 
-const joinRequest = z.strictObject({ httpAddr: z.url(), pubKey: z.string(), nonVoter: z.boolean().default(false) })
-const nodeInfo = z.object({ raftAddrs: z.array(z.string()) })
+const joinRequest = z.strictObject({
+  httpAddr: z.string().transform(address => toUrl(address, 'https')).pipe(z.url({ protocol: /^https?$/ })),
+  pubKey: z.string(),
+  nonVoter: z.boolean().default(false)
+})
 
 /** Returns the nodes as the pages and the status API show them. `online`: whether this node is connected to them. */
 export function describeNodes ({ node, cluster, machine }: Pick<ClusterApiOptions, 'node' | 'cluster' | 'machine'>): object[] {
@@ -32,11 +38,10 @@ export function describeNodes ({ node, cluster, machine }: Pick<ClusterApiOption
 }
 
 /** Adds the routes with which operators manage the cluster. */
-export function addClusterApi (app: Hono, { node, cluster, machine, secret }: ClusterApiOptions): void {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
+export function addClusterApi (app: Hono, { node, cluster, machine, isSecret, credentials }: ClusterApiOptions): void {
   const requireSecret: MiddlewareHandler = async (c, next) => {
-    if (!timingSafeEqual(digest(c.req.header('X-Raft-Secret') ?? ''), digest(secret))) {
-      throw new HTTPException(403, { message: 'The secret of the cluster is missing or wrong (header X-Raft-Secret)' })
+    if (!isSecret(c.req.header(SECRET_HEADER))) {
+      throw new HTTPException(403, { message: `The secret of the cluster is missing or wrong (header ${SECRET_HEADER})` })
     }
     await next()
   }
@@ -56,13 +61,27 @@ export function addClusterApi (app: Hono, { node, cluster, machine, secret }: Cl
   app.post('/api/cluster/join', requireSecret, async c => {
     const { httpAddr, pubKey, nonVoter } = joinRequest.parse(await c.req.json())
     const peer = peerOf(pubKey)
-    const response = await fetch(new URL('/api/cluster/node', httpAddr), { signal: AbortSignal.timeout(CONTACT_MS) })
-    const { raftAddrs } = nodeInfo.parse(await response.json())
-    const addresses = raftAddrs.filter(address => address.endsWith(`/p2p/${peer.toString()}`))
-    if (addresses.length === 0) throw new InvalidArgumentError(`The node at ${httpAddr} has another public key than ${pubKey}`)
+    const addresses = await discoverAddresses(httpAddr, peer, credentials, AbortSignal.timeout(CONTACT_MS)).catch(unreachable(
+      httpAddr, 'Check that the node runs with --raft, that this is its --cluster-advertise address, and that it is in no other cluster'
+    ))
     await cluster.authorize(peer)
-    await node.libp2p.dial(addresses.map(address => multiaddr(address)), { signal: AbortSignal.timeout(CONTACT_MS) })
-    await (nonVoter ? cluster.addLearner(peer) : cluster.addVoter(peer))
+    await node.libp2p.dial(addresses, { signal: AbortSignal.timeout(CONTACT_MS) }).catch(unreachable(
+      addresses.join(' or '), 'Check its --raft-advertise and --raft-bind'
+    ))
+    if (nonVoter) await cluster.addLearner(peer)
+    else {
+      const { voter, reason } = await cluster.addVoter(peer)
+      if (!voter) throw new MembershipError(`Node ${nodeId(peer)} has joined, but has no vote yet: ${reason}. Repeat the request to ask again`)
+    }
     return c.json(status())
   })
+}
+
+/** Returns a function that turns the failure to reach a new node into a response with status 502. */
+function unreachable (address: string, advice: string): (error: Error) => never {
+  return cause => {
+    if (cause instanceof InvalidArgumentError) throw cause
+    const error = `Cannot reach a node at ${address}: ${cause.message}. ${advice}`
+    throw new HTTPException(502, { res: Response.json({ error }, { status: 502 }), cause })
+  }
 }

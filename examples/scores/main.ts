@@ -9,15 +9,16 @@ const secret = 'supersecret'
 /** Adds a node to the cluster of the first one, as the page /api/cluster does. */
 async function join (first: NodePlan, { url }: NodePlan): Promise<void> {
   const { pubKey } = await get<{ pubKey: string }>(`${url}/api/cluster/node`)
-  const response = await post(`${first.url}/api/cluster/join`, { httpAddr: url, pubKey }, { 'X-Raft-Secret': secret })
+  const response = await post(`${first.url}/api/cluster/join`, { httpAddr: url.replace('http:', 'https:'), pubKey }, { 'X-Raft-Secret': secret })
   if (!response.ok) throw new Error(`${url} could not join: ${await response.text()}`)
 }
 
 await runThreeNodes({
   program: 'examples/scores/server.js',
   args: ({ number, http, raft, dataDir, url }) => [
-    '--raft-secret', secret, ...(number === 1 ? ['--raft-bootstrap'] : []),
-    '--addr', http, '--cluster-advertise', url, '--raft-bind', raft, '--data', dataDir, '--raft-vol', `${dataDir}/raft`
+    '--raft', '--raft-secret', secret, ...(number === 1 ? ['--raft-bootstrap'] : []),
+    '--addr', http, '--cluster-advertise', url, '--raft-bind', raft, '--raft-advertise', raft,
+    '--data', dataDir, '--raft-vol', `${dataDir}/raft`
   ],
   prepare: async ([first]) => {
     // A game from the time before there was a cluster.

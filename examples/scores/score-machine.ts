@@ -10,11 +10,15 @@ export type ScoreCommand =
   /** `user`: the caller whose token the node has checked. */
   | { readonly type: 'action', readonly user: string, readonly action: Action }
   | { readonly type: 'register', readonly node: NodeMeta }
-  /** Takes in the files that the first node had before there was a cluster. */
-  | { readonly type: 'ingest', readonly documents: Documents }
+  /** Takes in the files that the first node had before there was a cluster. `more`: another part follows. */
+  | { readonly type: 'ingest', readonly documents: Documents, readonly more?: boolean }
 
 /** Called on every node when the state has changed. */
-export interface Listeners { readonly document: (change: Change) => void, readonly nodes: () => void }
+export interface Listeners {
+  readonly document: (change: Change) => void
+  readonly nodes: () => void
+  readonly log: (line: string) => void
+}
 
 interface State { documents: Documents, nodes: Record<string, NodeMeta>, hasIngested: boolean }
 
@@ -62,10 +66,15 @@ export class ScoreMachine implements StateMachine {
     const chunks: Uint8Array[] = []
     for await (const chunk of source) chunks.push(chunk)
     await this.#replace(JSON.parse(Buffer.concat(chunks).toString()) as State)
+    this.#listeners.log(`Restored ${count(this.documents)} from a snapshot`)
   }
 
   /** For a node that was removed and is added again. */
-  async reset (): Promise<void> { await this.#replace(emptyState()) }
+  async reset (): Promise<void> {
+    await this.#replace(emptyState())
+    await this.#files.setAsideOthers(() => this.documents)
+  }
+
   async close (): Promise<void> { await this.#files.saved() }
 
   async #execute (command: ScoreCommand, time: number): Promise<string | undefined> {
@@ -76,24 +85,30 @@ export class ScoreMachine implements StateMachine {
         Object.assign(this.documents[change.collection], { [change.document.id]: change.document })
         this.#files.save(change)
         this.#listeners.document(change)
+        this.#listeners.log(`Applied ${command.action.type} to ${change.collection}/${change.document.id}`)
         return undefined
       }
       case 'register':
         this.#state.nodes[command.node.id] = command.node
         this.#listeners.nodes()
+        this.#listeners.log(`Node ${command.node.id} is at ${command.node.httpAddr}`)
         return undefined
       case 'ingest':
-        if (!this.hasIngested) await this.#replace({ ...this.#state, documents: merge(command.documents, this.documents), hasIngested: true })
+        if (this.hasIngested) return undefined
+        await this.#replace({ ...this.#state, documents: merge(command.documents, this.documents), hasIngested: command.more !== true })
+        this.#listeners.log(`Took in ${count(command.documents)} from the files of the first node`)
         return undefined
     }
   }
 
   async #replace (state: State): Promise<void> {
     this.#state = state
-    await this.#files.replace(state.documents)
+    await this.#files.writeAll(state.documents)
     for (const document of Object.values(state.documents.games)) this.#listeners.document({ collection: 'games', document })
   }
 }
+
+function count ({ games, teams }: Documents): string { return `${Object.keys(games).length} games and ${Object.keys(teams).length} teams` }
 
 /** What users have already written wins over the files. */
 function merge (files: Documents, written: Documents): Documents {

@@ -1,6 +1,8 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { once } from 'node:events'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { generateKeyPair } from '@libp2p/crypto/keys'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { Child } from '../support/child.js'
@@ -9,7 +11,9 @@ import { programPath } from '../support/program.js'
 import { get, post } from '../support/request.js'
 import { RunningExample } from '../support/running-example.js'
 import { perform } from './actions.js'
-import { DocumentFiles } from './files.js'
+import { decideEncryption, DocumentFiles } from './files.js'
+import { readOptions } from './options.js'
+import { createCredentials } from './tls.js'
 import type { Game, Team } from './actions.js'
 
 interface Member { readonly id: string, readonly httpAddr: string, readonly pubKey: string, readonly leader: boolean, readonly voter: boolean }
@@ -39,19 +43,32 @@ function openBrowser (url: string, id: string): { score: number, socket: WebSock
   return browser
 }
 
-/** Starts a node that waits to be added, in a process of its own. */
-async function startNode (data: string): Promise<{ url: string, process: Child<object> }> {
-  const port = await findFreePorts()
-  const process = new Child<object>({
-    name: 'a new node',
-    script: programPath('examples/scores/server.js'),
-    args: [
-      '--raft-secret', 'supersecret', '--encrypt', '--data', data, '--raft-vol', `${data}/raft`,
-      '--raft-bind', `127.0.0.1:${port}`, '--addr', `127.0.0.1:${port + 1}`, '--cluster-addr', `127.0.0.1:${port + 2}`
-    ]
-  })
-  await process.until('its start', ({ event }) => event === 'listening')
-  return { url: `http://127.0.0.1:${port + 2}`, process }
+const gameOf = (id: string, home = 'A'): Game => ({ id, home, away: 'B', score: { home: 1, away: 0 }, finished: false, plays: [] })
+
+/** Starts a server in a process of its own. `flags`: its command line, without quotes. */
+async function startServer (flags: string): Promise<Child<object>> {
+  const server = new Child<object>({ name: 'a server', script: programPath('examples/scores/server.js'), args: flags.trim().split(/\s+/) })
+  await server.until('its start', ({ event }) => event === 'listening')
+  return server
+}
+
+/** Runs a test in an empty working directory, where no earlier server has left `data/raft`. */
+async function withDirectory (use: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'raftmesh-scores-'))
+  const before = process.cwd()
+  try {
+    process.chdir(directory)
+    await use(directory)
+  } finally {
+    process.chdir(before)
+    await rm(directory, { recursive: true })
+  }
+}
+
+/** Reads the documents that a node has set aside in its only run. */
+async function gamesSetAside (data: string): Promise<Game[]> {
+  const [run] = await readdir(join(data, 'set-aside'))
+  return Object.values((await new DocumentFiles(join(data, 'set-aside', run)).read()).games)
 }
 
 describe('scores', () => {
@@ -85,7 +102,111 @@ describe('scores', () => {
     expect((await post(`${url}/api/action`, { type: 'finishGame', game: '../etc' }, await logIn(url))).status).toBe(400)
   })
 
-  it('counts each point once and shows it to all browsers, while the leader is killed and a non-voter joins', async () => {
+  it('sends the topology live only to those who have the secret, and nothing to other sites', async () => {
+    const [{ url }] = example.nodes
+    const connect = (headers: Record<string, string>): WebSocket => new WebSocket(`${url.replace('http', 'ws')}/api/live`, { headers })
+    const next = async (socket: WebSocket): Promise<object> => JSON.parse(String((await once(socket, 'message'))[0])) as object
+    await expect(next(connect({ Origin: 'https://example.com' }))).rejects.toThrow('403')
+
+    const page = connect({ Origin: url })
+    expect(Object.keys(await next(page))).toEqual(['games'])
+    page.send('supersecret')
+    expect(await next(page)).toHaveProperty('nodes.length', 3)
+    page.send('wrong')
+    expect((await once(page, 'close'))[0]).toBe(1_008)
+
+    const program = connect(SECRET)
+    expect(await next(program)).toHaveProperty('nodes.length', 3)
+    program.send('too long'.repeat(10_000))
+    expect((await once(program, 'close'))[0]).toBe(1_009)
+    expect((await statusOf(url)).nodes).toHaveLength(3)
+  })
+
+  it('says what to check if a node that should join cannot be reached', async () => {
+    const [{ url }] = example.nodes
+    const [{ pubKey }] = (await statusOf(url)).nodes
+    const response = await post(`${url}/api/cluster/join`, { httpAddr: `https://127.0.0.1:${await findFreePorts()}`, pubKey }, SECRET)
+    expect(response.status).toBe(502)
+    expect(await response.text()).toContain('--cluster-advertise')
+    expect((await post(`${url}/api/cluster/join`, { httpAddr: 'ftp://127.0.0.1', pubKey }, SECRET)).status).toBe(400)
+  })
+
+  describe('a fourth node with the command line and the requests of Skorekeeper', () => {
+    let data: string
+    let port: number
+    let server: Child<object>
+    let pubKey: string
+    const own = [gameOf('final', 'Owls'), gameOf('friendly')]
+
+    /** Sends the join request to the first node, whose certificate curl trusts. */
+    const add = async (key: string, nonVoter: boolean): Promise<unknown> => JSON.parse(await example.shell(`
+      export CURL_CA_BUNDLE=$(echo ${example.directory}/*/node1/raft/node.crt)
+      curl -X POST https://${new URL(example.nodes[0].url).host}/api/cluster/join \\
+        -H "X-Raft-Secret: supersecret" \\
+        -d '{
+          "httpAddr": "https://127.0.0.1:${port + 2}",
+          "pubKey": "${key}",
+          "nonVoter": ${nonVoter}
+        }'`).ended)
+    /** Asks the cluster address with the certificate of a node that no cluster knows. */
+    const askAsStranger = async (): Promise<string> => {
+      return await example.shell(`curl -k --cert ${data}/stranger.pem https://127.0.0.1:${port + 2}/api/cluster/node`).ended
+    }
+
+    beforeAll(async () => {
+      data = await mkdtemp(join(tmpdir(), 'raftmesh-scores-'))
+      await new DocumentFiles(data).writeAll({ games: Object.fromEntries(own.map(game => [game.id, game])), teams: {} })
+      const { key, cert } = await createCredentials(await generateKeyPair('Ed25519'), 'stranger', [])
+      await writeFile(join(data, 'stranger.pem'), key + cert)
+      port = await findFreePorts()
+      server = await startServer(`--raft --raft-secret supersecret
+        --addr 127.0.0.1:${port}
+        --raft-advertise 127.0.0.1:${port + 1}
+        --cluster-advertise 127.0.0.1:${port + 2}
+        --raft-bind 127.0.0.1:${port + 1} --cluster-addr 127.0.0.1:${port + 2} --raft-vol ${data}/node2 --data ${data}`)
+      pubKey = (await get<Member>(`http://127.0.0.1:${port + 2}/api/cluster/node`)).pubKey
+    })
+    afterAll(async () => {
+      await server.kill()
+      await rm(data, { recursive: true })
+    })
+
+    it('trusts any node before it has joined, but no client without a certificate', async () => {
+      expect(await askAsStranger()).toContain(pubKey)
+      await expect(example.shell(`curl -k https://127.0.0.1:${port + 2}/api/cluster/node`).ended).rejects.toThrow(/curl: \((52|55|56)\)/)
+    })
+
+    it('joins as a non-voter, with its own key only', async () => {
+      const [other] = (await statusOf(example.nodes[0].url)).nodes
+      expect(await add(other.pubKey, true)).toEqual({ error: expect.stringContaining('has another public key') })
+      expect(await add(pubKey, true)).toMatchObject({ nodes: expect.arrayContaining([expect.objectContaining({ pubKey, voter: false })]) })
+      expect(await gamesOf(`http://127.0.0.1:${port}`)).toEqual(await gamesOf(example.nodes[0].url))
+    })
+
+    it('refuses unknown nodes from then on', async () => {
+      await expect(askAsStranger()).rejects.toThrow(/curl: \((52|55|56)\)/)
+      await vi.waitFor(() => { expect(server.output).toMatch(/\[Raft\] Refused a connection from node \w{16}/) }, wait)
+    })
+
+    it('has set aside its own games, and encrypts those of the cluster', async () => {
+      await vi.waitFor(() => { expect(server.output.match(/\[FSM\] Set aside/g)).toHaveLength(2) }, wait)
+      expect(await gamesSetAside(data)).toEqual(own)
+      expect((await readFile(join(data, 'games/semi-final.json'))).includes('Lions')).toBe(false)
+      expect(server.output).toContain('[FSM] Applied createGame to games/final')
+      expect(server.output).not.toContain('Warning')
+    })
+
+    it('gets a vote if the request asks for one', async () => {
+      expect(await add(pubKey, false)).toMatchObject({ nodes: Array.from({ length: 4 }, () => ({ voter: true })) })
+    })
+
+    it('becomes a non-voter again, and stops', async () => {
+      expect(await add(pubKey, true)).toMatchObject({ nodes: expect.arrayContaining([expect.objectContaining({ pubKey, voter: false })]) })
+      expect((await server.kill('SIGTERM')).code).toBe(0)
+    })
+  })
+
+  it('counts each point once and shows it to all browsers, while the leader is killed', async () => {
     const nodes = example.nodes
     const leader = (await statusOf(nodes[0].url)).nodes.find(node => node.leader)
     const killed = nodes.find(({ url }) => url === leader?.httpAddr) as typeof nodes[0]
@@ -98,54 +219,115 @@ describe('scores', () => {
       return await post(`${url}/api/action`, { type: 'score', game: 'load', team: 'home', points: 1 }, caller)
     })
 
-    const data = join(example.directory, 'non-voter')
-    const nonVoter = await startNode(data)
     try {
-      const { pubKey } = await get<{ pubKey: string }>(`${nonVoter.url}/api/cluster/node`)
-      const add = async (key: string): Promise<Response> => {
-        return await post(`${others[0]}/api/cluster/join`, { httpAddr: nonVoter.url, pubKey: key, nonVoter: true }, SECRET)
-      }
-      expect((await add(leader?.pubKey as string)).status).toBe(400)
-      const joined = await add(pubKey)
-      expect(await joined.json()).toMatchObject({ nodes: expect.arrayContaining([expect.objectContaining({ pubKey, voter: false })]) })
       await back
 
       const acknowledged = writes.acknowledged.length
       const scores = await vi.waitFor(async () => {
-        const all = await Promise.all([...nodes.map(({ url }) => url), nonVoter.url].map(homeScore))
+        const all = await Promise.all(nodes.map(async ({ url }) => await homeScore(url)))
         expect(new Set(all).size).toBe(1)
         expect(all[0]).toBeGreaterThanOrEqual(acknowledged)
         return all
       }, wait)
       expect(scores[0]).toBeLessThanOrEqual(acknowledged + writes.unknown.size)
       await vi.waitFor(() => { expect(browsers.map(({ score }) => score)).toEqual([scores[0], scores[0]]) }, wait)
-      expect((await nonVoter.process.kill('SIGTERM')).code).toBe(0)
-      // It was started with --encrypt.
-      expect((await readFile(join(data, 'games/load.json'))).includes('load')).toBe(false)
     } finally {
       for (const { socket } of browsers) socket.close()
-      await nonVoter.process.kill()
-      await rm(data, { recursive: true })
     }
   })
 
   it('stops at Ctrl-C', async () => { expect(await example.stop()).toBe(0) })
 })
 
+describe('a server without --raft', () => {
+  it('runs standalone, and its files are taken in at the first bootstrap', async () => {
+    await withDirectory(async () => {
+      // Together, they exceed the size of a command.
+      const large = ['a', 'b', 'c'].map(id => gameOf(id, id.repeat(1_500_000)))
+      await new DocumentFiles('data').writeAll({ games: Object.fromEntries(large.map(game => [game.id, game])), teams: {} })
+      const port = await findFreePorts()
+      const url = `http://127.0.0.1:${port}`
+      let server = await startServer(`--addr 127.0.0.1:${port}`)
+      try {
+        const create = { type: 'createGame', game: 'solo', home: 'A', away: 'B' }
+        expect((await post(`${url}/api/action`, create, await logIn(url))).status).toBe(200)
+        expect((await post(`${url}/api/action`, create, await logIn(url))).status).toBe(409)
+        expect((await fetch(`${url}/api/cluster/status`, { headers: SECRET })).status).toBe(501)
+        await server.kill()
+
+        server = await startServer(`--raft --raft-bootstrap --raft-secret supersecret
+          --addr 127.0.0.1:${port}
+          --raft-advertise 127.0.0.1:${port + 1}
+          --cluster-advertise 127.0.0.1:${port + 2}
+          --raft-bind 127.0.0.1:${port + 1} --cluster-addr 127.0.0.1:${port + 2} --raft-vol data/node1 --cluster-tls-only`)
+        await vi.waitFor(() => { expect(server.output).toContain(`is at https://127.0.0.1:${port + 2}`) }, wait)
+        expect((await gamesOf(url)).map(({ id }) => id).sort()).toEqual(['a', 'b', 'c', 'solo'])
+        expect(server.output).not.toContain('Set aside')
+        expect((await fetch(`http://127.0.0.1:${port + 2}/api/games`)).status).toBe(400)
+      } finally {
+        await server.kill()
+      }
+    })
+  })
+})
+
+describe('the command line', () => {
+  const secret = ['--raft-secret', 's']
+
+  it('implies --raft by a flag of the cluster, by RAFT_SECRET or by Raft data', async () => {
+    await withDirectory(async data => {
+      expect(readOptions(['--data', data]).raft).toBeUndefined()
+      expect(readOptions(secret).raft).toBeDefined()
+      expect(readOptions([], 's').raft).toBeDefined()
+      for (const flag of ['--raft', '--raft-bootstrap', '--cluster-addr=:1', '--encrypt']) expect(() => readOptions([flag])).toThrow('--raft-secret')
+      await new DocumentFiles(join(data, 'raft')).markUnreplicated()
+      expect(() => readOptions(['--data', data])).toThrow('has Raft data')
+      expect(readOptions([...secret, '--raft-vol', join(data, 'raft')]).raft?.isNew).toBe(false)
+    })
+  })
+
+  it('warns of missing advertise flags', () => {
+    expect(readOptions(secret).raft?.warnings).toEqual([expect.stringMatching(/^--raft-advertise/), expect.stringMatching(/^--cluster-advertise/)])
+  })
+
+  it('opens port 9090 for mutual TLS if the node advertises it', () => {
+    expect(readOptions([...secret, '--cluster-advertise', 'api1.example.com:9090']).raft)
+      .toMatchObject({ clusterAddr: ':9090', clusterTlsOnly: true, httpAddr: 'https://api1.example.com:9090' })
+    expect(readOptions(secret).raft).toMatchObject({ clusterAddr: undefined, httpAddr: 'http://127.0.0.1:8080' })
+  })
+})
+
 describe('the files of the documents', () => {
   it('can be read only with the key, if there is one', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'raftmesh-scores-'))
-    const team: Team = { id: 'lions', name: 'Lions', players: ['Ann'] }
-    try {
+    await withDirectory(async directory => {
+      const team: Team = { id: 'lions', name: 'Lions', players: ['Ann'] }
       const files = new DocumentFiles(directory, Buffer.alloc(32, 1))
       files.save({ collection: 'teams', document: team })
       await files.saved()
       expect(await files.read()).toEqual({ games: {}, teams: { lions: team } })
-      await expect(new DocumentFiles(directory).read()).rejects.toThrow('is encrypted: start with --encrypt')
+      await expect(new DocumentFiles(directory).read()).rejects.toThrow('is encrypted: start with the --raft-secret')
       await expect(new DocumentFiles(directory, Buffer.alloc(32, 2)).read()).rejects.toThrow('encrypted with another secret')
-    } finally {
-      await rm(directory, { recursive: true })
-    }
+    })
+  })
+
+  it('stay plain or encrypted until a flag changes that', async () => {
+    await withDirectory(async directory => {
+      const decisions: boolean[] = []
+      for (const choice of [undefined, true, undefined, false, undefined]) decisions.push(await decideEncryption(directory, choice))
+      expect(decisions).toEqual([false, true, true, false, false])
+    })
+  })
+
+  it('are set aside also if the new node restarts before the cluster writes', async () => {
+    await withDirectory(async directory => {
+      const before = new DocumentFiles(directory)
+      await before.writeAll({ games: { g: gameOf('g', 'Owls') }, teams: {} })
+      await before.protect(true)
+      const after = new DocumentFiles(directory)
+      await after.protect(false)
+      await after.writeAll({ games: { g: gameOf('g') }, teams: {} })
+      expect(await gamesSetAside(directory)).toEqual([gameOf('g', 'Owls')])
+    })
   })
 })
 

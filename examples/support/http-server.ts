@@ -1,17 +1,15 @@
-import { once } from 'node:events'
-import { serve } from '@hono/node-server'
-import { parseAddress } from './address.js'
-import { emit } from './rpc.js'
-import type { Server } from 'node:http'
+import { listen } from './listener.js'
 import type { Hono } from 'hono'
 import type { WebSocketServer } from 'ws'
 import type { Cluster } from 'raftmesh'
+import type { Listener } from './listener.js'
 
 export interface HttpService {
   readonly app: Hono
   /** Each `host:port` to listen on. */
-  readonly addresses: readonly string[]
-  readonly cluster: Cluster
+  readonly addresses: ReadonlyArray<string | Listener>
+  /** Absent for a server that runs alone. */
+  readonly cluster?: Cluster
   /** Accepts the WebSockets of the app, if it has any. */
   readonly webSockets?: WebSocketServer
   /** Runs at the same time as the server. `signal` aborts when the server stops. */
@@ -33,28 +31,22 @@ export async function serveUntilStopped ({ app, addresses, cluster, webSockets, 
       process.exitCode = 1
       resolve()
     }
-    cluster.addEventListener('failed', ({ detail }) => { fail(detail) })
+    cluster?.addEventListener('failed', ({ detail }) => { fail(detail) })
     // Every call on a cluster that has failed already rejects with the reason.
-    if (cluster.state() === 'failed') cluster.waitForLeader().catch(fail)
+    if (cluster?.state() === 'failed') cluster.waitForLeader().catch(fail)
   })
-  const websocket = webSockets === undefined ? undefined : { server: webSockets }
-  const servers = await Promise.all(addresses.map(async address => {
-    const { host: hostname, port } = parseAddress(address)
-    const server = serve({ fetch: app.fetch, hostname, port, websocket }) as Server
-    await once(server, 'listening')
-    return server
-  }))
-  report('listening', `on http://${addresses.join(' and http://')}`)
+  const listeners = addresses.map(address => typeof address === 'string' ? { address } : address)
+  const stops = await Promise.all(listeners.map(async listener => await listen(app, listener, webSockets)))
+  report('listening', `on ${listeners.map(({ address, tls }) => `${tls?.isRequired === true ? 'https' : 'http'}://${address}`).join(' and ')}`)
   const stopping = new AbortController()
   const working = background?.(stopping.signal)
-  cluster.ready().then(() => { report('ready') }, (error: Error) => { console.warn(`This node did not become ready: ${error.message}`) })
+  const ready = cluster?.ready() ?? Promise.resolve()
+  ready.then(() => { report('ready') }, (error: Error) => { console.warn(`This node did not become ready: ${error.message}`) })
 
   await stopped
   stopping.abort()
-  const closed = servers.map(async server => { await once(server, 'close') })
-  for (const server of servers) server.close()
+  const closed = stops.map(async stop => { await stop(GRACE_MS) })
   for (const socket of webSockets?.clients ?? []) socket.terminate()
-  setTimeout(() => { for (const server of servers) server.closeAllConnections() }, GRACE_MS).unref()
   await Promise.all([...closed, working])
   // An open channel to the parent would keep this process alive.
   process.channel?.unref()
@@ -63,5 +55,5 @@ export async function serveUntilStopped ({ app, addresses, cluster, webSockets, 
 /** Prints the event, and sends it to the program that started this one, if that wants to know. */
 function report (event: 'listening' | 'ready', detail = ''): void {
   console.log(event, detail)
-  emit(event, null)
+  if (process.connected) process.send?.({ event, detail: null, at: performance.timeOrigin + performance.now() })
 }

@@ -34,7 +34,10 @@ function show ({ nodeId, term, faultTolerance, nodes }) {
 $('#unlock').addEventListener('submit', async event => {
   event.preventDefault()
   secret = new FormData(event.target).get('secret')
-  if (await request('/api/cluster/status')) setInterval(() => request('/api/cluster/status'), 2000)
+  if (!await request('/api/cluster/status')) return
+  // With it, the page of the games shows the nodes.
+  sessionStorage.secret = secret
+  setInterval(() => request('/api/cluster/status'), 2000)
 })
 $('#join').addEventListener('submit', async event => {
   event.preventDefault()

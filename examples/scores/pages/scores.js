@@ -1,5 +1,8 @@
 // The page of the games. The node that served it sends every change, whichever node took the action.
 
+/** Close code of the WebSocket. */
+const WRONG_SECRET = 1008
+
 const view = document.querySelector('#view')
 const offline = document.querySelector('#offline')
 const error = document.querySelector('#error')
@@ -15,6 +18,8 @@ function el (tag, properties = {}, ...children) {
 
 function connect () {
   const socket = new WebSocket(`${location.origin.replace('http', 'ws')}/api/live`)
+  // Only operators see the nodes. The page of the cluster has stored their secret for this tab.
+  socket.addEventListener('open', () => { if (sessionStorage.secret !== undefined) socket.send(sessionStorage.secret) })
   socket.addEventListener('message', ({ data }) => {
     const message = JSON.parse(data)
     if (message.games !== undefined) {
@@ -26,9 +31,10 @@ function connect () {
     offline.hidden = true
     render()
   })
-  socket.addEventListener('close', () => {
+  socket.addEventListener('close', ({ code }) => {
+    if (code === WRONG_SECRET) sessionStorage.removeItem('secret')
     const others = nodes.filter(node => !node.self && node.httpAddr !== undefined)
-    offline.replaceChildren('This node does not answer. Continue on ', ...others.flatMap((node, i) => [
+    offline.replaceChildren('This node does not answer. ', others.length === 0 ? 'Trying again…' : 'Continue on ', ...others.flatMap((node, i) => [
       i === 0 ? '' : ' or ', el('a', { href: `${node.httpAddr}/${location.hash}` }, new URL(node.httpAddr).host)
     ]))
     offline.hidden = false
