@@ -195,6 +195,10 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
     // The logs are compacted, so the old node is sent snapshots.
     await expectOldNodeKeptOut(mesh)
 
+    // The policy now has a field that old clients do not know.
+    await mesh.node('a').call('addVoter', { namespace: KV, peer: mesh.node('b').peer })
+    expect(await client.call('inspect', null)).toEqual({ roles: ['admin'], voters: 3, namespace: KV })
+
     // A client that starts only now has learned nothing from an old member.
     await using lateClient = await startOldClient(mesh, 'late')
     for (const node of mesh.nodes) {
