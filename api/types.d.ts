@@ -74,6 +74,7 @@ declare module 'raftmesh' {
     mode?: 'auto' | 'expect' | 'join' | 'force' | 'founders' | undefined;
     expect?: number | undefined;
     founders?: Array<PeerId | string> | undefined;
+    waitForAddresses?: boolean | undefined;
   }
   export interface BootstrapStatus {
     readonly address: string;

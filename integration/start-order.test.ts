@@ -53,6 +53,17 @@ describe('start order', () => {
     expect((await clusterIds(namespace, entry, a, b)).size).toBe(1)
   })
 
+  it('a node that does not wait for its addresses founds a group while the entry node is paused', async () => {
+    const namespace = '/raft/without-entry'
+    entry.signal('SIGSTOP')
+    try {
+      await join(mesh.node('a'), namespace, { ...auto, bootstrap: { mode: 'expect', expect: 1, timeout: 100, waitForAddresses: false } })
+      expect((await clusterIds(namespace, mesh.node('a'))).size).toBe(1)
+    } finally {
+      entry.signal('SIGCONT')
+    }
+  })
+
   it('one group forms, even if the entry node does not host the namespace', async () => {
     const namespace = '/raft/elsewhere'
     const [a, b] = [mesh.node('a'), mesh.node('b')]

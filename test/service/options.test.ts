@@ -99,6 +99,7 @@ describe('resolveJoinOptions', () => {
     ['an unknown bootstrap mode', { bootstrap: { mode: 'maybe' } }, /bootstrap.mode/],
     ['expect without its number', { bootstrap: { mode: 'expect' } }, /bootstrap.expect/],
     ['a number without expect', { bootstrap: { expect: 3 } }, /bootstrap.expect/],
+    ['waitForAddresses: false without expect', { bootstrap: { waitForAddresses: false } }, /only with bootstrap.mode "expect"/],
     ['expect of 0', { bootstrap: { mode: 'expect', expect: 0 } }, /from 1 to 9/],
     ['expect with a fraction', { bootstrap: { mode: 'expect', expect: 2.5 } }, /an integer/],
     ['founders mode without founders', { bootstrap: { mode: 'founders' } }, /bootstrap.founders/],

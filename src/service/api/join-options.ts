@@ -40,6 +40,11 @@ export interface BootstrapOptions {
   expect?: number | undefined
   /** Peer ids of 1 to 9 founders. Only for the mode `founders`. */
   founders?: Array<PeerId | string> | undefined
+  /**
+   * Whether this node must reach a majority of itself and its `bootstrap` addresses before it founds a group. It can be false only in the
+   * mode `expect`. That is safe if fewer than `2 × expect` nodes ever use this mode or `auto` for the namespace. Default true.
+   */
+  waitForAddresses?: boolean | undefined
 }
 
 /** Size limits of a namespace. An operation that exceeds one of the first four throws TooLargeError. */

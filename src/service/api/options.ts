@@ -32,6 +32,7 @@ export interface HistoryPolicy {
 /** The checked options of `join`, with all defaults. */
 export interface ResolvedJoinOptions {
   readonly bootstrap: Required<Pick<BootstrapOptions, 'threshold' | 'mode'>> & {
+    readonly waitForAddresses?: false
     readonly timeout: number
     readonly expect?: number
     readonly founders?: readonly string[]
@@ -272,7 +273,7 @@ function resolveTimeouts (preset: Preset | undefined, own: TimeoutOptions | unde
 }
 
 function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['bootstrap'] {
-  checkOptions(own, ['timeout', 'threshold', 'mode', 'expect', 'founders'], 'bootstrap')
+  checkOptions(own, ['timeout', 'threshold', 'mode', 'expect', 'founders', 'waitForAddresses'], 'bootstrap')
   const mode = checkOneOf(own.mode, ['auto', 'expect', 'join', 'force', 'founders'], 'auto', 'bootstrap.mode')
   if ((mode === 'expect') !== (own.expect !== undefined)) {
     throw new InvalidArgumentError('bootstrap.mode "expect" needs bootstrap.expect (the number of founders), and no other mode takes it')
@@ -280,7 +281,12 @@ function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['boo
   if ((mode === 'founders') !== (own.founders !== undefined)) {
     throw new InvalidArgumentError('bootstrap.mode "founders" needs bootstrap.founders (their peer ids), and no other mode takes it')
   }
+  const waitForAddresses = checkBoolean(own.waitForAddresses, true, 'bootstrap.waitForAddresses')
+  if (!waitForAddresses && mode !== 'expect') {
+    throw new InvalidArgumentError('bootstrap.waitForAddresses can be false only with bootstrap.mode "expect"')
+  }
   const bootstrap = {
+    ...(waitForAddresses ? {} : { waitForAddresses }),
     timeout: checkDuration(own.timeout, 10_000, 'bootstrap.timeout', { min: 50, max: DAY }),
     threshold: checkNumber(own.threshold, 0.8, 'bootstrap.threshold', { min: 0.05, max: 1 }),
     mode

@@ -297,7 +297,7 @@ export class Membership {
         return part(response.formation, 'its view of the formation', peerIdOf(peer)).message
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
-      entryPoints: node.entryPoints ?? (() => []),
+      entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       load: () => node.forming.load,
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
       discovery: this.peers.candidates,
