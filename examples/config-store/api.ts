@@ -1,6 +1,6 @@
 import { HTTPException } from 'hono/http-exception'
 import { z } from 'zod'
-import { NotFoundError } from 'raftmesh'
+import { ConflictError, NotFoundError } from 'raftmesh'
 import { createApp, sendEvents } from '../support/http-app.js'
 import { commands, configKey, describeVersion, parseContent, rollback, splitKey, toChange } from './commands.js'
 import { diff } from './diff.js'
@@ -39,17 +39,21 @@ export function configApi ({ projects, directory, nodeId, metrics, token }: Conf
     const { pathname, search } = new URL(c.req.url)
     if (address !== undefined) throw new HTTPException(307, { res: c.redirect(address + pathname + search, 307) })
   }
-  const execute = async (c: Context, batch: readonly ConfigCommand[]): Promise<ConfigWritten[]> => {
+  const execute = async (c: Context, batch: ConfigCommand[]): Promise<ConfigWritten[]> => {
     const { project } = splitKey(batch[0].key)
     const creates = batch.some(({ type }) => type === 'CREATE_CONFIG')
     const { cluster, session } = creates ? await projects.getOrCreate(project) : await projects.get(project)
     await redirect(c, cluster)
-    return await (await session()).config(project).batch(batch.map(toChange))
+    await fillSchemas(cluster.config(project), batch)
+    return await (await session()).config(project).batch(batch.map(toChange)).catch((error: unknown) => {
+      throw error instanceof ConflictError ? new ConflictError(`version mismatch: ${error.message}`, { cause: error }) : error
+    })
   }
-  const find = async (c: Context): Promise<{ config: Config, key: string, full: string }> => {
+  const find = async (c: Context): Promise<{ cluster: Cluster, config: Config, key: string, full: string }> => {
     const full = configKey.parse(c.req.param('key'))
     const { project, key } = splitKey(full)
-    return { config: (await projects.get(project)).cluster.config(project), key, full }
+    const { cluster } = await projects.get(project)
+    return { cluster, config: cluster.config(project), key, full }
   }
 
   // Creates, updates and deletes: one command, or several that succeed or fail together.
@@ -61,13 +65,14 @@ export function configApi ({ projects, directory, nodeId, metrics, token }: Conf
 
   app.get('/configs', async c => {
     const { project } = projectName.parse(c.req.query())
-    const { entries } = await (await projects.get(project)).cluster.config(project).list(consistency(c))
+    const { cluster } = await projects.get(project)
+    const { entries } = await cluster.config(project).list(consistency(c, cluster))
     return c.json({ configs: entries.map(entry => ({ key: `${project}:${entry.key}`, ...describeVersion(entry) })) })
   })
 
   app.get('/configs/:key', async c => {
-    const { config, key, full } = await find(c)
-    const entry = await config.get(key, consistency(c))
+    const { cluster, config, key, full } = await find(c)
+    const entry = await config.get(key, consistency(c, cluster))
     if (entry === undefined) throw new NotFoundError(`${full} does not exist`)
     return c.json({ key: full, ...describeVersion(entry) })
   })
@@ -90,7 +95,7 @@ export function configApi ({ projects, directory, nodeId, metrics, token }: Conf
     const { toVersion, expectedVersion, updatedByUserId } = rollback.parse(await c.req.json())
     const { value, metadata: { schemaId } } = await config.getVersion(key, toVersion)
     if (value === undefined) throw new NotFoundError(`Version ${toVersion} of ${full} is a deletion`)
-    const content = z.json().parse(parseContent(value))
+    const content = parseContent(value)
     const [{ version }] = await execute(c, [{ type: 'UPDATE_CONFIG', key: full, schemaId, content, expectedVersion, updatedByUserId }])
     return c.json({ key: full, version })
   })
@@ -131,7 +136,14 @@ export function configApi ({ projects, directory, nodeId, metrics, token }: Conf
   return app
 }
 
-/** Reads are answered from this node's own state, unless the caller wants the latest. */
-function consistency (c: Context): ReadOptions {
-  return { consistency: c.req.query('linearizable') === 'true' ? 'linearizable' : 'stale' }
+/** Gives each update that names no schema the one that its key has. If the key changes meanwhile, `expectedVersion` refuses the update. */
+async function fillSchemas (config: Config, batch: ConfigCommand[]): Promise<void> {
+  for (const command of batch) {
+    if (command.type === 'UPDATE_CONFIG') command.schemaId ??= (await config.get(splitKey(command.key).key))?.metadata['schemaId']
+  }
+}
+
+/** A follower answers from its own state, unless the caller wants the latest. The leader always answers with the latest. */
+function consistency (c: Context, cluster: Cluster): ReadOptions {
+  return { consistency: c.req.query('linearizable') === 'true' || cluster.isLeader() ? 'linearizable' : 'stale' }
 }

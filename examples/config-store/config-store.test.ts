@@ -6,7 +6,9 @@ import { findFreePorts } from '../support/free-ports.js'
 import { programPath } from '../support/program.js'
 import { get, post } from '../support/request.js'
 import { RunningExample } from '../support/running-example.js'
+import { seconds } from '../support/settings.js'
 import { diff } from './diff.js'
+import { bootstrapOf } from './projects.js'
 
 let example: RunningExample
 beforeAll(async () => {
@@ -35,6 +37,9 @@ async function startReadOnlyNode (directory: string): Promise<{ url: string, pro
       RAFT_BIND_ADDR: `127.0.0.1:${port}`,
       RAFT_DATA_DIR: directory,
       HTTP_ADDR: `127.0.0.1:${port + 1}`,
+      RAFT_HEARTBEAT_TIMEOUT: '1s',
+      RAFT_ELECTION_TIMEOUT: '1s',
+      RAFT_SNAPSHOT_INTERVAL: '120s',
       API_TOKEN: TOKEN
     }
   })
@@ -46,11 +51,11 @@ describe('config-store', () => {
   it('refuses to overwrite a version that was not seen, and reloads a service', () => {
     expect(example.output).toContain('The service has loaded {"theme":{"color":"red"}}')
     expect(example.output).toContain('The service has loaded {"theme":{"color":"green"}}')
-    expect(example.output).toMatch(/"color":"blue".*\n409 .*theme of project web-shop is at version 2, not 1/)
+    expect(example.output).toMatch(/"color":"blue".*\n409 .*version mismatch: .*theme of project web-shop is at version 2, not 1/)
   })
 
   it('answers the requests of the README', async () => {
-    const [watch, change, batch, read, versions, monitor] = await example.readmeRequests()
+    const [watch, change, batch, fields, read, versions, monitor] = await example.readmeRequests()
     const follower = example.shell(watch)
     try {
       await follower.until('data: {"theme":{"color":"green"}}')
@@ -61,6 +66,7 @@ describe('config-store', () => {
     } finally {
       follower.kill()
     }
+    expect(await example.shell(fields).ended).toMatch(/"proj-1:app-config","version":1}.*"version":2}.*"content":{"setting":"new"},"updatedByUserId":"user-1".*"schemaId":"schema-1".*"version":3}/)
     expect(await example.shell(read).ended).toMatch(/"content":"Sale!","updatedByUserId":"ann","updatedAt":"20.*"configs":\[{"key":"web-shop:banner".*"web-shop:theme"/)
     expect(await example.shell(versions).ended).toMatch(/"version":3,.*"version":2,"content":{"items":20},"updatedByUserId":"bob".*"differences":\[{"path":"\/items","from":10,"to":20}\].*"key":"web-shop:theme","version":3}/)
     expect(await example.shell(monitor).ended).toMatch(/"node_id":"node3","state":"(Leader|Follower)".*"num_peers":3.*{"status":"ok"}[^]*raft_commit_index{namespace="\/raft\/config\/web-shop"} \d/)
@@ -74,6 +80,43 @@ describe('config-store', () => {
     const refused = await fetch(`${follower.url}/configs?redirect=true`, { ...request, redirect: 'manual' })
     expect([refused.status, refused.headers.get('location')]).toEqual([307, `${stats[0].leader}/configs?redirect=true`])
     expect((await fetch(`${follower.url}/configs?redirect=true`, request)).status).toBe(200)
+  })
+
+  it('stores and compares deep content, and refuses content that is too deep', async () => {
+    const [{ url }] = example.nodes
+    const send = async (fields: string, depth: number): Promise<Response> => await fetch(`${url}/configs`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: `{${fields}, "key": "proj-1:deep", "schemaId": "s", "updatedByUserId": "u", "content": ${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}}`
+    })
+    for (const depth of [2_001, 100_000]) {
+      const refused = await send('"type": "CREATE_CONFIG"', depth)
+      expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining('nests more than 2000')])
+    }
+    expect((await send('"type": "CREATE_CONFIG"', 2_000)).status).toBe(200)
+    expect((await send('"type": "UPDATE_CONFIG", "expectedVersion": 1', 1_999)).status).toBe(200)
+    expect(await get(`${url}/configs/proj-1:deep/diff?from=1&to=2`)).toMatchObject({ differences: [{ from: { a: 1 }, to: 1 }] })
+    expect((await fetch(`${url}/configs?project=proj-1`)).status).toBe(200)
+  })
+
+  it('creates a project once while the node that the others joined through is away, which then finds the same group', async () => {
+    const [away, ...others] = example.nodes
+    const command = { ...create('', 'only once'), key: 'two-of-three:key' }
+    process.kill(away.pid, 'SIGSTOP')
+    try {
+      // If the list of projects has lost its leader, the first requests may fail.
+      await vi.waitFor(async () => {
+        for (const { url } of others) expect((await fetch(`${url}/configs?project=two-of-three`)).status).toBe(404)
+      }, { timeout: 60_000, interval: 50 })
+      const responses = await Promise.all(others.map(async ({ url }) => await post(`${url}/configs`, command)))
+      expect(responses.map(({ status }) => status).sort()).toEqual([200, 409])
+    } finally {
+      process.kill(away.pid, 'SIGCONT')
+    }
+    await vi.waitFor(async () => {
+      expect(await get(`${away.url}/stats?project=two-of-three`)).toMatchObject({ num_peers: 3, voter: true })
+      expect(await get(`${away.url}/configs/two-of-three:key`)).toMatchObject({ version: 1, content: 'only once' })
+    }, { timeout: 60_000, interval: 50 })
   })
 
   it('loses no acknowledged change when the leader of a project is killed, and serves reads on a read-only node', async () => {
@@ -104,6 +147,25 @@ describe('config-store', () => {
   })
 
   it('stops at Ctrl-C', async () => { expect(await example.stop()).toBe(0) })
+})
+
+describe('the founders of a project', () => {
+  it('are any majority of the nodes in its record', () => {
+    expect(bootstrapOf('a', '["a","b","c"]')).toMatchObject({ mode: 'expect', expect: 2 })
+    expect(bootstrapOf('a', '["a","b"]')).toMatchObject({ mode: 'expect', expect: 2 })
+    expect(bootstrapOf('d', '["a","b","c"]')).toEqual({ mode: 'join' })
+  })
+
+  it('are all nodes in a record of an earlier version', () => {
+    expect(bootstrapOf('a', 'a,b,c')).toMatchObject({ mode: 'founders', founders: ['a', 'b', 'c'] })
+  })
+})
+
+describe('a duration in a setting', () => {
+  it('is a number of seconds, or has units', () => {
+    expect(['1.5', '120s', '500ms', '1m30s'].map(text => seconds.parse(text))).toEqual([1.5, 120, 0.5, 90])
+    for (const text of ['soon', '1 day', '5s3', '-1']) expect(seconds.safeParse(text).success).toBe(false)
+  })
 })
 
 describe('diff', () => {

@@ -9,11 +9,10 @@ import type { Readable } from 'node:stream'
 
 await runThreeNodes({
   program: 'examples/config-store/server.js',
-  settings: ({ number, http, raft, dataDir }, all) => ({
+  settings: ({ number, http, raft, dataDir }, [first]) => ({
     RAFT_NODE_ID: `node${number}`,
     RAFT_BIND_ADDR: raft,
-    RAFT_BOOTSTRAP: String(number === 1),
-    RAFT_JOIN_ADDRESSES: all.filter(other => other.number !== number && number > 1).map(other => other.raft).join(),
+    ...(number === 1 ? { RAFT_BOOTSTRAP: 'true' } : { RAFT_JOIN_ADDRESSES: first.raft }),
     RAFT_DATA_DIR: dataDir,
     HTTP_ADDR: http
   }),

@@ -8,7 +8,7 @@ import { toMultiaddr, toUrl } from '../support/address.js'
 import { apiToken } from '../support/http-app.js'
 import { serveUntilStopped } from '../support/http-server.js'
 import { NodeDirectory } from '../support/node-directory.js'
-import { readSettings } from '../support/settings.js'
+import { readSettings, seconds } from '../support/settings.js'
 import { configApi } from './api.js'
 import { Projects } from './projects.js'
 import type { JoinOptions } from 'raftmesh'
@@ -17,14 +17,15 @@ const settings = readSettings({
   RAFT_NODE_ID: z.string().default(hostname()),
   RAFT_BIND_ADDR: z.string().default('127.0.0.1:7000'),
   RAFT_BOOTSTRAP: z.stringbool().default(false),
-  RAFT_JOIN_ADDRESSES: z.string().default('').transform(list => list.split(',').filter(address => address !== '')),
+  RAFT_JOIN_ADDRESSES: z.string().default('').transform(list => list.split(',').map(address => address.trim()).filter(address => address !== '')),
   RAFT_DATA_DIR: z.string().default('./raft-data'),
   RAFT_READ_ONLY: z.stringbool().default(false),
-  RAFT_SNAPSHOT_INTERVAL: z.coerce.number().default(120),
+  RAFT_SNAPSHOT_INTERVAL: seconds.default(120),
   RAFT_SNAPSHOT_THRESHOLD: z.coerce.number().default(8_192),
   RAFT_TRAILING_LOGS: z.coerce.number().default(10_240),
   RAFT_SECRET: z.string().min(32).optional(),
-  RAFT_ELECTION_TIMEOUT: z.coerce.number().default(1.5),
+  RAFT_HEARTBEAT_TIMEOUT: seconds.optional(),
+  RAFT_ELECTION_TIMEOUT: seconds.optional(),
   HTTP_ADDR: z.string().default('127.0.0.1:8080'),
   HTTP_ADVERTISE: z.url().optional(),
   API_TOKEN: apiToken
@@ -36,11 +37,13 @@ await using node = await createNode({
   bootstrap: settings.RAFT_JOIN_ADDRESSES.map(toMultiaddr),
   libp2p: { metrics: prometheusMetrics() }
 })
+// raftmesh has one timeout for a silent leader and for an election.
+const election = Math.max(settings.RAFT_HEARTBEAT_TIMEOUT ?? 0, settings.RAFT_ELECTION_TIMEOUT ?? 0) || 1.5
 const options: JoinOptions = {
   // A read-only node has all data and answers reads, but never votes or leads.
   role: settings.RAFT_READ_ONLY ? 'learner' : 'voter',
   encryptionKey: settings.RAFT_SECRET,
-  timeouts: { heartbeat: settings.RAFT_ELECTION_TIMEOUT * 100, election: settings.RAFT_ELECTION_TIMEOUT * 1_000 },
+  timeouts: { heartbeat: election * 100, election: election * 1_000 },
   snapshots: {
     interval: settings.RAFT_SNAPSHOT_INTERVAL * 1_000,
     threshold: settings.RAFT_SNAPSHOT_THRESHOLD,
