@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { get, post } from '../support/request.js'
 import { RunningExample } from '../support/running-example.js'
-import { bootstrapOf } from './bootstrap.js'
 
 let example: RunningExample
 beforeAll(async () => {
@@ -16,11 +15,20 @@ describe('control-plane', () => {
     expect(example.output).toMatch(/GET \S+\/tenants\n200 {"tenants":\[{"slug":"acme","name":"Acme Inc."}\]}/)
   })
 
+  it('knows the nodes by their names', async () => {
+    const [{ url }] = example.nodes
+    expect(await get(`${url}/stats`)).toMatchObject({ nodeId: 'node-1', leaderId: expect.stringMatching(/^node-\d$/) })
+    const status = async (method: string, path: string): Promise<number> => (await fetch(`${url}/servers/${path}`, { method })).status
+    expect([await status('DELETE', 'node-9'), await status('PUT', 'node-9')]).toEqual([404, 404])
+    expect([await status('PUT', `node-9?addr=${example.nodes[1].raft}`), await status('PUT', 'node-9?addr=nonsense')]).toEqual([400, 400])
+  })
+
   it('answers the requests of the README', async () => {
     const [apply, show, change] = await example.readmeRequests()
     expect(await example.shell(apply).ended).toMatch(/{"index":\d+}.*"umbrella"/)
     const shown = await example.shell(show).ended
     expect(shown.match(/"voter":true/g)).toHaveLength(3)
+    expect(shown.match(/(?<="id":")[^"]+/g)?.sort()).toEqual(['node-1', 'node-2', 'node-3'])
     expect(shown).toMatch(/^raft_leadership_changes [1-9]/m)
     expect(shown).toMatch(/^raft_log_size_bytes [1-9]/m)
     expect(shown).toMatch(/^raft_apply_latency_count 1$/m)
@@ -48,14 +56,4 @@ describe('control-plane', () => {
   })
 
   it('stops at Ctrl-C', async () => { expect(await example.stop()).toBe(0) })
-})
-
-describe('the bootstrap modes', () => {
-  it('choose who founds the cluster', () => {
-    const peers = { b: '10.0.0.2:7000', a: '10.0.0.1:7000' }
-    expect(bootstrapOf('a', { peers: {} })).toMatchObject({ mode: 'founders', founders: ['a'] })
-    expect(bootstrapOf('a', { peers })).toMatchObject({ mode: 'founders', founders: ['b', 'a'] })
-    expect(bootstrapOf('a', { peers, bootstrapPreferred: true })).toMatchObject({ mode: 'founders', founders: ['a'] })
-    expect(bootstrapOf('b', { peers, disableBootstrap: true })).toEqual({ mode: 'join' })
-  })
 })
