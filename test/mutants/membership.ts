@@ -29,8 +29,8 @@ export const membership = [
     {
       name: 'joint-never-left',
       bug: 'Only the leader that entered a joint configuration leaves it',
-      find: '  if (isJoint(s.configuration)) {\n    // The present leader',
-      replace: '  if (isJoint(s.configuration) && s.configurations.effective.index < s.termStart) return\n  if (isJoint(s.configuration)) {\n    // The present leader',
+      find: 'if (isJoint(s.configuration)) {',
+      replace: 'if (isJoint(s.configuration) && s.configurations.effective.index < s.termStart) return\n  if (isJoint(s.configuration)) {',
       caughtBy: 'core',
       seeds: 1000
     },

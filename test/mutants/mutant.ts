@@ -1,3 +1,5 @@
+import ts from 'typescript'
+
 /** A bug that a consensus system has had, as a change at one place in the sources. */
 export interface Mutant {
   /** Short name for `--only`. */
@@ -5,7 +7,7 @@ export interface Mutant {
   /** Describes the bug in one sentence. */
   readonly bug: string
   readonly file: string
-  /** Must occur exactly once in the file. */
+  /** Must occur exactly once in the file. White space does not count, and neither do the file's comments. */
   readonly find: string
   readonly replace: string
   /** The simulation suite that catches the bug, or the path of a test if no suite can. */
@@ -20,10 +22,24 @@ export class PatchError extends Error {
 }
 
 export function patched (source: string, { name, file, find, replace }: Mutant): string {
-  const matches = source.split(find).length - 1
+  const { code, offsets } = codeOf(source)
+  const wanted = find.replace(/\s/g, '')
+  const matches = code.split(wanted).length - 1
   if (matches !== 1) throw new PatchError(`the mutant '${name}' does not fit ${file} any more: what it replaces is there ${matches} times, not once:\n${find}`)
-  // With a string as replacement, dollar signs would have a special meaning.
-  return source.replace(find, () => replace)
+  const at = code.indexOf(wanted)
+  return `${source.slice(0, offsets[at])}${replace}${source.slice(offsets[at + wanted.length - 1] + 1)}`
+}
+
+/** Returns a source without white space and comments, and the offset of each remaining character in the source. */
+function codeOf (source: string): { code: string, offsets: number[] } {
+  const file = ts.createSourceFile('source.ts', source, { languageVersion: ts.ScriptTarget.Latest, jsDocParsingMode: ts.JSDocParsingMode.ParseNone })
+  const offsets: number[] = []
+  const visit = (node: ts.Node): void => {
+    if (!ts.isToken(node)) node.getChildren(file).forEach(visit)
+    else for (let at = node.getStart(file); at < node.end; at++) if (source[at].trim() !== '') offsets.push(at)
+  }
+  visit(file)
+  return { code: offsets.map(at => source[at]).join(''), offsets }
 }
 
 /** A bug in a list for one source file. */

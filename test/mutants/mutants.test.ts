@@ -28,6 +28,10 @@ describe('a patch', () => {
     expect(patched('if (a > b) c()', { ...mutant, replace: "$& $'" })).toBe("if ($& $') c()")
   })
 
+  it('does not depend on white space and comments', () => {
+    expect(patched('/** a > b */\nif (a // more\n  >b) c("//")', mutant)).toBe('/** a > b */\nif (a < b) c("//")')
+  })
+
   it('is refused if its place is missing or not unique', () => {
     expect(() => patched('if (a >= b) c()', mutant)).toThrow(PatchError)
     expect(() => patched('a > b || a > b', mutant)).toThrow(/'less' does not fit a.ts .* 2 times/)

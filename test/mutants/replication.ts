@@ -60,8 +60,8 @@ export const replication = [
     {
       name: 'stuck-in-snapshot',
       bug: 'A follower whose snapshot was lost receives nothing any more',
-      find: "p.state !== 'snapshot') return\n  p.becomeProbe(s.log.prevIndex + 1)\n  // Try again",
-      replace: "p.state !== 'snapshot') return\n  // Try again",
+      find: "p.state !== 'snapshot') return\n  p.becomeProbe(s.log.prevIndex + 1)",
+      replace: "p.state !== 'snapshot') return",
       caughtBy: 'core',
       seeds: 400
     },
