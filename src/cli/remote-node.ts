@@ -5,7 +5,7 @@ import { UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../service/node/create-node.js'
 import { namedPeer, peerOfAddress } from '../service/peers/addresses.js'
 import { nameResolver } from '../service/peers/dns-names.js'
-import { COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
+import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
 import { commandLogger } from './logger.js'
 import { notHosted } from './local-node.js'
 import { requestConnection } from '../service/client/request-connection.js'
@@ -85,7 +85,9 @@ export class RemoteNode implements ReachedNode {
       const connection = await libp2p.dial(address, { signal })
       return (await identify.identify(connection, { signal })).protocols
     }))
-    return [...new Set(protocols.flat())].filter(name => name.startsWith(own)).map(name => name.slice(own.length - '/raft/'.length)).sort()
+    const names = [...new Set(protocols.flat())].filter(name => name.startsWith(own)).map(name => name.slice(own.length - '/raft/'.length))
+    // The other names are those of transport protocols.
+    return names.filter(canAdvertise).sort()
   }
 
   async #hosts (address: Multiaddr, namespace: string, { encryptionKey, timeoutMs, signal }: ClientInit): Promise<boolean> {
