@@ -1,63 +1,6 @@
 // @ts-check
 import { defineConfig } from 'oxlint'
 
-/**
- * Layers of src/, the lowest first. Each may import the layers that it lists, besides itself, `errors.ts` and `async/`.
- * The core, raft/, imports nothing from outside itself.
- * @type {Record<string, string[]>}
- */
-const layers = {
-  async: [],
-  raft: [],
-  keys: [],
-  storage: ['raft', 'keys', 'machine'],
-  wire: ['raft', 'keys', 'storage'],
-  machine: ['raft', 'storage'],
-  engine: ['raft', 'keys', 'storage', 'wire', 'machine'],
-  formation: ['raft', 'keys', 'storage', 'wire', 'machine'],
-  backup: ['raft', 'keys', 'storage', 'machine'],
-  recipes: ['machine'],
-  service: ['raft', 'keys', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes', 'backup'],
-  offline: ['raft', 'keys', 'storage', 'wire', 'machine', 'formation', 'recipes', 'backup', 'service'],
-  gateway: ['machine', 'engine', 'recipes', 'service'],
-  testing: ['recipes', 'service'],
-  cli: ['raft', 'keys', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes', 'backup', 'service', 'offline', 'gateway']
-}
-
-/** Folders of src/service/, the lowest first. Each imports only those before it. */
-const rooms = ['api', 'protocol', 'access', 'peers', 'leader', 'kv', 'member', 'client', 'node']
-
-/**
- * Folders of src/wire/, the lowest first. `link` and `command` do not know each other.
- * @type {Record<string, string[]>}
- */
-const wires = { stream: [], link: ['stream'], command: ['stream'] }
-
-/** @typedef {{ group?: string[], regex?: string, message: string }} Pattern */
-
-/** @type {Pattern} */
-const oldFormat = { regex: '(^|/)format-1/', message: 'Only offline/migrate.ts may import the reader of format 1.' }
-
-/** @type {(files: string, banned: string[], message: string, ...more: Pattern[]) => import('oxlint').OxlintOverride} */
-const importRule = (files, banned, message, ...more) => ({
-  files: [files],
-  rules: { 'no-restricted-imports': ['error', { patterns: [...(banned.length === 0 ? [] : [{ group: banned.map(name => `**/${name}/**`), message }]), ...more] }] }
-})
-/** @type {(layer: string) => string[]} */
-const outside = layer => Object.keys(layers).filter(other => other !== layer && other !== 'async' && !layers[layer]?.includes(other))
-const oneWay = 'Imports point one way: see the layers in oxlint.config.js.'
-
-const layerRules = [
-  importRule('src/**/*.ts', [], oneWay, oldFormat),
-  ...Object.keys(layers).map(layer => importRule(`src/${layer}/**/*.ts`, outside(layer), oneWay, oldFormat,
-    ...(layer === 'raft' ? [{ regex: '^[^.]|^(\\.\\./)+(errors|async/)', message: 'The core imports nothing from outside itself.' }] : []))),
-  // These also hold the rule of their layer, because the last one that matches a file counts.
-  ...rooms.map((room, i) => importRule(`src/service/${room}/**/*.ts`, outside('service'), oneWay, oldFormat, { regex: `^\\.\\./(${rooms.slice(i + 1).join('|') || '-'})/`, message: `service/${room}/ is below this folder: imports point one way.` })),
-  ...Object.entries(wires).map(([folder, below]) => importRule(`src/wire/${folder}/**/*.ts`, outside('wire'), oneWay, oldFormat,
-    { regex: `^\\.\\./(${Object.keys(wires).filter(other => other !== folder && !below.includes(other)).join('|')})/`, message: `wire/${folder}/ must not know this folder.` })),
-  importRule('src/offline/migrate.ts', outside('offline'), oneWay)
-]
-
 /** `#name` is private at run time, too. Only the parameters of a constructor cannot be written like this. */
 const privateNames = {
   selector: ':matches(PropertyDefinition, MethodDefinition[kind!="constructor"])[accessibility="private"]',
@@ -82,8 +25,8 @@ export default defineConfig({
   ignorePatterns: ['api/**', 'dist/**', '**/pb/*.ts', 'coverage/**'],
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   plugins: ['typescript'],
-  // ESLint's own code, for the rules that oxlint does not have itself.
-  jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
+  // ESLint's own code, for the rules that oxlint does not have itself, and our rule for imports.
+  jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }, './scripts/lint-imports.js'],
   categories: { correctness: 'off' },
   rules: {
     'eqeqeq': 'error',
@@ -123,7 +66,7 @@ export default defineConfig({
       files: ['src/**/*.ts'],
       rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames] }
     },
-    ...layerRules,
+    { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
     { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts'], rules: pure }
   ]
 })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode, EncryptionKeyError, generateEncryptionKey, KeyRing } from '../src/index.js'
-import { JournaledStore } from '../src/storage/journaled-store.js'
+import { JournaledStore } from '../src/storage/node/journaled-store.js'
 import type { Cluster, JoinOptions } from '../src/index.js'
 
 const NS = '/raft/at-rest'

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNode, InvalidArgumentError, UnavailableError } from '../src/index.js'
 import { LocalNodes } from './local-nodes.js'
 import type { Client, Cluster, RaftNode } from '../src/index.js'
-import type { NodeContext } from '../src/service/peers/node-context.js'
+import type { NodeContext } from '../src/node/peers/node-context.js'
 
 const NS = '/raft/options'
 let nodes: LocalNodes

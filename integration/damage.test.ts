@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode, openNodeStore, StoreCorruptError } from '../src/index.js'
-import { byteString, prefixRange, utf8Bytes } from '../src/bytes.js'
+import { byteString, prefixRange, utf8Bytes } from '../src/base/bytes.js'
 import type { Cluster, Command, JoinOptions, RaftNode, StateMachine } from '../src/index.js'
 import type { OrderedStore } from '../src/storage/index.js'
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { COMMAND_SET } from '../src/command-set.js'
+import { COMMAND_SET } from '../src/base/command-set.js'
 import { serveHttp } from '../src/gateway/index.js'
 import * as raftmesh from '../src/index.js'
 import { dataFolder, FIXTURES, NAMESPACES, openFixture } from '../test/compatibility/stored-data/nodes.js'

@@ -1,4 +1,4 @@
-import '../src/polyfill.js'
+import '../src/base/polyfill.js'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { tcp } from '@libp2p/tcp'

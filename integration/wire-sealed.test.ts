@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { introduce, wireNode } from './wire-nodes.js'
 import { clusterId, linked, linkNode } from './wire-link-nodes.js'
-import { KeyRing, generateEncryptionKey } from '../src/keys/index.js'
+import { KeyRing, generateEncryptionKey } from '../src/crypto/index.js'
 import { FramedStream } from '../src/wire/stream/framed-stream.js'
 import { CommandConnections, CommandFrame, CommandServer, Consistency, TRANSPORT_PROTOCOL } from '../src/wire/index.js'
 import { decodeLinkFrame, encodeBatches, encodeHello } from '../src/wire/link/link-frames.js'

@@ -1,5 +1,5 @@
 /** Names that earlier versions exported. They stay, so that programs which use them keep working. */
-import { generateEncryptionKey } from './keys/index.js'
+import { generateEncryptionKey } from './crypto/index.js'
 import { openCommandSession } from './recipes/command-session.js'
 import type { CommandSession, CommandTarget, SessionCommandOptions } from './recipes/command-session.js'
 

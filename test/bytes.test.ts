@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isBefore, isWithin, utf8Bytes } from '../src/bytes.js'
+import { isBefore, isWithin, utf8Bytes } from '../src/base/bytes.js'
 import { random } from './storage/support.js'
 
 describe('bytes', () => {

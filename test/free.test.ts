@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { free, freeHandedOver, handOver, withoutHeader } from '../src/free.js'
+import { free, freeHandedOver, handOver, withoutHeader } from '../src/base/memory/free.js'
 
 const LARGE = 20_000
 

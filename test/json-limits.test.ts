@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TooLargeError } from '../src/errors.js'
-import { checkJsonShape } from '../src/json-limits.js'
+import { checkJsonShape } from '../src/base/json-limits.js'
 
 /** Returns the lowest limits that a value fits. */
 function shapeOf (value: unknown): { depth: number, values: number, items: number, fields: number } {

@@ -1,7 +1,7 @@
 import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { openToOthers } from '../src/owner-only.js'
+import { openToOthers } from '../src/base/owner-only.js'
 import { temporaryDirectory } from './storage/support.js'
 
 afterEach(() => { vi.unstubAllEnvs() })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { RareMap, RareSet } from '../src/rare-collections.js'
+import { RareMap, RareSet } from '../src/base/memory/rare-collections.js'
 
 /** Does the same to both, and returns what each says. */
 function same<T> (both: readonly T[], act: (each: T) => unknown): void {

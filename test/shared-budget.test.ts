@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { SharedBudget } from '../src/shared-budget.js'
+import { SharedBudget } from '../src/base/memory/shared-budget.js'
 
 function budgetOf (limit: number): { budget: SharedBudget<string>, asked: string[] } {
   const asked: string[] = []

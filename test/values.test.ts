@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../src/errors.js'
 import { resolveGatewayOptions } from '../src/gateway/options.js'
 import { newDefinition } from '../src/recipes/cron/job.js'
-import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../src/service/api/options.js'
-import { parseDuration, parseNumber, parseSize, parseSwitch, parseTime } from '../src/values.js'
+import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../src/api/options.js'
+import { parseDuration, parseNumber, parseSize, parseSwitch, parseTime } from '../src/base/values.js'
 
 const NO_NUMBERS = ['', ' ', '0x10', '0b1', '0o7', '1e999', 'Infinity', 'NaN', '1,000', '1,5', '1 000', '1_000', '1.2.3', '--1', 'ten']
 

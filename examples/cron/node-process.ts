@@ -1,7 +1,7 @@
 /** For the tests: a node in a process of its own that runs jobs, and can hang at a given point of a run. */
 import { createNode } from 'raftmesh'
 import { Cron } from '../../src/recipes/cron/cron.js'
-import { systemClock } from '../../src/async/clock.js'
+import { systemClock } from '../../src/base/async/clock.js'
 import { emit, release, serve } from '../support/rpc.js'
 import type { Cluster, KeyValue, RaftNode, Txn } from 'raftmesh'
 import type { NewJob, Run } from '../../src/recipes/cron/types.js'

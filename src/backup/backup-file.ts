@@ -1,14 +1,14 @@
 import { createHash, randomBytes } from 'node:crypto'
-import { describe } from '../arguments.js'
-import { COMMAND_SET, commandSetOf } from '../command-set.js'
+import { describe } from '../base/arguments.js'
+import { COMMAND_SET, commandSetOf } from '../base/command-set.js'
 import { BackupError, EncryptionKeyError } from '../errors.js'
-import { concat, copyOf, equalBytes, hex } from '../bytes.js'
-import { openAt, sealAt, SealError } from '../keys/index.js'
+import { concat, copyOf, equalBytes, hex } from '../base/bytes.js'
+import { openAt, sealAt, SealError } from '../crypto/index.js'
 import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
-import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/chunks.js'
+import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
 import { u32 } from '../storage/codec.js'
-import type { KeyRing } from '../keys/index.js'
+import type { KeyRing } from '../crypto/index.js'
 
 /**
  * A backup file begins with a line of JSON, which `head -1` shows: the {@link BackupHeader}. Records follow: the {@link BackupManifest} as

@@ -1,7 +1,7 @@
-import { decodeKvSnapshot } from '../machine/kv-snapshot.js'
-import { decompress } from '../storage/chunks.js'
+import { decodeKvSnapshot } from '../machine/kv/store/kv-snapshot.js'
+import { decompress } from '../storage/group/chunks.js'
 import { encodeBackup } from './backup-file.js'
-import type { KeyRing } from '../keys/index.js'
+import type { KeyRing } from '../crypto/index.js'
 import type { BackupManifest } from './backup-file.js'
 
 /** A member that has taken a snapshot for a backup. */

@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util'
-import { FORMS, parseDuration, parseNumber, parseSwitch } from '../values.js'
-import { devCommand } from './http-options.js'
-import { kvCommands } from './kv-specs.js'
-import { operatorCommands } from './operator-specs.js'
+import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
+import { devCommand } from './commands/http-options.js'
+import { kvCommands } from './commands/kv-specs.js'
+import { operatorCommands } from './commands/operator-specs.js'
 import { change, cronOptions, DASHES, reach, rights } from './option-specs.js'
-import { startOptions } from './start-options.js'
+import { startOptions } from './commands/start-options.js'
 import type { CommandSpec, OptionSpec } from './option-specs.js'
 
 /** The command line is wrong: exit code 2, and a hint at the help of `command`. */

@@ -1,9 +1,9 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { systemClock } from '../async/clock.js'
-import { LinkedSignal } from '../async/signals.js'
-import type { Timer } from '../async/clock.js'
+import { systemClock } from '../base/async/clock.js'
+import { LinkedSignal } from '../base/async/signals.js'
+import type { Timer } from '../base/async/clock.js'
 import type { Output } from './output.js'
 import type { ChildProcess } from 'node:child_process'
 

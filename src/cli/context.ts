@@ -1,6 +1,6 @@
 import type { Output } from './output.js'
 import type { Parsed } from './args.js'
-import type { Client } from '../service/api/api.js'
+import type { Client } from '../api/api.js'
 
 /** Input of a command, besides its arguments. */
 export interface Context {

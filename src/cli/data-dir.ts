@@ -1,6 +1,6 @@
 import { lstat, stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
-import { dataPath } from '../storage/data-path.js'
+import { dataPath } from '../storage/directory/data-path.js'
 import type { Parsed } from './args.js'
 
 const DEFAULT_DATA_DIR = './raftmesh-data'

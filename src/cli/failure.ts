@@ -1,5 +1,5 @@
-import { nodeFailure } from '../service/node/node-failure.js'
-import type { Cluster, Raft } from '../service/api/api.js'
+import { nodeFailure } from '../node/service/node-failure.js'
+import type { Cluster, Raft } from '../api/api.js'
 
 /** Calls `listener` with the error of a namespace that fails. It may have failed already, while `join` loaded its log. */
 export function onClusterFailure (cluster: Cluster, listener: (error: Error) => void): void {

@@ -1,6 +1,6 @@
 import { commands, isCommand, subcommands } from './args.js'
 import { DASHES } from './option-specs.js'
-import { FORMS } from '../values.js'
+import { FORMS } from '../base/values.js'
 import type { CommandName } from './args.js'
 import type { CommandSpec } from './option-specs.js'
 

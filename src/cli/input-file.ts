@@ -1,8 +1,8 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError, messageOf, TooLargeError } from '../errors.js'
-import { MAX_VALUE_BYTES } from '../size-limits.js'
-import { decodeText } from '../text-file.js'
+import { MAX_VALUE_BYTES } from '../base/size-limits.js'
+import { decodeText } from '../base/text-file.js'
 
 /** The path that stands for standard input or output, where a command accepts them. */
 export const STANDARD_STREAM = '-'

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-import '../polyfill.js'
+import '../base/polyfill.js'
 import { readFile } from 'node:fs/promises'
-import { systemClock } from '../async/clock.js'
+import { systemClock } from '../base/async/clock.js'
 import { parseCommand } from './args.js'
 import { helpText } from './help.js'
 import { errorLines, exitCode, printLines } from './output.js'
@@ -29,15 +29,15 @@ async function main (argv: readonly string[]): Promise<number> {
   }
   const warnings = [...unknownVariables(process.env), ...emptyCredentials(parsed, process.env)]
   for (const message of warnings) output.err(warningLine(message, parsed.flag('json')))
-  if (parsed.command === 'keygen') return await (await import('./keys.js')).runKeygen(parsed, { output })
-  if (parsed.command === 'completion') return (await import('./completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
+  if (parsed.command === 'keygen') return await (await import('./commands/keys.js')).runKeygen(parsed, { output })
+  if (parsed.command === 'completion') return (await import('./commands/completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
   const signal = stopSignal(process, systemClock)
   if (parsed.command === 'start') (await import('./tune-heap.js')).tuneHeap()
   // Loaded late, because libp2p takes half a second that the help does not need.
-  if (parsed.command === 'start') return await (await import('./start.js')).runStart(parsed, { signal, output })
-  if (isOffline(parsed.command)) return await (await import('./offline.js')).runOffline(parsed, { signal, output })
-  if (parsed.command === 'dev') return await (await import('./dev.js')).runDev(parsed, { signal, output })
-  return await (await import('./client-commands.js')).runClientCommand(parsed, { signal, output })
+  if (parsed.command === 'start') return await (await import('./commands/start.js')).runStart(parsed, { signal, output })
+  if (isOffline(parsed.command)) return await (await import('./commands/offline.js')).runOffline(parsed, { signal, output })
+  if (parsed.command === 'dev') return await (await import('./commands/dev.js')).runDev(parsed, { signal, output })
+  return await (await import('./commands/client-commands.js')).runClientCommand(parsed, { signal, output })
 }
 
 function isOffline (command: string): boolean { return ['id', 'inspect', 'migrate', 'recover', 'restore'].includes(command) }

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
-import { escapeLine } from '../escape-line.js'
+import { escapeLine } from '../base/escape-line.js'
 import { UsageError } from './args.js'
 
 /** Where a command prints: results to `out`, progress and errors to `err`. Each call prints one line, and escapes line breaks in it. */

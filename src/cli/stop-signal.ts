@@ -1,4 +1,4 @@
-import type { Clock } from '../async/clock.js'
+import type { Clock } from '../base/async/clock.js'
 
 /** GNU timeout signals its child and then the child's whole group. Signals within this time count as one. */
 const ECHO_MS = 300

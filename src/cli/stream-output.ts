@@ -1,5 +1,5 @@
 import { Console } from 'node:console'
-import { escapeLine, escapeText } from '../escape-line.js'
+import { escapeLine, escapeText } from '../base/escape-line.js'
 import type { Output } from './output.js'
 import type { Writable } from 'node:stream'
 

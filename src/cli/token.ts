@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from '../errors.js'
-import { openToOthers } from '../owner-only.js'
-import { tryDecodeText } from '../text-file.js'
-import { warnOnce } from '../warn.js'
+import { openToOthers } from '../base/owner-only.js'
+import { tryDecodeText } from '../base/text-file.js'
+import { warnOnce } from '../base/warn.js'
 import { readBytes } from './input-file.js'
 import type { Parsed } from './args.js'
 

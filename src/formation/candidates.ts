@@ -1,4 +1,4 @@
-import { RareSet } from '../rare-collections.js'
+import { RareSet } from '../base/memory/rare-collections.js'
 import type { CandidateSource } from './types.js'
 
 /** Maximum number of candidates kept. Beyond that, most of them are dead peers. */

@@ -1,4 +1,4 @@
-import { commandSetField, commandSetOf } from '../command-set.js'
+import { commandSetField, commandSetOf } from '../base/command-set.js'
 import { FormationError, MalformedFrameError, ProtocolVersionError, StoreCorruptError } from '../errors.js'
 import { decoding } from '../wire/stream/checks.js'
 import { checkedIncarnation, isIncarnation } from '../wire/link/member-id.js'

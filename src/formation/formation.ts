@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import { defer } from '../async/deferred.js'
-import { Stopping } from '../async/stopping.js'
-import { COMMAND_SET } from '../command-set.js'
+import { defer } from '../base/async/deferred.js'
+import { Stopping } from '../base/async/stopping.js'
+import { COMMAND_SET } from '../base/command-set.js'
 import {
   asError, BusyError, ClosedError, EncryptionKeyError, FormationError, InvalidArgumentError, ProtocolVersionError, UnknownNamespaceError
 } from '../errors.js'
@@ -11,13 +11,13 @@ import { FormationCore } from './pure/core.js'
 import { timingsOf } from './pure/timings.js'
 import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
 import { elapsed, names } from './pure/wording.js'
-import { RareMap } from '../rare-collections.js'
+import { RareMap } from '../base/memory/rare-collections.js'
 import type { CoreOutcome, Effects } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
 import type { FormationTimings } from './pure/timings.js'
 import type { FormationOptions, FormationOutcome, FormationPorts } from './types.js'
 import type { View } from './pure/view.js'
-import type { Timer } from '../async/clock.js'
+import type { Timer } from '../base/async/clock.js'
 
 /** Maximum number of steps that wait for the disk. Further requests are rejected with BusyError, and peers retry. */
 const MAX_QUEUE = 256

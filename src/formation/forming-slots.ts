@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../async/clock.js'
+import type { Clock, Timer } from '../base/async/clock.js'
 
 /** Maximum number of namespaces of a node that form at the same time. */
 const SLOTS = 32

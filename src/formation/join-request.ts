@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey, peerIdFromPublicKey } from '@libp2p/peer-id'
-import { COMMAND_SET } from '../command-set.js'
+import { COMMAND_SET } from '../base/command-set.js'
 import { ForeignClusterError, InvalidArgumentError, MalformedFrameError, NotAuthorizedError } from '../errors.js'
 import { checkedInteger, decoding } from '../wire/stream/checks.js'
 import { checkedIncarnation, isIncarnation } from '../wire/link/member-id.js'

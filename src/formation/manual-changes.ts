@@ -4,7 +4,7 @@ import { mayChange } from './pure/steward-plan.js'
 import type { ManualChange, ManualOptions } from './pure/manual-plan.js'
 import type { Steward } from './steward.js'
 import type { StewardGroup } from './types.js'
-import type { Clock } from '../async/clock.js'
+import type { Clock } from '../base/async/clock.js'
 
 export interface ManualChangePorts {
   readonly clock: Clock

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { LinkedSignal, limited } from '../async/signals.js'
-import type { Clock, Timer } from '../async/clock.js'
-import type { Deadline, Deadlines } from '../async/deadlines.js'
-import type { KeyRing } from '../keys/index.js'
+import { LinkedSignal, limited } from '../base/async/signals.js'
+import type { Clock, Timer } from '../base/async/clock.js'
+import type { Deadline, Deadlines } from '../base/async/deadlines.js'
+import type { KeyRing } from '../crypto/index.js'
 import type { ContentRouting, IdentifyResult, Libp2pEvents, Logger, TypedEventTarget } from '@libp2p/interface'
 
 const NO_SALT = new Uint8Array(0)

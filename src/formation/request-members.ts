@@ -1,7 +1,7 @@
-import { equalBytes } from '../bytes.js'
-import { limited } from '../async/signals.js'
+import { equalBytes } from '../base/bytes.js'
+import { limited } from '../base/async/signals.js'
 import type { MembersReport } from './joiner.js'
-import type { Clock } from '../async/clock.js'
+import type { Clock } from '../base/async/clock.js'
 
 const RESPONSE_MS = 3_000
 

@@ -1,10 +1,10 @@
-import { Stopping } from '../async/stopping.js'
+import { Stopping } from '../base/async/stopping.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { listsMembersOf, requestMembers } from './request-members.js'
-import { RareMap, RareSet } from '../rare-collections.js'
+import { RareMap, RareSet } from '../base/memory/rare-collections.js'
 import type { MembersReport } from './joiner.js'
 import type { MembersPorts } from './request-members.js'
-import type { Timer } from '../async/clock.js'
+import type { Timer } from '../base/async/clock.js'
 import type { Configuration, MemberId } from '../raft/types.js'
 
 /** The part of the engine's GroupHandle that Strangers uses. */

@@ -1,6 +1,6 @@
 import type { Absence } from './pure/core-types.js'
 import type { EntryPoint } from './pure/entries.js'
-import type { Clock } from '../async/clock.js'
+import type { Clock } from '../base/async/clock.js'
 import type { Entry, MemberChange, MemberId, RaftStatus } from '../raft/types.js'
 
 /** Bootstrap options with every default filled in. */

@@ -1,8 +1,8 @@
 import { HttpError } from './http-errors.js'
-import { concat } from '../bytes.js'
+import { concat } from '../base/bytes.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
-import { checkJsonShape } from '../json-limits.js'
-import type { JsonShape } from '../json-limits.js'
+import { checkJsonShape } from '../base/json-limits.js'
+import type { JsonShape } from '../base/json-limits.js'
 
 /** Limits for a JSON body. Only a transaction needs more. */
 export const BODY_SHAPE = { depth: 8, values: 1_000, fields: 32 } as const satisfies JsonShape

@@ -4,7 +4,7 @@ import { isLoopbackHost } from './connection.js'
 import { describeToken, isTokenPrincipal, principalOf, publicPartOf } from './tokens.js'
 import type { Connection } from './connection.js'
 import type { ResolvedGatewayOptions } from './options.js'
-import type { Clock } from '../async/clock.js'
+import type { Clock } from '../base/async/clock.js'
 
 /** Who sent a request. */
 export interface Caller {

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
-import { parseNumber } from '../values.js'
+import { parseNumber } from '../base/values.js'
 import type { Caller } from './callers.js'
 import type { EventSource } from './event-stream.js'
 import type { GatewayContext } from './gateway-context.js'
-import type { JsonShape } from '../json-limits.js'
-import type { Client, Cluster } from '../service/api/api.js'
+import type { JsonShape } from '../base/json-limits.js'
+import type { Client, Cluster } from '../api/api.js'
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE'
 

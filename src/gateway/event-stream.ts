@@ -1,7 +1,7 @@
 import { SharedLimit } from './shared-limit.js'
 import { RaftMeshError } from '../errors.js'
 import type { Caller } from './callers.js'
-import type { Clock, Timer } from '../async/clock.js'
+import type { Clock, Timer } from '../base/async/clock.js'
 
 /** One server-sent event. `data` is sent as JSON. */
 export interface ServerEvent { readonly event: string, readonly data: unknown, readonly id?: string | number | undefined }

@@ -1,6 +1,6 @@
-import { nodeFailure } from '../service/node/node-failure.js'
+import { nodeFailure } from '../node/service/node-failure.js'
 import type { ServedNamespaces } from './served-namespaces.js'
-import type { Cluster, ClusterStats, Raft } from '../service/api/api.js'
+import type { Cluster, ClusterStats, Raft } from '../api/api.js'
 
 /** The result of a health check: 200 or 503, with a reason for each namespace that fails it, or for the whole `node`. */
 export interface Health { readonly ok: boolean, readonly reasons: Readonly<Record<string, string>> }

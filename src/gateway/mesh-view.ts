@@ -1,8 +1,8 @@
-import { mainAddress } from '../service/peers/describe-node.js'
+import { mainAddress } from '../node/peers/describe-node.js'
 import type { GatewayNode } from './gateway-context.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
-import type { Client, Cluster, ClusterStats } from '../service/api/api.js'
-import type { Clock } from '../async/clock.js'
+import type { Client, Cluster, ClusterStats } from '../api/api.js'
+import type { Clock } from '../base/async/clock.js'
 
 /** One member of a group, as it last described itself. */
 export interface MemberView {

@@ -1,9 +1,9 @@
 import { Counter, Gauge, Registry } from 'prom-client'
-import { LATENCY_BOUNDS } from '../engine/apply-latency.js'
-import { raftMetrics } from '../service/node/metrics.js'
+import { LATENCY_BOUNDS } from '../engine/loop/apply-latency.js'
+import { raftMetrics } from '../node/service/metrics.js'
 import { whyNotServing } from './health.js'
 import type { ServedNamespaces } from './served-namespaces.js'
-import type { ClusterStats, Raft } from '../service/api/api.js'
+import type { ClusterStats, Raft } from '../api/api.js'
 import type { Metric } from 'prom-client'
 
 /**

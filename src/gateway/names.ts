@@ -1,5 +1,5 @@
-import { prefixEnd } from '../bytes.js'
-import type { Client } from '../service/api/api.js'
+import { prefixEnd } from '../base/bytes.js'
+import type { Client } from '../api/api.js'
 
 /** Maximum number of names in a list. */
 const MOST = 200

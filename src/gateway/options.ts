@@ -1,9 +1,9 @@
 import { BlockList, isIP } from 'node:net'
-import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '../arguments.js'
+import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '../base/arguments.js'
 import { InvalidArgumentError } from '../errors.js'
-import { checkNamespace } from '../service/api/validate.js'
-import { warnIfBlank } from '../warn.js'
-import type { InNumbers, Size } from '../values.js'
+import { checkNamespace } from '../api/validate.js'
+import { warnIfBlank } from '../base/warn.js'
+import type { InNumbers, Size } from '../base/values.js'
 
 /** Limits on what HTTP clients can make the gateway do. */
 export interface GatewayLimits {

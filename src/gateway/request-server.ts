@@ -11,8 +11,8 @@ import type { Caller } from './callers.js'
 import type { Call, Endpoint } from './endpoint.js'
 import type { EventSource } from './event-stream.js'
 import type { GatewayContext } from './gateway-context.js'
-import type { JsonShape } from '../json-limits.js'
-import type { Client } from '../service/api/api.js'
+import type { JsonShape } from '../base/json-limits.js'
+import type { Client } from '../api/api.js'
 
 const login = z.strictObject({ secret: z.string().max(1_000) })
 const MAX_LOGIN_BYTES = 2_000

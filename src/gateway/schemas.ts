@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
-import { describe } from '../arguments.js'
-import { FORMS, parseDuration, parseNumber, parseSwitch } from '../values.js'
-import type { Row } from '../service/api/api.js'
+import { describe } from '../base/arguments.js'
+import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
+import type { Row } from '../api/api.js'
 
 /**
  * Keys and values are bytes. JSON has them as text in a field such as `value` if they are UTF-8, and otherwise as base64 in `valueBase64`.

@@ -1,6 +1,6 @@
 import { isTokenPrincipal } from './tokens.js'
-import type { Clock } from '../async/clock.js'
-import type { Cluster, Raft } from '../service/api/api.js'
+import type { Clock } from '../base/async/clock.js'
+import type { Cluster, Raft } from '../api/api.js'
 
 /** A change of a group that this node has seen, for people. */
 export interface GroupEvent {

@@ -1,9 +1,9 @@
-import { nextTurn } from '../async/clock.js'
-import { defer } from '../async/deferred.js'
+import { nextTurn } from '../base/async/clock.js'
+import { defer } from '../base/async/deferred.js'
 import { encodeEvent, encodeProgress } from './event-stream.js'
 import type { ServerEvent } from './event-stream.js'
-import type { Clock } from '../async/clock.js'
-import type { Client, KeyRange, Watch, WatchEvent } from '../service/api/api.js'
+import type { Clock } from '../base/async/clock.js'
+import type { Client, KeyRange, Watch, WatchEvent } from '../api/api.js'
 
 /** Keys that several clients watch together, because they have the same rights. */
 export interface WatchScope {

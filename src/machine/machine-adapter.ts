@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { copyOf } from '../bytes.js'
+import { copyOf } from '../base/bytes.js'
 import { startReading } from './start-reading.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'

@@ -1,4 +1,4 @@
-import { copyOf } from '../bytes.js'
+import { copyOf } from '../base/bytes.js'
 
 /**
  * Requests the first piece of a state machine's snapshot now, and the others when they are needed. The body of an `async *` begins only

@@ -1,4 +1,4 @@
-import { concatAll } from '../bytes.js'
+import { concatAll } from '../base/bytes.js'
 
 /** Reads exact numbers of bytes from a stream of pieces of any size. */
 export class StreamReader {

@@ -1,5 +1,5 @@
 import type { Entry, SnapshotMeta } from '../raft/types.js'
-import type { KvChange, KvRow } from './kv-types.js'
+import type { KvChange, KvRow } from './kv/commands/kv-types.js'
 import type { StoreOp } from '../storage/types.js'
 
 /** A committed command, as a state machine gets it. */

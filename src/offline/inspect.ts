@@ -1,15 +1,15 @@
-import { hex } from '../bytes.js'
+import { hex } from '../base/bytes.js'
 import { KvMachine } from '../machine/index.js'
-import { decodeKvSnapshot } from '../machine/kv-snapshot.js'
+import { decodeKvSnapshot } from '../machine/kv/store/kv-snapshot.js'
 import { peerOf } from '../wire/index.js'
 import { readStates, waitingOf } from './migration/states.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { openAsStored, readStoredGroup } from './stored-group.js'
 import { storedNamespaces } from './stored-groups.js'
 import type { StoredGroup } from './stored-group.js'
-import type { KeyRing } from '../keys/index.js'
+import type { KeyRing } from '../crypto/index.js'
 import type { NodeStore, SetAside } from '../storage/index.js'
-import type { AbortOptions } from '../async/signals.js'
+import type { AbortOptions } from '../base/async/signals.js'
 
 export interface InspectOptions extends AbortOptions {
   readonly dataDir: string

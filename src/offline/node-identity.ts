@@ -2,10 +2,10 @@ import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { NotFoundError } from '../errors.js'
-import { diskError } from '../storage/disk-errors.js'
+import { diskError } from '../storage/directory/disk-errors.js'
 import { loadNodeKey, NodeStore, storeDirectory } from '../storage/index.js'
-import { dataPath } from '../storage/data-path.js'
-import type { AbortOptions } from '../async/signals.js'
+import { dataPath } from '../storage/directory/data-path.js'
+import type { AbortOptions } from '../base/async/signals.js'
 
 /**
  * Opens the store of a node that has been started before. See {@link NodeStore.open} for `keepFormat`.

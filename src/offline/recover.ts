@@ -1,18 +1,18 @@
-import { hex } from '../bytes.js'
+import { hex } from '../base/bytes.js'
 import { ConflictError, StoreCorruptError, UnavailableError } from '../errors.js'
-import { storedAddresses } from '../service/peers/address-book.js'
+import { storedAddresses } from '../node/peers/address-book.js'
 import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { highestRevision, openStoredGroup, storedEntries } from './stored-group.js'
 import { configurationEntry, firstConfiguration, newIdentity, raiseEntry, TERM_JUMP } from './successor.js'
 import { askVoters } from './voters.js'
-import { dataPath } from '../storage/data-path.js'
+import { dataPath } from '../storage/directory/data-path.js'
 import type { StoredGroup } from './stored-group.js'
-import type { KeyRing } from '../keys/index.js'
+import type { KeyRing } from '../crypto/index.js'
 import type { Entry, MemberId } from '../raft/types.js'
 import type { NodeStore, StoreOp } from '../storage/index.js'
-import type { AbortOptions } from '../async/signals.js'
+import type { AbortOptions } from '../base/async/signals.js'
 
 export interface RecoverOptions extends AbortOptions {
   /** Data directory of the node that survived. The node must be stopped. */

@@ -1,4 +1,4 @@
-import { prefixEnd } from '../bytes.js'
+import { prefixEnd } from '../base/bytes.js'
 import { firstKey } from '../storage/index.js'
 import type { OrderedStore } from '../storage/index.js'
 

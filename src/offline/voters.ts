@@ -1,9 +1,9 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { hex } from '../bytes.js'
-import { createNode } from '../service/node/create-node.js'
+import { hex } from '../base/bytes.js'
+import { createNode } from '../node/service/create-node.js'
 import { COMMAND_PROTOCOL } from '../wire/index.js'
-import { requestConnection } from '../service/client/request-connection.js'
-import type { KeyRing } from '../keys/index.js'
+import { requestConnection } from '../node/client/request-connection.js'
+import type { KeyRing } from '../crypto/index.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Longest wait for the response of a voter, in ms. */

@@ -1,10 +1,10 @@
-import type { AbortOptions } from '../async/signals.js'
+import type { AbortOptions } from '../base/async/signals.js'
 import type { InvalidValueError } from '../errors.js'
 import type { AddOptions, CronApi, Job, JobOptions, NewJob, RunContext, RunOptions, Subscription, UpdateOptions } from './cron/types.js'
-import type { ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem } from './queue.js'
+import type { ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem } from './queue/queue.js'
 import type {
   Changes, Key, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, WatchOptions, WriteOptions, Written
-} from './types.js'
+} from './shared/types.js'
 
 /** The part of Standard Schema (https://standardschema.dev) that raftmesh uses. Schemas of zod, valibot and ArkType have it. */
 export interface StandardSchema<Input = unknown, Output = Input> {

@@ -1,14 +1,14 @@
-import type { NamedBarrier } from './barrier.js'
-import type { Config, ConfigOptions } from './config.js'
+import type { NamedBarrier } from './lock/barrier.js'
+import type { Config, ConfigOptions } from './config/config.js'
 import type { CronApi } from './cron/types.js'
-import type { DoubleBarrier } from './double-barrier.js'
-import type { Election } from './election.js'
-import type { EventLog, EventLogOptions } from './event-log.js'
+import type { DoubleBarrier } from './lock/double-barrier.js'
+import type { Election } from './lock/election.js'
+import type { EventLog, EventLogOptions } from './event-log/event-log.js'
 import type { JsonView, StandardSchema } from './json-types.js'
-import type { Lock, LockOptions } from './lock.js'
-import type { Queue } from './queue.js'
-import type { Semaphore } from './semaphore.js'
-import type { LeaseOptions } from './types.js'
+import type { Lock, LockOptions } from './lock/lock.js'
+import type { Queue } from './queue/queue.js'
+import type { Semaphore } from './lock/semaphore.js'
+import type { LeaseOptions } from './shared/types.js'
 
 /** Recipes for coordination between processes, on members and clients alike. */
 export interface Recipes {

@@ -1,5 +1,5 @@
-import { keyAfter } from '../bytes.js'
-import type { ByteRange } from '../bytes.js'
+import { keyAfter } from '../base/bytes.js'
+import type { ByteRange } from '../base/bytes.js'
 import type { OrderedStore } from './types.js'
 
 /** Maximum number of keys that one batch deletes. */

@@ -1,6 +1,6 @@
-import { concat, prefixEnd, prefixRange } from '../bytes.js'
+import { concat, prefixEnd, prefixRange } from '../base/bytes.js'
 import { u32, u64 } from './codec.js'
-import type { ByteRange } from '../bytes.js'
+import type { ByteRange } from '../base/bytes.js'
 
 /**
  * The keys in a node's database. libp2p's datastore uses the sublevel `!libp2p!`. raftmesh writes raw keys beside it:

@@ -1,4 +1,4 @@
-import type { ByteRange } from '../bytes.js'
+import type { ByteRange } from '../base/bytes.js'
 import type { AtRest, Vault } from './vault.js'
 import type { Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/types.js'
 

@@ -1,4 +1,4 @@
-import { realTimers } from '../async/clock.js'
+import { realTimers } from '../base/async/clock.js'
 import { UnavailableError } from '../errors.js'
 
 /** Longer than the step in which fake timers advance by themselves, which is 20 ms by default. */

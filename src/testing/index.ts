@@ -1,4 +1,4 @@
-import '../polyfill.js'
+import '../base/polyfill.js'
 
 export { testMesh } from './mesh.js'
 export type { TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestNodeOptions, TestWaitOptions } from './types.js'

@@ -1,5 +1,5 @@
 import { allFinished } from './wait.js'
-import type { RaftNode } from '../service/api/api.js'
+import type { RaftNode } from '../api/api.js'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 
 /** The connections between the nodes of a test mesh, and its partition. */

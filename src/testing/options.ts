@@ -1,8 +1,8 @@
-import { checkNumber, checkOptions, describe } from '../arguments.js'
+import { checkNumber, checkOptions, describe } from '../base/arguments.js'
 import { InvalidArgumentError } from '../errors.js'
-import { resolveJoinOptions } from '../service/api/options.js'
-import { checkNamespace } from '../service/api/validate.js'
-import type { JoinOptions } from '../service/api/api.js'
+import { resolveJoinOptions } from '../api/options.js'
+import { checkNamespace } from '../api/validate.js'
+import type { JoinOptions } from '../api/api.js'
 import type { TestJoinOptions, TestMeshOptions, TestNodeOptions } from './types.js'
 
 /** A group has at most nine founders. */

@@ -1,5 +1,5 @@
-import type { AbortOptions } from '../async/signals.js'
-import type { Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../service/api/api.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../api/api.js'
 
 /**
  * Options of `join` for all nodes, or a function that returns them for one node. The function is called at each start of a node, so it can

@@ -1,5 +1,5 @@
-import { systemClock } from '../async/clock.js'
-import { pause } from '../async/signals.js'
+import { systemClock } from '../base/async/clock.js'
+import { pause } from '../base/async/signals.js'
 import { UnavailableError } from '../errors.js'
 
 const POLL_MS = 5

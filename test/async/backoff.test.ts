@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Backoff } from '../../src/async/backoff.js'
+import { Backoff } from '../../src/base/async/backoff.js'
 
 describe('back-off', () => {
   it('doubles up to its maximum, varies down to half of it, and can be reset', () => {

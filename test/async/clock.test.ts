@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { systemClock } from '../../src/async/clock.js'
+import { systemClock } from '../../src/base/async/clock.js'
 import { messageOf } from '../../src/errors.js'
 import { uncaughtErrors } from './support/uncaught.js'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
-import { bounded, Deadlines } from '../../src/async/deadlines.js'
+import { bounded, Deadlines } from '../../src/base/async/deadlines.js'
 import { ManualClock, settle } from '../service/support/manual-clock.js'
-import { pause } from '../../src/async/signals.js'
+import { pause } from '../../src/base/async/signals.js'
 
 describe('Deadlines', () => {
   it('fire up to 50 ms late and never early, with one timer for all', async () => {

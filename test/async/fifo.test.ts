@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { collectGarbage } from '../../examples/support/collect-garbage.js'
-import { Fifo } from '../../src/async/fifo.js'
+import { Fifo } from '../../src/base/async/fifo.js'
 
 it('a queue does not keep an item in memory that has left it', async () => {
   const queue = new Fifo<object>()

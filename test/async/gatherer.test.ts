@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Gatherer } from '../../src/async/gatherer.js'
+import { Gatherer } from '../../src/base/async/gatherer.js'
 import { ManualClock, settle } from '../service/support/manual-clock.js'
 
 interface Sent { readonly inputs: readonly string[], readonly options: string, readonly signal: AbortSignal | undefined }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Rounds } from '../../src/async/rounds.js'
+import { Rounds } from '../../src/base/async/rounds.js'
 import { SimClock } from '../engine/support/sim-clock.js'
 
 const HOUR = 60 * 60_000

@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { LinkedSignal, limited } from '../../src/async/signals.js'
+import { LinkedSignal, limited } from '../../src/base/async/signals.js'
 import { ManualClock } from '../service/support/manual-clock.js'
 
 describe('LinkedSignal', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Spacing } from '../../src/async/spacing.js'
+import { Spacing } from '../../src/base/async/spacing.js'
 
 it('gives each caller a turn of its own, and the first one after a pause at once', () => {
   let now = 1_000

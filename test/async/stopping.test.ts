@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { Stopping } from '../../src/async/stopping.js'
+import { Stopping } from '../../src/base/async/stopping.js'
 
 it('aborts a signal that was taken before the end, once and with the first reason', () => {
   const stopping = new Stopping()

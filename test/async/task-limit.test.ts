@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/async/deferred.js'
-import { TaskLimit } from '../../src/async/task-limit.js'
+import { defer } from '../../src/base/async/deferred.js'
+import { TaskLimit } from '../../src/base/async/task-limit.js'
 
 /** Lets all promises settle that need nothing else. */
 const settle = async (): Promise<void> => { await new Promise(resolve => { setImmediate(resolve) }) }

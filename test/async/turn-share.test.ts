@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { TurnShare } from '../../src/async/turn-share.js'
+import { TurnShare } from '../../src/base/async/turn-share.js'
 
 describe('a share of a turn', () => {
   it('is used up by all callers together, and new in the next turn', () => {

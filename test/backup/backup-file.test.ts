@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { encodeBackup, openBackup } from '../../src/backup/backup-file.js'
-import { concat } from '../../src/bytes.js'
+import { concat } from '../../src/base/bytes.js'
 import { BackupError, EncryptionKeyError } from '../../src/errors.js'
-import { generateEncryptionKey, KeyRing } from '../../src/keys/index.js'
+import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { collect, stream } from '../storage/support.js'
 import type { BackupManifest } from '../../src/backup/backup-file.js'
 

@@ -1,8 +1,8 @@
 import { encodeBackup } from '../../src/backup/backup-file.js'
-import { hex } from '../../src/bytes.js'
-import { ChunkTally, compressChunks, rechunk } from '../../src/storage/chunks.js'
+import { hex } from '../../src/base/bytes.js'
+import { ChunkTally, compressChunks, rechunk } from '../../src/storage/group/chunks.js'
 import { Writer } from '../../src/storage/index.js'
-import type { CompressedChunk } from '../../src/storage/chunks.js'
+import type { CompressedChunk } from '../../src/storage/group/chunks.js'
 
 /** Pieces of a snapshot. A number stands for that many zero bytes. */
 export type Part = Uint8Array | number

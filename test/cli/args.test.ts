@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { commands, parseCommand, UsageError } from '../../src/cli/args.js'
 import { helpText } from '../../src/cli/help.js'
-import { joinOptions, runStart } from '../../src/cli/start.js'
-import { resolveJoinOptions } from '../../src/service/api/options.js'
+import { joinOptions, runStart } from '../../src/cli/commands/start.js'
+import { resolveJoinOptions } from '../../src/api/options.js'
 import type { CommandName, Parsed } from '../../src/cli/args.js'
 
 const parse = (...argv: string[]): Parsed => {

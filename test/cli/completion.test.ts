@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../src/cli/args.js'
-import { printCompletion } from '../../src/cli/completion.js'
+import { printCompletion } from '../../src/cli/commands/completion.js'
 
 function script (shell: string): string {
   const lines: string[] = []

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseCommand, UsageError } from '../../src/cli/args.js'
-import { addJob, jobHistory, listJobs } from '../../src/cli/cron.js'
+import { addJob, jobHistory, listJobs } from '../../src/cli/commands/cron.js'
 import { InvalidArgumentError, NotFoundError } from '../../src/errors.js'
 import { World } from '../recipes/support/world.js'
 import { encodeRecord, progressKey, runKey } from '../../src/recipes/cron/rows.js'

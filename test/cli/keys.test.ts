@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { parseCommand } from '../../src/cli/args.js'
-import { keyRing, runKeygen } from '../../src/cli/keys.js'
+import { keyRing, runKeygen } from '../../src/cli/commands/keys.js'
 import { EncryptionKeyError, InvalidArgumentError } from '../../src/errors.js'
-import { generateEncryptionKey, KeyRing } from '../../src/keys/index.js'
+import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import type { Parsed } from '../../src/cli/args.js'
 
 const parse = (...argv: string[]): Parsed => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseCommand } from '../../src/cli/args.js'
-import { NOT_FREE, runLock } from '../../src/cli/lock.js'
+import { NOT_FREE, runLock } from '../../src/cli/commands/lock.js'
 import { UnavailableError } from '../../src/errors.js'
 import { World } from '../recipes/support/world.js'
 import type { SimClient } from '../recipes/support/client.js'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { changeMembers } from '../../src/cli/membership.js'
+import { changeMembers } from '../../src/cli/commands/membership.js'
 import type { Parsed } from '../../src/cli/args.js'
 import type { Context } from '../../src/cli/context.js'
-import type { Client, VoteResult } from '../../src/service/api/api.js'
+import type { Client, VoteResult } from '../../src/api/api.js'
 
 async function add (result: VoteResult, json: boolean): Promise<string> {
   const lines: string[] = []

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { parseCommand, UsageError } from '../../src/cli/args.js'
-import { runOffline } from '../../src/cli/offline.js'
+import { runOffline } from '../../src/cli/commands/offline.js'
 import { APP, expected, LIST, SECRET, useFixtures } from '../offline/format-1.js'
 import type { Parsed } from '../../src/cli/args.js'
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { parseCommand } from '../../src/cli/args.js'
 import { NOT_FOUND } from '../../src/cli/child.js'
-import { discardItem, peekItems, redriveItems, runWorker } from '../../src/cli/queue.js'
+import { discardItem, peekItems, redriveItems, runWorker } from '../../src/cli/commands/queue.js'
 import { World } from '../recipes/support/world.js'
 import type { Parsed } from '../../src/cli/args.js'
 import type { Recipes } from '../../src/recipes/recipes.js'

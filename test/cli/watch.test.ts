@@ -1,10 +1,10 @@
-import '../../src/polyfill.js'
+import '../../src/base/polyfill.js'
 import { describe, expect, it } from 'vitest'
 import { parseCommand } from '../../src/cli/args.js'
-import { runWatch } from '../../src/cli/watch.js'
+import { runWatch } from '../../src/cli/commands/watch.js'
 import { CompactedError } from '../../src/errors.js'
 import type { Parsed } from '../../src/cli/args.js'
-import type { Watch, WatchEvent, WatchOptions } from '../../src/recipes/types.js'
+import type { Watch, WatchEvent, WatchOptions } from '../../src/recipes/shared/types.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const events: WatchEvent[] = [

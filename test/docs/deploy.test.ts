@@ -1,8 +1,8 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { commands, parseCommand } from '../../src/cli/args.js'
-import { joinOptions } from '../../src/cli/start.js'
-import { resolveJoinOptions } from '../../src/service/api/options.js'
+import { joinOptions } from '../../src/cli/commands/start.js'
+import { resolveJoinOptions } from '../../src/api/options.js'
 import { root } from './program.js'
 import type { Parsed } from '../../src/cli/args.js'
 

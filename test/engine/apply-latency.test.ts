@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { ApplyLatency, LATENCY_BOUNDS } from '../../src/engine/apply-latency.js'
+import { ApplyLatency, LATENCY_BOUNDS } from '../../src/engine/loop/apply-latency.js'
 import type { Entry } from '../../src/raft/types.js'
 
 const entry = (time: number, term = 3): Entry => ({ index: 1, term, kind: 'normal', time, data: new Uint8Array(0) }) as unknown as Entry

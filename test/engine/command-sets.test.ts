@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { COMMAND_SET } from '../../src/command-set.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
 import { ProtocolVersionError, StoreCorruptError } from '../../src/errors.js'
 import { encodeConfiguration } from '../../src/raft/configuration.js'
 import { corruptError, openGroupStorage } from '../../src/storage/index.js'

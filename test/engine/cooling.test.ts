@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Cooling } from '../../src/engine/cooling.js'
+import { Cooling } from '../../src/engine/loop/cooling.js'
 import { SimClock } from './support/sim-clock.js'
 
 describe('quiet groups', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/async/deferred.js'
+import { defer } from '../../src/base/async/deferred.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { Journal } from './support/machine.js'
 import { clusterId, command, timings, World } from './support/world.js'

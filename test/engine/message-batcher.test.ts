@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { MessageBatcher } from '../../src/engine/message-batcher.js'
+import { MessageBatcher } from '../../src/engine/group/message-batcher.js'
 import { SimClock } from './support/sim-clock.js'
 import type { Message } from '../../src/raft/types.js'
 import type { Network } from '../../src/wire/link/types.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Proposals } from '../../src/engine/proposals.js'
+import { Proposals } from '../../src/engine/group/proposals.js'
 import { entry, FakeCore, result } from './support/proposals.js'
 import type { Entry } from '../../src/raft/types.js'
 

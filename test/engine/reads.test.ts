@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Reads } from '../../src/engine/reads.js'
+import { Reads } from '../../src/engine/group/reads.js'
 import type { Core } from '../../src/raft/types.js'
 
 interface Asked { readonly context: number, readonly lease: boolean | undefined }

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../src/async/clock.js'
+import type { Clock, Timer } from '../../src/base/async/clock.js'
 
 /** A clock that only moves when the test calls `advance`. Between two timers, all due promises and I/O callbacks run. */
 export class ManualClock implements Clock {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { COMMAND_SET } from '../../src/command-set.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
 import { FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError } from '../../src/errors.js'
 import { decodeView, encodeView } from '../../src/formation/codec.js'
 import { Formation } from '../../src/formation/formation.js'

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/async/deferred.js'
-import { TaskLimit } from '../../src/async/task-limit.js'
+import { defer } from '../../src/base/async/deferred.js'
+import { TaskLimit } from '../../src/base/async/task-limit.js'
 import { NotLeaderError, RemovedError, UnavailableError } from '../../src/errors.js'
 import { Joiner } from '../../src/formation/joiner.js'
 import { ManualClock, quiet } from './clock.js'

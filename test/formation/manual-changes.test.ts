@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { COMMAND_SET } from '../../src/command-set.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
 import { MembershipError } from '../../src/errors.js'
 import { changeByHand } from '../../src/formation/manual-changes.js'
 import { Steward } from '../../src/formation/steward.js'

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
-import { openGroupStorage } from '../../src/storage/group-storage.js'
+import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { commands, config, metaAt, store, stream, write } from '../storage/support.js'
-import type { KeyRing } from '../../src/keys/index.js'
-import type { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import type { KeyRing } from '../../src/crypto/index.js'
+import type { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import type { Entry, HardState } from '../../src/raft/types.js'
 import type { GroupIdentity, StoreOp } from '../../src/storage/types.js'
 

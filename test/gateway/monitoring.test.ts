@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
-import { emptyStats } from '../../src/service/protocol/group-view.js'
+import { emptyStats } from '../../src/node/protocol/group-view.js'
 import { root } from '../docs/program.js'
 import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import type { Cluster, ClusterStats, NodeStats } from '../../src/index.js'

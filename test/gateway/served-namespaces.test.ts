@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import { ManualClock } from '../service/support/manual-clock.js'
-import type { Cluster } from '../../src/service/api/api.js'
+import type { Cluster } from '../../src/api/api.js'
 
 function fakeCluster (namespace: string): Cluster {
   const cluster = { namespace, isEncrypted: false, leader: () => undefined, members: () => [], stats: () => ({ term: 1 }), policy: () => ({ roles: [] }) }

@@ -2,7 +2,7 @@ import { createCipheriv, createHmac } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
-import { deriveKey, EncryptionKey, encodeFields, generateEncryptionKey, KeyRing, openAt, openSealed, sealAt, SealError, Sealer } from '../../src/keys/index.js'
+import { deriveKey, EncryptionKey, encodeFields, generateEncryptionKey, KeyRing, openAt, openSealed, sealAt, SealError, Sealer } from '../../src/crypto/index.js'
 
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)
 const OTHER = new Uint8Array(32).fill(7)

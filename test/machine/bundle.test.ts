@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_COMMANDS } from '../../src/machine/bundle.js'
-import { encodeKvCommand, KvCommandError } from '../../src/machine/kv-command.js'
-import { KvMachine } from '../../src/machine/kv-machine.js'
-import { decodeKvResult } from '../../src/machine/kv-result.js'
-import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_COMMANDS } from '../../src/machine/kv/commands/bundle.js'
+import { encodeKvCommand, KvCommandError } from '../../src/machine/kv/commands/kv-command.js'
+import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
+import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, settled } from '../storage/support.js'
 import { contents, entry, kvDelete, kvPut, ManualTimers } from './support.js'
-import type { KvCommand, KvResult } from '../../src/machine/kv-types.js'
+import type { KvCommand, KvResult } from '../../src/machine/kv/commands/kv-types.js'
 
 const bundle = (...commands: Array<KvCommand | Uint8Array>): Uint8Array =>
   encodeBundle(commands.map(command => command instanceof Uint8Array ? command : encodeKvCommand(command)))

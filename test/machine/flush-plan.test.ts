@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FlushPlan } from '../../src/machine/flush-plan.js'
-import type { Overlay } from '../../src/machine/overlay.js'
+import { FlushPlan } from '../../src/machine/kv/store/flush-plan.js'
+import type { Overlay } from '../../src/machine/kv/rows/overlay.js'
 
 const changes = (size: number, bytes = 0, unpackedBytes = 0): Overlay => ({ size, bytes, unpackedBytes }) as unknown as Overlay
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/async/deferred.js'
+import { defer } from '../../src/base/async/deferred.js'
 import { KvBudgets, KvMachine } from '../../src/machine/index.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { bytes, text } from '../storage/support.js'

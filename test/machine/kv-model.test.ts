@@ -1,13 +1,13 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeKvResult } from '../../src/machine/kv-result.js'
-import { attachedKey, decodeLease, leaseIdOf } from '../../src/machine/leases.js'
+import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
+import { attachedKey, decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { byteString } from '../../src/storage/index.js'
 import { random } from '../storage/support.js'
 import { KvModel } from './kv-model.js'
 import { MemoryKv, MemoryView } from './memory-view.js'
 import { bytesOf, commandLists, grant, plainCommands, sessionCommands } from './random-commands.js'
-import type { KvRow } from '../../src/machine/kv-types.js'
+import type { KvRow } from '../../src/machine/kv/commands/kv-types.js'
 import type { ModelCommand } from './kv-model.js'
 
 /** Checks that leases and rows are consistent with each other, which must hold in every state. */

@@ -1,5 +1,5 @@
 import { byteString } from '../../src/storage/index.js'
-import type { Compare, KvCommand, KvResult, KvRow, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv-types.js'
+import type { Compare, KvCommand, KvResult, KvRow, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
 
 interface State {
   rows: Map<string, KvRow>

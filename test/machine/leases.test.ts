@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, RESERVED_LEASES } from '../../src/machine/kv-types.js'
-import { encodeKvCommand } from '../../src/machine/kv-command.js'
-import { attachedKey, decodeLease, encodeLease, keyOfAttached, leaseIdOf, leaseKey } from '../../src/machine/leases.js'
+import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, RESERVED_LEASES } from '../../src/machine/kv/commands/kv-types.js'
+import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import { attachedKey, decodeLease, encodeLease, keyOfAttached, leaseIdOf, leaseKey } from '../../src/machine/kv/rules/leases.js'
 import { byteString } from '../../src/storage/index.js'
 import { bytes } from '../storage/support.js'
 import { MemoryKv } from './memory-view.js'
 import { kvDelete, kvPut } from './support.js'
-import type { KvCommand, KvOp } from '../../src/machine/kv-types.js'
+import type { KvCommand, KvOp } from '../../src/machine/kv/commands/kv-types.js'
 
 let kv: MemoryKv
 beforeEach(() => { kv = new MemoryKv() })

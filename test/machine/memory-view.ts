@@ -1,9 +1,9 @@
-import { decodeKvResult } from '../../src/machine/kv-result.js'
-import { encodeKvCommand } from '../../src/machine/kv-command.js'
-import { decodeLease, leaseIdOf } from '../../src/machine/leases.js'
-import { runEncoded } from '../../src/machine/run-command.js'
+import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
+import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
+import { runEncoded } from '../../src/machine/kv/rules/run-command.js'
 import { byteString } from '../../src/storage/index.js'
-import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv-types.js'
+import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
 
 interface Range { readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number }
 type Table = 'row' | RecordTable

@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { cellName, isDeleted, Overlay, pendingCells } from '../../src/machine/overlay.js'
-import { MAX_PACKED_VALUE } from '../../src/machine/packed-row.js'
-import { RowCache } from '../../src/machine/row-cache.js'
-import { hex } from '../../src/bytes.js'
+import { cellName, isDeleted, Overlay, pendingCells } from '../../src/machine/kv/rows/overlay.js'
+import { MAX_PACKED_VALUE } from '../../src/machine/kv/rows/packed-row.js'
+import { RowCache } from '../../src/machine/kv/rows/row-cache.js'
+import { hex } from '../../src/base/bytes.js'
 import { bytes } from '../storage/support.js'
-import type { KvRow } from '../../src/machine/kv-types.js'
-import type { Cell } from '../../src/machine/overlay.js'
+import type { KvRow } from '../../src/machine/kv/commands/kv-types.js'
+import type { Cell } from '../../src/machine/kv/rows/overlay.js'
 
 const number = fc.maxSafeNat()
 const key = fc.constantFrom(0, 1, 0x7f, 0x80, 0xff).map(byte => Uint8Array.of(byte))

@@ -1,5 +1,5 @@
-import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/queue-rows.js'
-import type { KvCommand, KvResult, QueueItem } from '../../src/machine/kv-types.js'
+import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/kv/rules/queue-rows.js'
+import type { KvCommand, KvResult, QueueItem } from '../../src/machine/kv/commands/kv-types.js'
 
 interface ModelItem { state: 'ready' | 'taken' | 'dead', attempts: number, lease: number, readonly id?: Uint8Array, readonly value: Uint8Array }
 

@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeCounters, decodeItem, encodeCounters, MAX_QUEUE_ITEMS, queueKeys, sequenceOf, takenItem } from '../../src/machine/queue-rows.js'
+import { decodeCounters, decodeItem, encodeCounters, MAX_QUEUE_ITEMS, queueKeys, sequenceOf, takenItem } from '../../src/machine/kv/rules/queue-rows.js'
 import { prefixEnd, u64 } from '../../src/storage/index.js'
 import { bytes } from '../storage/support.js'
 import { MemoryKv, MemoryView } from './memory-view.js'
 import { QueueModel } from './queue-model.js'
-import type { KvAnswer, KvResult, KvRow, QueueCommand } from '../../src/machine/kv-types.js'
-import type { ItemTable, QueueCounters, QueueSettings } from '../../src/machine/queue-rows.js'
+import type { KvAnswer, KvResult, KvRow, QueueCommand } from '../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable, QueueCounters, QueueSettings } from '../../src/machine/kv/rules/queue-rows.js'
 
 const text = (value: Uint8Array): string => Buffer.from(value).toString()
 const keys = queueKeys('q')

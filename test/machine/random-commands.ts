@@ -1,6 +1,6 @@
 import fc from 'fast-check'
-import { encodeKvCommand } from '../../src/machine/kv-command.js'
-import type { Compare, KvOp, TxnOp } from '../../src/machine/kv-types.js'
+import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import type { Compare, KvOp, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
 import type { ModelCommand } from './kv-model.js'
 
 const key = fc.constantFrom('a', 'ab', 'b', 'c', '\0x').map(name => new Uint8Array(Buffer.from(name)))

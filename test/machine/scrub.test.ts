@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
-import { KvMachine } from '../../src/machine/kv-machine.js'
-import { decodeMeta, encodeMeta, KvKeys } from '../../src/machine/kv-rows.js'
+import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { decodeMeta, encodeMeta, KvKeys } from '../../src/machine/kv/rows/kv-rows.js'
 import { concat, MemoryOrderedStore, prefixRange } from '../../src/storage/index.js'
 import { bytes, collect, NAMESPACE, text } from '../storage/support.js'
 import { entry, kvDelete, kvPut, ManualTimers, metaAt } from './support.js'
-import type { KvMachineOptions } from '../../src/machine/kv-machine.js'
-import type { Table } from '../../src/machine/kv-rows.js'
-import type { KvCommand } from '../../src/machine/kv-types.js'
+import type { KvMachineOptions } from '../../src/machine/kv/kv-machine.js'
+import type { Table } from '../../src/machine/kv/rows/kv-rows.js'
+import type { KvCommand } from '../../src/machine/kv/commands/kv-types.js'
 import type { StoreOp } from '../../src/storage/index.js'
 
 const keys = new KvKeys(NAMESPACE)

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv-types.js'
+import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv/commands/kv-types.js'
 import { bytes } from '../storage/support.js'
 import { MemoryKv } from './memory-view.js'
 import { kvDelete, kvPut } from './support.js'
-import type { Compare, KvOp, KvRow, TxnOp } from '../../src/machine/kv-types.js'
+import type { Compare, KvOp, KvRow, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
 import type { Applied } from './memory-view.js'
 
 const text = (value: Uint8Array): string => Buffer.from(value).toString()

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { KvBudgets } from '../../src/machine/kv-budgets.js'
-import { KvMachine } from '../../src/machine/kv-machine.js'
-import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import { KvBudgets } from '../../src/machine/kv/kv-budgets.js'
+import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { entry, historyBytes, kvPut, ManualTimers, stateOf } from './support.js'
-import type { RecordedBatch } from '../../src/storage/memory-store.js'
+import type { RecordedBatch } from '../../src/storage/node/memory-store.js'
 
 const NAMESPACE = '/raft/kv'
 const BATCH_BYTES = 100_000

@@ -2,7 +2,7 @@ import { inFile } from './mutant.js'
 import type { Mutant } from './mutant.js'
 
 export const damage: readonly Mutant[] = [
-  ...inFile('src/machine/kv-machine.ts', [
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'serves-before-scrub',
       bug: 'A member serves and applies after a start without having checked its rows',
@@ -18,7 +18,7 @@ export const damage: readonly Mutant[] = [
       caughtBy: 'test/simulation/nodes/damage.test.ts'
     }
   ]),
-  ...inFile('src/engine/group.ts', [
+  ...inFile('src/engine/group/group.ts', [
     {
       name: 'older-copy-not-repaired',
       bug: 'A member that starts from an older copy of its disk fails, and is not repaired',

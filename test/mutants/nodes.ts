@@ -2,7 +2,7 @@ import { inFile } from './mutant.js'
 
 /** Bugs that only whole nodes show, with disk, engine, state machine, formation and clients. */
 export const engine = [
-  ...inFile('src/engine/write-queue.ts', [
+  ...inFile('src/engine/loop/write-queue.ts', [
     {
       name: 'engine-acks-before-fsync',
       bug: 'The engine treats a batch as durable when the store has only received it',
@@ -19,7 +19,7 @@ export const engine = [
       caughtBy: 'test/engine/writes.test.ts'
     }
   ]),
-  ...inFile('src/engine/pending-writes.ts', [
+  ...inFile('src/engine/loop/pending-writes.ts', [
     {
       name: 'engine-never-syncs',
       bug: 'The engine syncs a batch only if it contains a compaction',
@@ -36,7 +36,7 @@ export const engine = [
       caughtBy: 'test/engine/writes.test.ts'
     }
   ]),
-  ...inFile('src/engine/inbox.ts', [
+  ...inFile('src/engine/group/inbox.ts', [
     {
       name: 'slow-member-takes-all-entries',
       bug: 'A member that applies slowly keeps any number of entries in memory',
@@ -45,7 +45,7 @@ export const engine = [
       caughtBy: 'test/engine/engine.test.ts'
     }
   ]),
-  ...inFile('src/engine/group-snapshots.ts', [
+  ...inFile('src/engine/group/group-snapshots.ts', [
     {
       name: 'log-not-kept-for-installation',
       bug: 'The log after a snapshot is deleted while a member installs it',
@@ -82,7 +82,7 @@ export const engine = [
       caughtBy: 'test/engine/snapshots.test.ts'
     }
   ]),
-  ...inFile('src/engine/proposals.ts', [
+  ...inFile('src/engine/group/proposals.ts', [
     {
       name: 'superseded-write-is-done',
       bug: "A write is reported as done although another leader's entry took its place",
@@ -101,7 +101,7 @@ export const engine = [
       seeds: 40
     }
   ]),
-  ...inFile('src/engine/reads.ts', [
+  ...inFile('src/engine/group/reads.ts', [
     {
       name: 'read-before-apply',
       bug: 'A read returns when it is confirmed, before the entries up to its index are applied',
@@ -114,7 +114,7 @@ export const engine = [
 ]
 
 export const storage = [
-  ...inFile('src/machine/apply-run.ts', [
+  ...inFile('src/machine/kv/apply-run.ts', [
     {
       name: 'bundle-starts-again',
       bug: 'The first command of a bundle runs again when a later one has waited for the disk',
@@ -123,7 +123,7 @@ export const storage = [
       caughtBy: 'test/machine/members.test.ts'
     }
   ]),
-  ...inFile('src/storage/frame-log.ts', [
+  ...inFile('src/storage/group/frame-log.ts', [
     {
       name: 'truncated-frames-stay',
       bug: 'Frames behind a truncation stay on disk',
@@ -139,7 +139,7 @@ export const storage = [
       caughtBy: 'test/storage/corruption.test.ts'
     }
   ]),
-  ...inFile('src/storage/snapshots.ts', [
+  ...inFile('src/storage/group/snapshots.ts', [
     {
       name: 'wrong-snapshot-is-real',
       bug: 'A snapshot is installed although it does not match its manifest',
@@ -148,7 +148,7 @@ export const storage = [
       caughtBy: 'test/storage/snapshots.test.ts'
     }
   ]),
-  ...inFile('src/storage/journal/journal.ts', [
+  ...inFile('src/storage/node/journal/journal.ts', [
     {
       name: 'journal-damage-taken-for-crash',
       bug: 'A damaged sector in the newest file of the journal silently ends the log',
@@ -164,7 +164,7 @@ export const storage = [
       caughtBy: 'test/storage/journal-crash.test.ts'
     }
   ]),
-  ...inFile('src/storage/journaled-store.ts', [
+  ...inFile('src/storage/node/journaled-store.ts', [
     {
       name: 'split-batch-unfinished',
       bug: 'A crash between LevelDB and the journal leaves one half of a batch',
@@ -173,7 +173,7 @@ export const storage = [
       caughtBy: 'test/storage/journaled-store.test.ts'
     }
   ]),
-  ...inFile('src/storage/level-store.ts', [
+  ...inFile('src/storage/node/level-store.ts', [
     {
       name: 'fsync-tried-again',
       bug: 'The store forgets a failed write and continues with the next one',
@@ -189,7 +189,7 @@ export const storage = [
       caughtBy: 'test/storage/ordered-store.test.ts'
     }
   ]),
-  ...inFile('src/machine/write-behind.ts', [
+  ...inFile('src/machine/kv/write-behind.ts', [
     {
       name: 'bundle-written-in-part',
       bug: 'Rows are written while only some commands of a bundle are applied, so a restart runs these twice',
@@ -205,7 +205,7 @@ export const storage = [
       caughtBy: 'test/machine/kv-machine.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv-machine.ts', [
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'deletion-dropped-although-stored',
       bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
@@ -231,7 +231,7 @@ export const storage = [
 ]
 
 export const clients = [
-  ...inFile('src/service/kv/gathered-writes.ts', [
+  ...inFile('src/node/handle/gathered-writes.ts', [
     {
       name: 'bundle-sent-again',
       bug: 'A bundle of writes is sent again after its response was lost, so it is applied twice',
@@ -241,7 +241,7 @@ export const clients = [
       seeds: 80
     }
   ]),
-  ...inFile('src/async/gatherer.ts', [
+  ...inFile('src/base/async/gatherer.ts', [
     {
       name: 'results-of-neighbours',
       bug: 'Calls that were sent together get the results of each other',
@@ -251,7 +251,7 @@ export const clients = [
       seeds: 20
     }
   ]),
-  ...inFile('src/service/protocol/refused-items.ts', [
+  ...inFile('src/node/protocol/refused-items.ts', [
     {
       name: 'refusal-spoils-neighbours',
       bug: 'One refused command of a bundle refuses all others',
@@ -267,7 +267,7 @@ export const clients = [
       caughtBy: 'test/service/gathered-writes.test.ts'
     }
   ]),
-  ...inFile('src/service/protocol/retry.ts', [
+  ...inFile('src/node/protocol/retry.ts', [
     {
       name: 'unknown-write-retried',
       bug: 'A client repeats a write with an unknown outcome',

@@ -140,7 +140,7 @@ export const reads = [
       caughtBy: 'test/raft/rest.test.ts'
     }
   ]),
-  ...inFile('src/service/member/leader-contact.ts', [
+  ...inFile('src/node/member/leader-contact.ts', [
     {
       name: 'quiet-behind-silent-leader',
       bug: 'A quiet follower forwards requests to a leader that does not answer, and never starts an election',
@@ -158,7 +158,7 @@ export const reads = [
       caughtBy: 'test/wire/link.test.ts'
     }
   ]),
-  ...inFile('src/service/kv/local-kv.ts', [
+  ...inFile('src/node/local-kv/local-kv.ts', [
     {
       name: 'stale-read-of-empty-store',
       bug: 'A member that was removed and has joined again answers a stale read from its empty store',
@@ -168,7 +168,7 @@ export const reads = [
       seeds: 200
     }
   ]),
-  ...inFile('src/service/kv/early-read.ts', [
+  ...inFile('src/node/local-kv/early-read.ts', [
     {
       name: 'early-read-too-old',
       bug: 'A member returns rows that it read before it had applied the confirmed index',

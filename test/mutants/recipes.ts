@@ -2,7 +2,7 @@ import { inFile } from './mutant.js'
 
 /** Bugs in the features on top of the log: versions, watches, leases, locks, sessions, queues and jobs. */
 export const recipes = [
-  ...inFile('src/machine/command-view.ts', [
+  ...inFile('src/machine/kv/rows/command-view.ts', [
     {
       name: 'refused-half-way-lasts',
       bug: 'Changes of a refused command stay',
@@ -11,7 +11,7 @@ export const recipes = [
       caughtBy: 'test/machine/members.test.ts'
     }
   ]),
-  ...inFile('src/machine/txn.ts', [
+  ...inFile('src/machine/kv/rules/txn.ts', [
     {
       name: 'older-version-will-do',
       bug: 'A compare-and-set also accepts older versions',
@@ -21,7 +21,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/packed-row.ts', [
+  ...inFile('src/machine/kv/rows/packed-row.ts', [
     {
       name: 'row-is-view-of-arena',
       bug: 'A value that was read changes when its key is written again',
@@ -30,7 +30,7 @@ export const recipes = [
       caughtBy: 'test/machine/overlay.test.ts'
     }
   ]),
-  ...inFile('src/machine/frame-builder.ts', [
+  ...inFile('src/machine/kv/history/frame-builder.ts', [
     {
       name: 'frame-keeps-old-count',
       bug: 'A frame of history also counts the changes that were in its memory before',
@@ -39,7 +39,7 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv-reads.ts', [
+  ...inFile('src/machine/kv/store/kv-reads.ts', [
     {
       name: 'watch-skips-a-revision',
       bug: 'A watch that has read all of the history skips the next revision',
@@ -55,7 +55,7 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/machine/log-use.ts', [
+  ...inFile('src/machine/kv/store/log-use.ts', [
     {
       name: 'history-lost-with-the-log',
       bug: 'The log is compacted before the history has copied the values that it needs from there',
@@ -72,7 +72,7 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/service/kv/watch.ts', [
+  ...inFile('src/node/handle/watch.ts', [
     {
       name: 'last-revision-told-again',
       bug: 'A watch asks for the last revision again',
@@ -81,7 +81,7 @@ export const recipes = [
       caughtBy: 'test/service/watch.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv-tables.ts', [
+  ...inFile('src/machine/kv/store/kv-tables.ts', [
     {
       name: 'history-not-in-snapshots',
       bug: 'A snapshot contains only the part of the history that is not in the store yet',
@@ -98,7 +98,7 @@ export const recipes = [
       caughtBy: 'test/simulation/nodes/restore.test.ts'
     }
   ]),
-  ...inFile('src/service/kv/local-kv.ts', [
+  ...inFile('src/node/local-kv/local-kv.ts', [
     {
       name: 'bounded-read-of-any-age',
       bug: 'A bounded read returns local data of any age',
@@ -108,7 +108,7 @@ export const recipes = [
       seeds: 120
     }
   ]),
-  ...inFile('src/service/leader/lease-keeper.ts', [
+  ...inFile('src/node/leader/lease-keeper.ts', [
     {
       name: 'keep-alive-by-deposed-leader',
       bug: 'A leader renews leases without checking that it still leads',
@@ -131,7 +131,7 @@ export const recipes = [
       caughtBy: 'test/service/lease-keeper.test.ts'
     }
   ]),
-  ...inFile('src/recipes/line.ts', [
+  ...inFile('src/recipes/lock/line.ts', [
     {
       name: 'one-ahead-is-none',
       bug: 'A lock is given to the next in line while it is still held',
@@ -141,7 +141,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/sessions.ts', [
+  ...inFile('src/machine/kv/rules/sessions.ts', [
     {
       name: 'session-runs-again',
       bug: 'A session ignores its stored results and runs a repeated write again',
@@ -151,7 +151,7 @@ export const recipes = [
       seeds: 200
     }
   ]),
-  ...inFile('src/machine/leases.ts', [
+  ...inFile('src/machine/kv/rules/leases.ts', [
     {
       name: 'taken-items-go-with-their-lease',
       bug: 'A queue item is deleted when the lease of its consumer ends',
@@ -161,7 +161,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/queue.ts', [
+  ...inFile('src/machine/kv/rules/queue.ts', [
     {
       name: 'anybody-acks',
       bug: 'A consumer can acknowledge an item that it no longer holds',

@@ -2,8 +2,8 @@ import { getEventListeners } from 'node:events'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, InvalidArgumentError, NotFoundError, UnknownOutcomeError } from '../../src/errors.js'
 import { World } from './support/world.js'
-import type { Config, ConfigEvent } from '../../src/recipes/config.js'
-import type { Page } from '../../src/recipes/types.js'
+import type { Config, ConfigEvent } from '../../src/recipes/config/config.js'
+import type { Page } from '../../src/recipes/shared/types.js'
 
 let world: World
 let config: Config

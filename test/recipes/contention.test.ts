@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Contention } from './support/contention.js'
-import type { Leadership } from '../../src/recipes/election.js'
+import type { Leadership } from '../../src/recipes/lock/election.js'
 import type { Holding, Ways } from './support/contention.js'
 
 const SEEDS = 12

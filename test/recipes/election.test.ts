@@ -3,8 +3,8 @@ import { LockLostError, UnknownOutcomeError } from '../../src/errors.js'
 import { settled } from './support/pending.js'
 import { World } from './support/world.js'
 import type { Fate, SimClient } from './support/client.js'
-import type { Leader } from '../../src/recipes/election.js'
-import type { ScanOptions } from '../../src/recipes/types.js'
+import type { Leader } from '../../src/recipes/lock/election.js'
+import type { ScanOptions } from '../../src/recipes/shared/types.js'
 
 let world: World
 beforeEach(() => { world = new World() })

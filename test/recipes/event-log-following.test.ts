@@ -1,12 +1,12 @@
 import { getEventListeners } from 'node:events'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { CompactedError } from '../../src/errors.js'
-import { Listening } from '../../src/recipes/event-log-listening.js'
-import { eventLogKeys } from '../../src/recipes/event-log-rows.js'
+import { Listening } from '../../src/recipes/event-log/event-log-listening.js'
+import { eventLogKeys } from '../../src/recipes/event-log/event-log-rows.js'
 import { World } from './support/world.js'
-import type { LogEvent } from '../../src/recipes/event-log.js'
-import type { LogMessage } from '../../src/recipes/event-log-listening.js'
-import type { LiveEvent, LiveSubscription } from '../../src/recipes/types.js'
+import type { LogEvent } from '../../src/recipes/event-log/event-log.js'
+import type { LogMessage } from '../../src/recipes/event-log/event-log-listening.js'
+import type { LiveEvent, LiveSubscription } from '../../src/recipes/shared/types.js'
 import type { SimClient } from './support/client.js'
 
 let world: World

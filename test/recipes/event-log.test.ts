@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClosedError, CompactedError, InvalidArgumentError, NotAuthorizedError } from '../../src/errors.js'
-import { eventLogKeys } from '../../src/recipes/event-log-rows.js'
+import { eventLogKeys } from '../../src/recipes/event-log/event-log-rows.js'
 import { prefixEnd } from '../../src/storage/index.js'
 import { World } from './support/world.js'
-import type { LogEvent } from '../../src/recipes/event-log.js'
+import type { LogEvent } from '../../src/recipes/event-log/event-log.js'
 
 let world: World
 beforeEach(() => { world = new World() })

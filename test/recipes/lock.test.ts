@@ -4,7 +4,7 @@ import { settled } from './support/pending.js'
 import { Register } from './support/register.js'
 import { World } from './support/world.js'
 import type { Fate } from './support/client.js'
-import type { Lock } from '../../src/recipes/lock.js'
+import type { Lock } from '../../src/recipes/lock/lock.js'
 
 let world: World
 beforeEach(() => { world = new World() })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../src/errors.js'
-import { parseEntries } from '../../src/recipes/parse-entries.js'
-import type { ParseEntriesOptions } from '../../src/recipes/parse-entries.js'
+import { parseEntries } from '../../src/recipes/import/parse-entries.js'
+import type { ParseEntriesOptions } from '../../src/recipes/import/parse-entries.js'
 
 type Pairs = Array<[string, string]>
 

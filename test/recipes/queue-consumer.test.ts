@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClosedError, InvalidArgumentError } from '../../src/errors.js'
 import { World } from './support/world.js'
-import type { QueueItem } from '../../src/recipes/queue.js'
+import type { QueueItem } from '../../src/recipes/queue/queue.js'
 import type { Fate } from './support/client.js'
 
 let world: World

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, InvalidArgumentError, LockLostError } from '../../src/errors.js'
 import { settled } from './support/pending.js'
 import { World } from './support/world.js'
-import type { Permit } from '../../src/recipes/semaphore.js'
+import type { Permit } from '../../src/recipes/lock/semaphore.js'
 
 let world: World
 beforeEach(() => { world = new World() })

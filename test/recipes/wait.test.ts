@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { UnavailableError } from '../../src/errors.js'
-import { WaitOverError } from '../../src/recipes/turns.js'
+import { WaitOverError } from '../../src/recipes/lock/turns.js'
 import { settled } from './support/pending.js'
 import { World } from './support/world.js'
 import type { SimClient } from './support/client.js'

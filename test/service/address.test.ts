@@ -1,8 +1,8 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
-import { checkAddress } from '../../src/service/api/address.js'
-import { resolveClientOptions } from '../../src/service/api/options.js'
-import { parseBootstrap } from '../../src/service/node/bootstrap-dialer.js'
+import { checkAddress } from '../../src/api/address.js'
+import { resolveClientOptions } from '../../src/api/options.js'
+import { parseBootstrap } from '../../src/node/service/bootstrap-dialer.js'
 
 const PEER = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 

@@ -1,15 +1,15 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { BusyError, CompactedError, NoLeaderError, NotAuthorizedError } from '../../src/errors.js'
-import { ChangeFeed } from '../../src/service/kv/change-feed.js'
-import { Deadlines } from '../../src/async/deadlines.js'
-import { MemberQueries } from '../../src/service/kv/member-queries.js'
-import { PollLimit } from '../../src/service/peers/poll-limit.js'
-import { isWithin } from '../../src/bytes.js'
+import { ChangeFeed } from '../../src/node/local-kv/change-feed.js'
+import { Deadlines } from '../../src/base/async/deadlines.js'
+import { MemberQueries } from '../../src/node/local-kv/member-queries.js'
+import { PollLimit } from '../../src/node/peers/poll-limit.js'
+import { isWithin } from '../../src/base/bytes.js'
 import { ManualClock, settle } from './support/manual-clock.js'
-import type { KvChange, KvEvent } from '../../src/machine/kv-types.js'
+import type { KvChange, KvEvent } from '../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan, KvObserver, KvState } from '../../src/machine/types.js'
-import type { MemberQueriesInit, QuerySender } from '../../src/service/kv/member-queries.js'
-import type { Answer, WatchPosition } from '../../src/service/protocol/queries.js'
+import type { MemberQueriesInit, QuerySender } from '../../src/node/local-kv/member-queries.js'
+import type { Answer, WatchPosition } from '../../src/node/protocol/queries.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const span: KeySpan = { from: utf8('a'), to: utf8('n') }

@@ -1,7 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
-import { ClientRouting } from '../../src/service/client/client-routing.js'
+import { ClientRouting } from '../../src/node/client/client-routing.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { PeerId } from '@libp2p/interface'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
-import { Deadlines } from '../../src/async/deadlines.js'
-import { defer } from '../../src/async/deferred.js'
-import { closeNamespaces } from '../../src/service/node/close-namespaces.js'
+import { Deadlines } from '../../src/base/async/deadlines.js'
+import { defer } from '../../src/base/async/deferred.js'
+import { closeNamespaces } from '../../src/node/service/close-namespaces.js'
 import { ManualClock } from './support/manual-clock.js'
 
 describe('a node that stops with many namespaces', () => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { controlPath } from '../../src/service/node/control-address.js'
+import { controlPath } from '../../src/node/service/control-address.js'
 
 let directory: string
 /** Two data directories whose paths differ only after the length that a socket's path may have. */

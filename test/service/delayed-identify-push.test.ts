@@ -1,6 +1,6 @@
 import { TypedEventEmitter } from 'main-event'
 import { expect, it, vi } from 'vitest'
-import { delayedIdentifyPush } from '../../src/service/node/delayed-identify-push.js'
+import { delayedIdentifyPush } from '../../src/libp2p/delayed-identify-push.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { IdentifyPushComponents } from '@libp2p/identify'
 import type { Libp2pEvents } from '@libp2p/interface'

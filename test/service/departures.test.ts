@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Departures } from '../../src/service/member/departures.js'
+import { Departures } from '../../src/node/member/departures.js'
 
 describe('departed members', () => {
   it('are reported once, after their removal is committed', () => {

@@ -1,6 +1,6 @@
 import { Key } from 'interface-datastore'
 import { expect, it } from 'vitest'
-import { DhtRecords } from '../../src/service/node/dht-records.js'
+import { DhtRecords } from '../../src/node/service/dht-records.js'
 
 it('keeps a limited number of the newest DHT records, and refuses records that are too long', async () => {
   const records = new DhtRecords({ peerStore: { has: async () => true } })

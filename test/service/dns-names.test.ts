@@ -1,7 +1,7 @@
 import dns from 'node:dns'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { nameResolver } from '../../src/service/peers/dns-names.js'
+import { nameResolver } from '../../src/node/peers/dns-names.js'
 import type { LookupAddress, LookupOptions } from 'node:dns'
 
 const [A, B] = ['12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe', '12D3KooWFy2SLDYwT2rdPWbx9Lva1BU6cZ5eE8sUcqAN7ChoF38Z']

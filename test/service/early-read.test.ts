@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { EarlyRead } from '../../src/service/kv/early-read.js'
+import { EarlyRead } from '../../src/node/local-kv/early-read.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { KvState } from '../../src/machine/index.js'
 

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, NotAuthorizedError, TooLargeError, UnknownOutcomeError } from '../../src/errors.js'
-import { handOver } from '../../src/free.js'
+import { handOver } from '../../src/base/memory/free.js'
 import { decodeBundle, encodeBundle, isBundle } from '../../src/machine/index.js'
-import { GatheredReads } from '../../src/service/kv/gathered-reads.js'
-import { GatheredWrites } from '../../src/service/kv/gathered-writes.js'
-import { bothRefused, sift, siftInTurns, withRefused } from '../../src/service/protocol/refused-items.js'
-import { TurnShare } from '../../src/async/turn-share.js'
+import { GatheredReads } from '../../src/node/handle/gathered-reads.js'
+import { GatheredWrites } from '../../src/node/handle/gathered-writes.js'
+import { bothRefused, sift, siftInTurns, withRefused } from '../../src/node/protocol/refused-items.js'
+import { TurnShare } from '../../src/base/async/turn-share.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { SendRead } from '../../src/service/kv/gathered-reads.js'
-import type { Answer, Query } from '../../src/service/protocol/queries.js'
-import type { Proposed } from '../../src/service/protocol/proposed.js'
+import type { SendRead } from '../../src/node/handle/gathered-reads.js'
+import type { Answer, Query } from '../../src/node/protocol/queries.js'
+import type { Proposed } from '../../src/node/protocol/proposed.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (value: Uint8Array): string => new TextDecoder().decode(value)

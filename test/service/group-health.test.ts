@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { GroupHealth } from '../../src/service/member/group-health.js'
+import { GroupHealth } from '../../src/node/member/group-health.js'
 import { ManualClock, settle } from './support/manual-clock.js'
 
 const HOUR = 3_600_000

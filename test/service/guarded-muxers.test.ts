@@ -1,7 +1,7 @@
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { describe, expect, it, vi } from 'vitest'
-import { guardMuxers } from '../../src/service/node/guarded-muxers.js'
+import { guardMuxers } from '../../src/libp2p/guarded-muxers.js'
 import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 
 type Sender = StreamMuxer & { sendFrame: (...frame: unknown[]) => unknown }

@@ -1,10 +1,10 @@
-import '../../src/polyfill.js'
+import '../../src/base/polyfill.js'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ConflictError, InvalidArgumentError } from '../../src/errors.js'
-import { KvHandle } from '../../src/service/kv/handle.js'
+import { KvHandle } from '../../src/node/handle/handle.js'
 import { World } from '../recipes/support/world.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { HandleContext } from '../../src/service/kv/handle.js'
+import type { HandleContext } from '../../src/node/handle/handle.js'
 import type { SimClient } from '../recipes/support/client.js'
 
 /** A handle that fails the test if it sends a request. */

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { HistoryKeeper } from '../../src/service/leader/history-keeper.js'
+import { HistoryKeeper } from '../../src/node/leader/history-keeper.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { HistoryPolicy } from '../../src/service/api/options.js'
+import type { HistoryPolicy } from '../../src/api/options.js'
 import type { KvObserver } from '../../src/machine/types.js'
 
 let clock: ManualClock

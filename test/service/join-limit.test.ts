@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError } from '../../src/errors.js'
-import { JoinLimit } from '../../src/service/peers/join-limit.js'
+import { JoinLimit } from '../../src/node/peers/join-limit.js'
 import { ManualClock } from '../formation/clock.js'
 
 describe('requests to join', () => {

@@ -2,16 +2,16 @@ import { describe, expect, it } from 'vitest'
 import {
   BusyError, ConflictError, InvalidArgumentError, LeaseNotFoundError, LockLostError, SessionExpiredError, TooLargeError, UnknownOutcomeError
 } from '../../src/errors.js'
-import { isWithin } from '../../src/bytes.js'
+import { isWithin } from '../../src/base/bytes.js'
 import { decodeKvCommand } from '../../src/machine/index.js'
-import { encodeKvResult } from '../../src/machine/kv-result.js'
-import { checkCommand, checkKey, checkKvCommand } from '../../src/service/api/kv-limits.js'
-import { checkHeld, checkWrite, encode, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toTxn } from '../../src/service/kv/kv-operations.js'
-import { readResult, readResultOf } from '../../src/service/protocol/kv-results.js'
-import { defaultLimits } from '../../src/service/api/options.js'
-import { toSpan } from '../../src/service/protocol/spans.js'
-import type { KvCommand, KvResult, RefusalReason } from '../../src/machine/kv-types.js'
-import type { TxnResult } from '../../src/service/api/api.js'
+import { encodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
+import { checkCommand, checkKey, checkKvCommand } from '../../src/api/kv-limits.js'
+import { checkHeld, checkWrite, encode, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toTxn } from '../../src/node/handle/kv-operations.js'
+import { readResult, readResultOf } from '../../src/node/protocol/kv-results.js'
+import { defaultLimits } from '../../src/api/options.js'
+import { toSpan } from '../../src/node/protocol/spans.js'
+import type { KvCommand, KvResult, RefusalReason } from '../../src/machine/kv/commands/kv-types.js'
+import type { TxnResult } from '../../src/api/api.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const limits = { ...defaultLimits, key: 4, value: 8, batch: 2, command: 80 }

@@ -1,7 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { LeaderBalancer } from '../../src/service/leader/leader-balancer.js'
+import { LeaderBalancer } from '../../src/node/leader/leader-balancer.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { GroupHandle } from '../../src/engine/index.js'
 import type { RaftStatus } from '../../src/raft/types.js'

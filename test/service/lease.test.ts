@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { ClosedError, InvalidArgumentError, LeaseLostError, LeaseNotFoundError, UnavailableError, UnknownOutcomeError } from '../../src/errors.js'
-import { holdLease } from '../../src/service/kv/lease.js'
+import { holdLease } from '../../src/node/handle/lease.js'
 import { StallingClock } from './support/leasing.js'
 import { settle } from './support/manual-clock.js'
-import type { Lease, LeaseOperations } from '../../src/recipes/types.js'
+import type { Lease, LeaseOperations } from '../../src/recipes/shared/types.js'
 
 /** Simulates a handle with leases, and records when each keep-alive was sent. */
 class Leases {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, ClosedError, EncryptionKeyError, GroupFailedError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError } from '../../src/errors.js'
-import { LiveTopics } from '../../src/service/leader/live.js'
-import { subscribe } from '../../src/service/kv/live-subscription.js'
+import { LiveTopics } from '../../src/node/leader/live.js'
+import { subscribe } from '../../src/node/handle/live-subscription.js'
 import { ManualClock, settle } from './support/manual-clock.js'
-import type { Answer, TopicPosition } from '../../src/service/protocol/queries.js'
-import type { LiveSubscription } from '../../src/recipes/types.js'
+import type { Answer, TopicPosition } from '../../src/node/protocol/queries.js'
+import type { LiveSubscription } from '../../src/recipes/shared/types.js'
 
 const NOW: TopicPosition = { epoch: 0, position: 0 }
 const say = (text: string): { data: Uint8Array, publisher: string } => ({ data: new TextEncoder().encode(text), publisher: 'p' })

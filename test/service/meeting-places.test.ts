@@ -1,7 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { expect, it } from 'vitest'
-import { MeetingPlaces } from '../../src/service/peers/meeting-places.js'
+import { MeetingPlaces } from '../../src/node/peers/meeting-places.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { PeerId } from '@libp2p/interface'
 

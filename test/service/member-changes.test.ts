@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { MembershipError } from '../../src/errors.js'
-import { decodePolicy, emptyPolicy, encodePolicy, policyForClients } from '../../src/service/access/policy.js'
-import { memberChanges } from '../../src/service/member/member-changes.js'
+import { decodePolicy, emptyPolicy, encodePolicy, policyForClients } from '../../src/node/access/policy.js'
+import { memberChanges } from '../../src/node/member/member-changes.js'
 
 const PEER = '12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq'
 

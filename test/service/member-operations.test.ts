@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { MemberOperations } from '../../src/service/member/member-operations.js'
+import { MemberOperations } from '../../src/node/member/member-operations.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { MemberOperationsInit } from '../../src/service/member/member-operations.js'
+import type { MemberOperationsInit } from '../../src/node/member/member-operations.js'
 
 describe('a write on a node that is not a member', () => {
   it('is sent through a member, within the time limit of its caller', async () => {

@@ -2,10 +2,10 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { expect, it } from 'vitest'
 import { decodeView, encodeView } from '../../src/formation/codec.js'
-import { resolveJoinOptions } from '../../src/service/api/options.js'
-import { Membership } from '../../src/service/member/membership.js'
+import { resolveJoinOptions } from '../../src/api/options.js'
+import { Membership } from '../../src/node/member/membership.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { MembershipInit } from '../../src/service/member/membership.js'
+import type { MembershipInit } from '../../src/node/member/membership.js'
 import type { GroupStorage } from '../../src/storage/index.js'
 
 const self = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))

@@ -1,10 +1,10 @@
 import { prometheusMetrics } from '@libp2p/prometheus-metrics'
 import { Registry } from 'prom-client'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { raftMetrics, registerMetrics } from '../../src/service/node/metrics.js'
-import { emptyStats } from '../../src/service/protocol/group-view.js'
-import type { ClusterStats, NodeStats } from '../../src/service/api/api.js'
-import type { MetricSource } from '../../src/service/node/metrics.js'
+import { raftMetrics, registerMetrics } from '../../src/node/service/metrics.js'
+import { emptyStats } from '../../src/node/protocol/group-view.js'
+import type { ClusterStats, NodeStats } from '../../src/api/api.js'
+import type { MetricSource } from '../../src/node/service/metrics.js'
 import type { ComponentLogger, Metrics } from '@libp2p/interface'
 
 type Values = Record<string, number>

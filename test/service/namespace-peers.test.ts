@@ -1,11 +1,11 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { beforeEach, expect, it } from 'vitest'
-import { NamespacePeers } from '../../src/service/member/namespace-peers.js'
+import { NamespacePeers } from '../../src/node/member/namespace-peers.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { Seeker } from '../../src/formation/rendezvous.js'
-import type { NamespacePeersInit } from '../../src/service/member/namespace-peers.js'
-import type { Presence } from '../../src/service/peers/peer-exchange.js'
+import type { NamespacePeersInit } from '../../src/node/member/namespace-peers.js'
+import type { Presence } from '../../src/node/peers/peer-exchange.js'
 
 const self = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
 

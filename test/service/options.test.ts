@@ -3,11 +3,11 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError, InvalidNamespaceError } from '../../src/errors.js'
-import { generateEncryptionKey, KeyRing } from '../../src/keys/index.js'
-import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/service/api/options.js'
-import { presets } from '../../src/service/api/presets.js'
-import { checkNamespace } from '../../src/service/api/validate.js'
-import type { JoinOptions } from '../../src/service/api/api.js'
+import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
+import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
+import { presets } from '../../src/api/presets.js'
+import { checkNamespace } from '../../src/api/validate.js'
+import type { JoinOptions } from '../../src/api/api.js'
 
 const peer = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
 

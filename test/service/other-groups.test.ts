@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { OtherGroups } from '../../src/service/member/other-groups.js'
-import { splitWarning } from '../../src/service/member/split-warning.js'
+import { OtherGroups } from '../../src/node/member/other-groups.js'
+import { splitWarning } from '../../src/node/member/split-warning.js'
 import { ManualClock } from './support/manual-clock.js'
 
 const own = new Uint8Array(32).fill(0xaa)

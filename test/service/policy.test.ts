@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../src/errors.js'
 import {
   atLeast, authorize, bestRole, checkPolicy, closesLog, deauthorize, decodePolicy, emptyPolicy, encodePolicy, leastRoleWithin, roleAt, ROLES, setRole
-} from '../../src/service/access/policy.js'
-import { applyEdit, allowListOf, authorizeEdit, checkEdit, deauthorizeEdit, policyOf, roleEdit } from '../../src/service/access/policy-edits.js'
+} from '../../src/node/access/policy.js'
+import { applyEdit, allowListOf, authorizeEdit, checkEdit, deauthorizeEdit, policyOf, roleEdit } from '../../src/node/access/policy-edits.js'
 import { prefixEnd } from '../../src/storage/index.js'
 import { PolicyOp } from '../../src/wire/index.js'
 import type { KeySpan } from '../../src/machine/types.js'
-import type { Policy, Role } from '../../src/service/access/policy.js'
+import type { Policy, Role } from '../../src/node/access/policy.js'
 import type { Configuration } from '../../src/raft/types.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -1,6 +1,6 @@
 import { TypedEventEmitter } from 'main-event'
 import { describe, expect, it, vi } from 'vitest'
-import { repeatedIdentify } from '../../src/service/node/repeated-identify.js'
+import { repeatedIdentify } from '../../src/libp2p/repeated-identify.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { IdentifyComponents } from '@libp2p/identify'
 import type { Connection, Libp2pEvents } from '@libp2p/interface'

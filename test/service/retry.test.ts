@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest'
 import { BusyError, ClosedError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownOutcomeError } from '../../src/errors.js'
-import { HandleClosedError, NoPeerError, retry } from '../../src/service/protocol/retry.js'
+import { HandleClosedError, NoPeerError, retry } from '../../src/node/protocol/retry.js'
 import { RequestLostError } from '../../src/wire/index.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { RetryOptions } from '../../src/service/protocol/retry.js'
+import type { RetryOptions } from '../../src/node/protocol/retry.js'
 
 async function run<T> (clock: ManualClock, promise: Promise<T>): Promise<T> {
   let done = false

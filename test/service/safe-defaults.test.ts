@@ -2,10 +2,10 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
 import { createNode } from '../../src/index.js'
 import { InvalidArgumentError } from '../../src/errors.js'
-import { resolveJoinOptions } from '../../src/service/api/options.js'
-import { OpenWarning } from '../../src/service/node/open-warning.js'
-import { isLoopback } from '../../src/service/peers/addresses.js'
-import { generateEncryptionKey } from '../../src/keys/index.js'
+import { resolveJoinOptions } from '../../src/api/options.js'
+import { OpenWarning } from '../../src/node/service/open-warning.js'
+import { isLoopback } from '../../src/node/peers/addresses.js'
+import { generateEncryptionKey } from '../../src/crypto/index.js'
 
 const everywhere = [multiaddr('/ip4/127.0.0.1/tcp/4001'), multiaddr('/ip4/0.0.0.0/tcp/4001')]
 

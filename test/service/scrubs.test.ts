@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { COMMAND_SET } from '../../src/command-set.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
 import { KvMachine } from '../../src/machine/index.js'
-import { verdictOf } from '../../src/service/member/digest-verdict.js'
-import { Scrubber } from '../../src/service/member/scrubber.js'
-import { Scrubs } from '../../src/service/peers/scrubs.js'
+import { verdictOf } from '../../src/node/member/digest-verdict.js'
+import { Scrubber } from '../../src/node/member/scrubber.js'
+import { Scrubs } from '../../src/node/peers/scrubs.js'
 import { MemoryOrderedStore, prefixRange } from '../../src/storage/index.js'
 import { statusOf } from '../formation/group.js'
 import { entry, kvPut } from '../machine/support.js'
 import { bytes, collect, NAMESPACE } from '../storage/support.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { GroupHandle } from '../../src/engine/index.js'
-import type { ScrubLimits } from '../../src/service/peers/scrubs.js'
+import type { ScrubLimits } from '../../src/node/peers/scrubs.js'
 
 const INTERVAL_MS = 36_000
 

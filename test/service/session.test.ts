@@ -1,10 +1,10 @@
 import { fromString as bytes } from 'uint8arrays/from-string'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeKvCommand } from '../../src/machine/index.js'
-import { openSession } from '../../src/service/kv/session.js'
+import { openSession } from '../../src/node/handle/session.js'
 import { SimClient } from '../recipes/support/client.js'
 import { World } from '../recipes/support/world.js'
-import type { Session } from '../../src/recipes/types.js'
+import type { Session } from '../../src/recipes/shared/types.js'
 
 let world: World
 let client: SessionClient

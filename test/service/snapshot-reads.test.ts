@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { SnapshotReads } from '../../src/service/member/snapshot-reads.js'
+import { SnapshotReads } from '../../src/node/member/snapshot-reads.js'
 import { openGroupStorage } from '../../src/storage/index.js'
-import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { metaAt, pieces } from '../machine/support.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { SnapshotReadsInit } from '../../src/service/member/snapshot-reads.js'
+import type { SnapshotReadsInit } from '../../src/node/member/snapshot-reads.js'
 
 it('keeps a snapshot until the last of several backups has read it, and no longer', async () => {
   const storage = await openGroupStorage(new MemoryOrderedStore(), '/raft/kv')

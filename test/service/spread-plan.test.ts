@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { acceptedMoves, isUneven, planMoves } from '../../src/service/leader/spread-plan.js'
+import { acceptedMoves, isUneven, planMoves } from '../../src/node/leader/spread-plan.js'
 
 describe('the plan of one node', () => {
   it('moves leaders to the peers with the fewest, until the difference is at most one', () => {

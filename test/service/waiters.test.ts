@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { isWithin, keyAfter } from '../../src/bytes.js'
-import { Waiters } from '../../src/service/kv/waiters.js'
+import { isWithin, keyAfter } from '../../src/base/bytes.js'
+import { Waiters } from '../../src/node/local-kv/waiters.js'
 import { bytes, random } from '../storage/support.js'
-import type { KvChange } from '../../src/machine/kv-types.js'
+import type { KvChange } from '../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../src/machine/types.js'
-import type { Waiter } from '../../src/service/kv/waiters.js'
+import type { Waiter } from '../../src/node/local-kv/waiters.js'
 
 interface Woken extends Waiter { readonly span: KeySpan, woken: number, end: () => void }
 

@@ -1,13 +1,13 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { describe, expect, it } from 'vitest'
 import { BusyError, ClosedError, CompactedError, NotAuthorizedError, UnavailableError } from '../../src/errors.js'
-import { checkChanges, checkRows } from '../../src/service/protocol/answers.js'
-import { queryCodecs } from '../../src/service/protocol/query-codec.js'
-import { KvWatch } from '../../src/service/kv/watch.js'
+import { checkChanges, checkRows } from '../../src/node/protocol/answers.js'
+import { queryCodecs } from '../../src/node/protocol/query-codec.js'
+import { KvWatch } from '../../src/node/handle/watch.js'
 import { ManualClock } from './support/manual-clock.js'
-import type { KvChange, KvRow } from '../../src/machine/kv-types.js'
-import type { Answer, Query, WatchPosition } from '../../src/service/protocol/queries.js'
-import type { WatchEvent } from '../../src/recipes/types.js'
+import type { KvChange, KvRow } from '../../src/machine/kv/commands/kv-types.js'
+import type { Answer, Query, WatchPosition } from '../../src/node/protocol/queries.js'
+import type { WatchEvent } from '../../src/recipes/shared/types.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)

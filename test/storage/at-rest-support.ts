@@ -1,10 +1,10 @@
-import { KvMachine } from '../../src/machine/kv-machine.js'
-import { KeyRing } from '../../src/keys/index.js'
-import { openGroupStorage } from '../../src/storage/group-storage.js'
-import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { KeyRing } from '../../src/crypto/index.js'
+import { openGroupStorage } from '../../src/storage/group/group-storage.js'
+import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { contents as rowsOf, entry, kvPut, ManualTimers } from '../machine/support.js'
 import { bytes, collect, commands, config, identity, metaAt, NAMESPACE, store, stream, text, write } from './support.js'
-import type { VaultLog } from '../../src/storage/sealed-vault.js'
+import type { VaultLog } from '../../src/storage/at-rest/sealed-vault.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../src/storage/types.js'
 
 export const OLD = new Uint8Array(32).fill(1)

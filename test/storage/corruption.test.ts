@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
-import { openGroupStorage } from '../../src/storage/group-storage.js'
+import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { GroupKeys } from '../../src/storage/keys.js'
 import { bytes, collect, commands, config, diskStore, identity, metaAt, NAMESPACE, random, store, stream, text, write } from './support.js'
 import type { OrderedStore, StoreOp } from '../../src/storage/types.js'

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { openGroupStorage } from '../../src/storage/group-storage.js'
-import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import { openGroupStorage } from '../../src/storage/group/group-storage.js'
+import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { command, config, identity, metaAt, NAMESPACE, random, stream, write } from './support.js'
 import type { Entry, HardState } from '../../src/raft/types.js'
 import type { GroupStorage, StoreOp } from '../../src/storage/types.js'
-import type { RecordedBatch } from '../../src/storage/memory-store.js'
+import type { RecordedBatch } from '../../src/storage/node/memory-store.js'
 
 /** The expected state after a restart: the log after `prevIndex`, and the vote. */
 interface Model { entries: Entry[], hardState: HardState, prevIndex: number }

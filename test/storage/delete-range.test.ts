@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { prefixRange } from '../../src/bytes.js'
+import { prefixRange } from '../../src/base/bytes.js'
 import { deleteRange } from '../../src/storage/delete-range.js'
 import { bytes, diskStore, dump, put, text } from './support.js'
 

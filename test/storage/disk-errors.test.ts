@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
-import { JournalFile } from '../../src/storage/journal/journal-file.js'
-import { LevelOrderedStore } from '../../src/storage/level-store.js'
+import { JournalFile } from '../../src/storage/node/journal/journal-file.js'
+import { LevelOrderedStore } from '../../src/storage/node/level-store.js'
 import { bytes, diskStore, openLevel, put, temporaryDirectory, text } from './support.js'
 
 describe('a failed read', () => {

@@ -1,9 +1,9 @@
 import { Key } from 'interface-datastore'
 import { describe, expect, it } from 'vitest'
-import { LevelOrderedStore } from '../../src/storage/level-store.js'
-import { OrderedDatastore } from '../../src/storage/ordered-datastore.js'
+import { LevelOrderedStore } from '../../src/storage/node/level-store.js'
+import { OrderedDatastore } from '../../src/storage/node/ordered-datastore.js'
 import { bytes, collect, filesWith, openLevel, put, settled, temporaryDirectory } from './support.js'
-import type { RootLevel } from '../../src/storage/level-store.js'
+import type { RootLevel } from '../../src/storage/node/level-store.js'
 import type { StoreOp } from '../../src/storage/types.js'
 
 /** A text that LevelDB's compression does not change. */

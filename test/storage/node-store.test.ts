@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import { Key } from 'interface-datastore'
 import { Level } from 'level'
 import { describe, expect, it, vi } from 'vitest'
-import { Journal } from '../../src/storage/journal/journal.js'
+import { Journal } from '../../src/storage/node/journal/journal.js'
 import { InvalidArgumentError, StoreCorruptError, StoreIdentityError, StoreInUseError } from '../../src/errors.js'
-import { openNodeStore } from '../../src/storage/node-store.js'
-import { LevelOrderedStore } from '../../src/storage/level-store.js'
+import { openNodeStore } from '../../src/storage/node/node-store.js'
+import { LevelOrderedStore } from '../../src/storage/node/level-store.js'
 import { bytes, closeAfterTest, dump, openLevel, put, temporaryDirectory, text } from './support.js'
-import type { NodeStore } from '../../src/storage/node-store.js'
+import type { NodeStore } from '../../src/storage/node/node-store.js'
 
 async function open (path: string, peerId?: string): Promise<NodeStore> {
   const node = await openNodeStore(path, { peerId })

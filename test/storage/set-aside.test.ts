@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { KvMachine } from '../../src/machine/kv-machine.js'
-import { openGroupStorage } from '../../src/storage/group-storage.js'
+import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { GroupKeys, machinePrefix, nodeKey } from '../../src/storage/keys.js'
-import { MemoryOrderedStore } from '../../src/storage/memory-store.js'
+import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { contents, entry, kvPut, ManualTimers } from '../machine/support.js'
 import { dumpRows, idOf, ids, Lines, NEW, OLD, populate, ring } from './at-rest-support.js'
 import { bytes, command, commands, config, identity, NAMESPACE, store, text, write } from './support.js'
-import type { KeyRing } from '../../src/keys/index.js'
+import type { KeyRing } from '../../src/crypto/index.js'
 import type { GroupStorage, OrderedStore } from '../../src/storage/types.js'
 
 const hex = (id: Uint8Array): string => Buffer.from(id).toString('hex')

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../src/errors.js'
-import { handOver } from '../../src/free.js'
+import { handOver } from '../../src/base/memory/free.js'
 import { FrameDecoder, encodedLengthBytes, joinFrames, packFrames } from '../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */

@@ -4,7 +4,7 @@ import { failureOf } from '../../src/wire/command/commands.js'
 import { LogLimit } from '../../src/wire/stream/log-limit.js'
 import { checkedIncarnation } from '../../src/wire/link/member-id.js'
 import { incarnationOf, memberId, namespaceProtocol, peerOf } from '../../src/wire/index.js'
-import type { Clock } from '../../src/async/clock.js'
+import type { Clock } from '../../src/base/async/clock.js'
 
 describe('member ids', () => {
   it('are a peer and an incarnation', () => {

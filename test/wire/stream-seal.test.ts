@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../src/errors.js'
-import { encodeFields, KeyRing } from '../../src/keys/index.js'
+import { encodeFields, KeyRing } from '../../src/crypto/index.js'
 import { BrokenSealError } from '../../src/wire/stream/errors.js'
 import { StreamSeal } from '../../src/wire/stream/stream-seal.js'
-import type { EncryptionKey } from '../../src/keys/index.js'
+import type { EncryptionKey } from '../../src/crypto/index.js'
 import type { Box, StreamSealInit } from '../../src/wire/stream/stream-seal.js'
 
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)

@@ -1,7 +1,7 @@
 import { Socket } from 'node:net'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it, vi } from 'vitest'
-import { corkSocket, reuseDecoderError, reduceWindowUpdates } from '../../src/wire/stream/tuning.js'
+import { corkSocket, reuseDecoderError, reduceWindowUpdates } from '../../src/libp2p/tuning.js'
 
 describe('tuning does not change', () => {
   const strangers = [undefined, null, 5, 'text', {}, { socket: {}, sendData: () => 1 }, { socket: null, sendData: () => 1 }, { decoder: {} }, { decoder: { lengthDecoder: () => 0, maxDataLength: 5 } }, { _newStream: 5 }]

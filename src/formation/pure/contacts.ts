@@ -1,4 +1,4 @@
-import { backoffMs } from '../../async/backoff.js'
+import { backoffMs } from '../../base/async/backoff.js'
 import { memberId } from '../../wire/link/member-id.js'
 import type { MemberId } from '../../raft/types.js'
 import type { View } from './view.js'

@@ -1,5 +1,5 @@
-import { backoffMs } from '../../async/backoff.js'
-import { commandSetField, commandSetOf } from '../../command-set.js'
+import { backoffMs } from '../../base/async/backoff.js'
+import { commandSetField, commandSetOf } from '../../base/command-set.js'
 import { memberId, peerOf } from '../../wire/link/member-id.js'
 import { AwakeClock } from './awake-clock.js'
 import { Ballot } from './ballot.js'

@@ -1,4 +1,4 @@
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import type { Contact } from './contacts.js'
 import type { Proposal } from './proposal.js'
 import type { MemberId } from '../../raft/types.js'

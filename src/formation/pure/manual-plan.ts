@@ -1,4 +1,4 @@
-import { commandSetOf, NEEDED_SETS } from '../../command-set.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { incarnationOf, memberId, peerOf } from '../../wire/link/member-id.js'
 import { recordAppointment, recordLearner, recordRemoval, recordReturn } from './group-record.js'
 import { changesToVoters, chooseVoters, formerMembers, hopefulLearners, readyLearners } from './steward-plan.js'

@@ -1,4 +1,4 @@
-import { commandSetOf } from '../../command-set.js'
+import { commandSetOf } from '../../base/command-set.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { isAppointed, recordAbsent, recordReturn } from './group-record.js'
 import { faultTolerance, MAX_VOTERS, voterCount, votersAfter } from './voters.js'

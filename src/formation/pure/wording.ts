@@ -1,4 +1,4 @@
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import { peerOf } from '../../wire/link/member-id.js'
 
 /** Returns the first digits of a cluster id. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { ConflictError, NotFoundError } from '../../errors.js'
-import { configKeys } from '../../recipes/config-rows.js'
+import { configKeys } from '../../recipes/config/config-rows.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import {

@@ -6,7 +6,7 @@ import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.j
 import { isOver, lastEventId, overAnswer, resumes, toCompactedEvent } from './watch.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
-import type { Listening } from '../../recipes/event-log-listening.js'
+import type { Listening } from '../../recipes/event-log/event-log-listening.js'
 
 const tag = 'Events'
 const log = z.string().default('events').describe('Name of the event log')

@@ -8,10 +8,10 @@ import {
 import {
   bytesSchema, checkOpenKey, json, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson, writtenSchema
 } from '../schemas.js'
-import { showKey } from '../../service/api/validate.js'
+import { showKey } from '../../api/validate.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'
-import type { Comparison, Row, TxnOperation, TxnResult } from '../../service/api/api.js'
+import type { Comparison, Row, TxnOperation, TxnResult } from '../../api/api.js'
 
 const tag = 'Keys'
 const conflict = { description: 'Another revision is current. Nothing was written' }

@@ -4,7 +4,7 @@ import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { listNames } from '../names.js'
 import { bytesSchema, durationSchema, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
-import { queueKeys } from '../../machine/queue-rows.js'
+import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { Endpoint } from '../endpoint.js'
 import type { QueueEntry } from '../../index.js'
 

@@ -5,8 +5,8 @@ import {
   bytesSchema, checkOpenKey, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
 } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
-import type { JsonShape } from '../../json-limits.js'
-import type { Comparison, TxnOperation, TxnOperationResult } from '../../service/api/api.js'
+import type { JsonShape } from '../../base/json-limits.js'
+import type { Comparison, TxnOperation, TxnOperationResult } from '../../api/api.js'
 
 const key = bytesSchema('key', 'The key')
 const condition = z.union([

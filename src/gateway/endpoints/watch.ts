@@ -4,7 +4,7 @@ import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, checkOpenKey, optionalBytes, queryNumber, toBytesFields, toRowJson } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
-import type { Client, KeyRange, Watch, WatchEvent } from '../../service/api/api.js'
+import type { Client, KeyRange, Watch, WatchEvent } from '../../api/api.js'
 
 export const resumes = { 'Last-Event-ID': 'Id of the last event that you have seen: continue after it' }
 

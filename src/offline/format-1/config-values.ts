@@ -1,5 +1,5 @@
-import { byteString } from '../../bytes.js'
-import { encodeStored } from '../../recipes/config-rows.js'
+import { byteString } from '../../base/bytes.js'
+import { encodeStored } from '../../recipes/config/config-rows.js'
 
 /** Keys of the current value and of the history, in any project. */
 const CONFIG_KEY = /^\0config\/[^\0]+\0[kh]/

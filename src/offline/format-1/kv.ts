@@ -1,9 +1,9 @@
-import { utf8Bytes } from '../../bytes.js'
-import { decodeRecord, decodeRow, KvKeys } from '../../machine/kv-rows.js'
+import { utf8Bytes } from '../../base/bytes.js'
+import { decodeRecord, decodeRow, KvKeys } from '../../machine/kv/rows/kv-rows.js'
 import { decodeStored } from '../../storage/damage.js'
 import { prefixRange, Reader, unseal } from '../../storage/index.js'
 import { convertValue } from './config-values.js'
-import type { KvItem } from '../../machine/kv-snapshot.js'
+import type { KvItem } from '../../machine/kv/store/kv-snapshot.js'
 import type { GroupStorage, OrderedStore } from '../../storage/index.js'
 
 const META = 2

@@ -1,4 +1,4 @@
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import { ConflictError, EncryptionKeyError, InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { checkMajority } from './majority.js'
 import type { Request } from './options.js'

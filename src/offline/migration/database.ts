@@ -1,8 +1,8 @@
 import { Level } from 'level'
-import { inUseError, lockDirectory } from '../../storage/directory-lock.js'
-import { diskError, levelCode } from '../../storage/disk-errors.js'
+import { inUseError, lockDirectory } from '../../storage/directory/directory-lock.js'
+import { diskError, levelCode } from '../../storage/directory/disk-errors.js'
 import { LevelOrderedStore } from '../../storage/index.js'
-import { DamagedRows } from '../../storage/level-files/damaged-rows.js'
+import { DamagedRows } from '../../storage/node/level-files/damaged-rows.js'
 import type { OrderedStore } from '../../storage/index.js'
 
 /** The LevelDB database of a data directory, without its journal. */

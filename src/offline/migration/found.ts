@@ -1,10 +1,10 @@
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import { encodeKvCommand, KvMachine, MAX_REVOKED_LEASES } from '../../machine/index.js'
-import { encodeKvSnapshot } from '../../machine/kv-snapshot.js'
+import { encodeKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
 import { openGroupStorage } from '../../storage/index.js'
 import { configurationEntry, firstConfiguration, newIdentity, raiseEntry, TERM_JUMP } from '../successor.js'
 import type { Advance, MachineKind, Predecessor } from './types.js'
-import type { KeyRing } from '../../keys/index.js'
+import type { KeyRing } from '../../crypto/index.js'
 import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
 import type { GroupIdentity, GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 

@@ -1,4 +1,4 @@
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import { ConflictError } from '../../errors.js'
 import { memberId, peerOf } from '../../wire/index.js'
 import type { MigrationReport, NamespaceMigration } from './report.js'

@@ -1,14 +1,14 @@
-import { checkOneOf, checkOptions, describe } from '../../arguments.js'
+import { checkOneOf, checkOptions, describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { checkClusterId, resolveKeyRing } from '../../service/api/options.js'
-import { checkNamespace } from '../../service/api/validate.js'
+import { checkClusterId, resolveKeyRing } from '../../api/options.js'
+import { checkNamespace } from '../../api/validate.js'
 import { checkReport } from './report.js'
-import { dataPath } from '../../storage/data-path.js'
+import { dataPath } from '../../storage/directory/data-path.js'
 import type { MigrationReport } from './report.js'
 import type { Advance, MachineKind, MigrationProgress } from './types.js'
-import type { AbortOptions } from '../../async/signals.js'
-import type { KeyRing } from '../../keys/index.js'
-import type { JoinOptions } from '../../service/api/api.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { JoinOptions } from '../../api/api.js'
 
 export interface MigrationReportOptions extends AbortOptions {
   /** Data directory of a node that is not running. */

@@ -1,9 +1,9 @@
 import { fromString } from 'uint8arrays/from-string'
-import { utf8Bytes } from '../../bytes.js'
+import { utf8Bytes } from '../../base/bytes.js'
 import { decodeStored } from '../../storage/damage.js'
 import { nodeKey, prefixRange } from '../../storage/index.js'
-import { decodeNamed, encodeNamed } from '../../storage/records.js'
-import { Slots } from '../../storage/slots.js'
+import { decodeNamed, encodeNamed } from '../../storage/group/records.js'
+import { Slots } from '../../storage/group/slots.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 
 /** How far a namespace of format 1 is migrated on this node. `successor` is the cluster id of its new group, in hex. */

@@ -1,4 +1,4 @@
-import type { KvItem } from '../../machine/kv-snapshot.js'
+import type { KvItem } from '../../machine/kv/store/kv-snapshot.js'
 import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
 import type { GroupIdentity } from '../../storage/index.js'
 

@@ -1,14 +1,14 @@
 import { messageOf, RaftMeshError } from '../../errors.js'
-import { logFailure } from '../../log.js'
-import { revokeSoon } from '../place.js'
-import { retryTransient } from '../waiting.js'
+import { logFailure } from '../../base/log.js'
+import { revokeSoon } from '../lock/place.js'
+import { retryTransient } from '../shared/waiting.js'
 import { fromBase64 } from './job.js'
 import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
-import { LinkedSignal } from '../../async/signals.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import type { Definition } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { RunHandler } from './types.js'
-import type { Lease, RecipeContext, TxnOperationResult } from '../types.js'
+import type { Lease, RecipeContext, TxnOperationResult } from '../shared/types.js'
 
 export interface AttemptInit {
   readonly context: RecipeContext

@@ -1,6 +1,6 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
-import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../arguments.js'
-import { checkName } from '../names.js'
+import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { checkName } from '../shared/names.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
 import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runsPrefix, seen, viewRun } from './rows.js'
 import { Worker } from './worker.js'
@@ -9,8 +9,8 @@ import type { Seen } from './rows.js'
 import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, Run, RunHandler, RunOptions, Subscription, UpdateOptions
 } from './types.js'
-import type { Changes, RecipeContext, Row } from '../types.js'
-import type { AbortOptions } from '../../async/signals.js'
+import type { Changes, RecipeContext, Row } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
 
 const MAX_CONCURRENCY = 10_000
 const TRIES = 20

@@ -1,12 +1,12 @@
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../arguments.js'
-import { checkName } from '../names.js'
+import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
-import { FORMS, parseTime } from '../../values.js'
+import { FORMS, parseTime } from '../../base/values.js'
 import type { StoredSchedule } from './schedule.js'
 import type { Delivery, Job, JobOptions, Missed, NewJob, Overlap, Retries, Schedule, SkipReason } from './types.js'
-import type { Changes } from '../types.js'
-import type { Duration, InNumbers } from '../../values.js'
+import type { Changes } from '../shared/types.js'
+import type { Duration, InNumbers } from '../../base/values.js'
 
 /** A job as it is stored. */
 export interface Definition {

@@ -1,4 +1,4 @@
-import { backoffMs } from '../../async/backoff.js'
+import { backoffMs } from '../../base/async/backoff.js'
 import { restarted } from './job.js'
 import { attemptsOf, isOver } from './rows.js'
 import { lastTicks } from './schedule.js'

@@ -1,5 +1,5 @@
 import { Cron } from 'croner'
-import { describe } from '../../arguments.js'
+import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 
 /** A schedule as it is stored. Times are in ms since 1970. */

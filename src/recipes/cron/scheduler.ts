@@ -4,12 +4,12 @@ import { JobStates } from './job-states.js'
 import { followRows } from './follow-rows.js'
 import { isIdle, plan } from './plan.js'
 import { encodeRecord, jobKey, progressKey, ROOT, runKey, workerKey } from './rows.js'
-import { nextTurn } from '../../async/clock.js'
-import { LinkedSignal, pause } from '../../async/signals.js'
+import { nextTurn } from '../../base/async/clock.js'
+import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { JobState } from './job-states.js'
 import type { JobView, Plan } from './plan.js'
-import type { Timer } from '../../async/clock.js'
-import type { Comparison, RecipeContext, Txn, TxnOperation } from '../types.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { Comparison, RecipeContext, Txn, TxnOperation } from '../shared/types.js'
 
 /** Longest time until a job is checked again. Someone may set the wall clock in between. */
 const MAX_DELAY_MS = 10_000

@@ -1,6 +1,6 @@
-import type { Changes, Complete, LeaseOptions, Value } from '../types.js'
-import type { AbortOptions } from '../../async/signals.js'
-import type { Duration } from '../../values.js'
+import type { Changes, Complete, LeaseOptions, Value } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { Duration } from '../../base/values.js'
 
 /**
  * When a job is due:

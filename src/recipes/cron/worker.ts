@@ -1,13 +1,13 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
-import { revokeSoon } from '../place.js'
-import { retryTransient } from '../waiting.js'
+import { revokeSoon } from '../lock/place.js'
+import { retryTransient } from '../shared/waiting.js'
 import { followRows } from './follow-rows.js'
 import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
-import { LinkedSignal, pause } from '../../async/signals.js'
+import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { RunRecord, Seen } from './rows.js'
-import type { Lease, LeaseOptions, RecipeContext, Row } from '../types.js'
+import type { Lease, LeaseOptions, RecipeContext, Row } from '../shared/types.js'
 import type { RunHandler, Subscription } from './types.js'
 
 export interface WorkerInit {

@@ -9,7 +9,7 @@ import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
 import type { FrameSource } from '../stream/framed-stream.js'
-import type { KeyRing } from '../../keys/index.js'
+import type { KeyRing } from '../../crypto/index.js'
 import type { BoxRefusal, Request, Response, SealedCommands } from './pb/command.js'
 
 export interface CommandConnectionInit {

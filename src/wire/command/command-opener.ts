@@ -1,6 +1,6 @@
 import { EncryptionKeyError, MalformedFrameError, UnknownNamespaceError } from '../../errors.js'
 import { keyName } from '../stream/stream-seal.js'
-import type { EncryptionKey, KeyRing } from '../../keys/index.js'
+import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { CommandSeal } from './command-seal.js'
 import type { CommandFrame, SealedCommands } from './pb/command.js'
 

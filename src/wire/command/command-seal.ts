@@ -3,7 +3,7 @@ import { decodeCommandFrame } from './commands.js'
 import { CommandFrame } from './pb/command.js'
 import { StreamSeal } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
-import type { EncryptionKey } from '../../keys/index.js'
+import type { EncryptionKey } from '../../crypto/index.js'
 import type { Request, Response, Sealed, SealedCommands } from './pb/command.js'
 import type { StreamSealInit } from '../stream/stream-seal.js'
 

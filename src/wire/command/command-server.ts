@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { systemClock } from '../../async/clock.js'
+import { systemClock } from '../../base/async/clock.js'
 import { BusyError, ClosedError, InvalidArgumentError, MalformedFrameError } from '../../errors.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../protocol-names.js'
 import { CommandStream } from './command-stream.js'

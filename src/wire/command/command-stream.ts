@@ -1,4 +1,4 @@
-import { unshared } from '../../bytes.js'
+import { unshared } from '../../base/bytes.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
 } from '../../errors.js'
@@ -11,7 +11,7 @@ import { FramedStream } from '../stream/framed-stream.js'
 import { Outbox } from './outbox.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
-import type { Clock, Timer } from '../../async/clock.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Envelope, NamespaceKeys, SealRejection } from './command-opener.js'
 import type { BoxRefusal, CommandFrame, Request, Response, SealedCommands } from './pb/command.js'
 

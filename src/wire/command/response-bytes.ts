@@ -1,4 +1,4 @@
-import { copyOf } from '../../bytes.js'
+import { copyOf } from '../../base/bytes.js'
 import type { Response, Row } from './pb/command.js'
 
 /**

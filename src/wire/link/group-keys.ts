@@ -1,4 +1,4 @@
-import type { KeyRing } from '../../keys/index.js'
+import type { KeyRing } from '../../crypto/index.js'
 
 /** A group on this node. Its messages are sealed if it has `keys`. */
 export interface HostedGroup { readonly namespace: string, readonly clusterId: Uint8Array, readonly keys?: KeyRing }

@@ -1,4 +1,4 @@
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import {
   BusyError, EncryptionKeyError, ForeignClusterError, MalformedFrameError, ProtocolVersionError, UnavailableError
 } from '../../errors.js'
@@ -15,7 +15,7 @@ import type { LinkCounters } from './link-stats.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { LinkFrame } from './pb/transport.js'
 import type { ReceiverHost } from './snapshot-receiver.js'
-import type { Clock } from '../../async/clock.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { Connection, Stream } from '@libp2p/interface'
 
 const HELLO_TIMEOUT_MS = 10_000

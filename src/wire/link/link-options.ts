@@ -1,5 +1,5 @@
 import type { PartialFrames } from '../stream/partial-frames.js'
-import type { Clock } from '../../async/clock.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { ComponentLogger, Libp2pEvents, PeerId, PeerStore, TypedEventTarget } from '@libp2p/interface'
 import type { Registrar } from '@libp2p/interface-internal'
 import type { Dialer } from '../stream/dialer.js'

@@ -1,4 +1,4 @@
-import { Backoff } from '../../async/backoff.js'
+import { Backoff } from '../../base/async/backoff.js'
 import { TRANSPORT_PROTOCOL } from '../protocol-names.js'
 import { OutLane } from './out-lane.js'
 import { asError } from '../../errors.js'
@@ -7,7 +7,7 @@ import type { GroupKeys } from './group-keys.js'
 import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
 import type { GroupFrame } from './types.js'
-import type { Clock, Timer } from '../../async/clock.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 
 export interface LinkTimings {

@@ -1,5 +1,5 @@
-import { Arena } from '../../arena.js'
-import { unshared } from '../../bytes.js'
+import { Arena } from '../../base/memory/arena.js'
+import { unshared } from '../../base/bytes.js'
 import { MalformedFrameError, RaftMeshError } from '../../errors.js'
 import { blockHeader, decodeBlock, encodeBlock } from '../../raft/block.js'
 import { checkedInteger, decoding } from '../stream/checks.js'

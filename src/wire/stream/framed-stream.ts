@@ -1,6 +1,6 @@
 import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
-import { addReadShortcut } from './shortcuts.js'
+import { addReadShortcut } from '../../libp2p/shortcuts.js'
 import type { PartialFrames } from './partial-frames.js'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 

@@ -1,7 +1,7 @@
 import { Uint8ArrayList } from 'uint8arraylist'
-import { allocateShared, writeLength } from '../../bytes.js'
+import { allocateShared, writeLength } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
-import { freeHandedOver } from '../../free.js'
+import { freeHandedOver } from '../../base/memory/free.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024

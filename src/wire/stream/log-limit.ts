@@ -1,5 +1,5 @@
-import { RareMap } from '../../rare-collections.js'
-import type { Clock } from '../../async/clock.js'
+import { RareMap } from '../../base/memory/rare-collections.js'
+import type { Clock } from '../../base/async/clock.js'
 
 /** Limits repeated log lines to one for each key in `everyMs`, so that a hostile peer cannot fill the disk with logs. */
 export class LogLimit {

@@ -1,7 +1,7 @@
 import { TypedEventEmitter } from 'main-event'
 import type { Socket } from 'node:net'
 import type { FrameSource } from './framed-stream.js'
-import type { AbortOptions } from '../../async/signals.js'
+import type { AbortOptions } from '../../base/async/signals.js'
 import type { MessageStreamEvents, MessageStreamStatus } from '@libp2p/interface'
 
 class MessageEvent extends Event {

@@ -1,9 +1,9 @@
-import { encodeFields, openAt, sealAt, SealError } from '../../keys/index.js'
+import { encodeFields, openAt, sealAt, SealError } from '../../crypto/index.js'
 import { MalformedFrameError } from '../../errors.js'
 import { BrokenSealError } from './errors.js'
-import { hex } from '../../bytes.js'
+import { hex } from '../../base/bytes.js'
 import { asPlainBytes } from './frames.js'
-import type { EncryptionKey } from '../../keys/index.js'
+import type { EncryptionKey } from '../../crypto/index.js'
 
 /** Length of the salt that each side contributes to the keys of a stream. */
 export const SALT_BYTES = 32

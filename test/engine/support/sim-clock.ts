@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../src/async/clock.js'
+import type { Clock, Timer } from '../../../src/base/async/clock.js'
 
 interface Due { readonly at: number, readonly order: number, readonly fire: () => void, cancelled: boolean }
 

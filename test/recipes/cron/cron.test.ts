@@ -3,11 +3,11 @@ import { ConflictError, InvalidArgumentError, NotFoundError, TooLargeError } fro
 import { followRows } from '../../../src/recipes/cron/follow-rows.js'
 import { newDefinition } from '../../../src/recipes/cron/job.js'
 import { plan } from '../../../src/recipes/cron/plan.js'
-import { encode, toDeleteRange } from '../../../src/service/kv/kv-operations.js'
+import { encode, toDeleteRange } from '../../../src/node/handle/kv-operations.js'
 import { job, led, takes } from './support.js'
 import type { Plan, SeenRun } from '../../../src/recipes/cron/plan.js'
 import type { NewJob, RunState } from '../../../src/recipes/cron/types.js'
-import type { RecipeContext, WatchOptions } from '../../../src/recipes/types.js'
+import type { RecipeContext, WatchOptions } from '../../../src/recipes/shared/types.js'
 import type { Led } from './support.js'
 
 let { world, leader, scheduler } = {} as Led

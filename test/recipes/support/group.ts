@@ -1,9 +1,9 @@
-import { inSpan } from '../../../src/machine/history.js'
+import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
 import { MemoryKv } from '../../machine/memory-view.js'
-import type { Clock } from '../../../src/async/clock.js'
-import type { Answer, Query, QueryType } from '../../../src/service/protocol/queries.js'
-import type { KvChange } from '../../../src/machine/kv-types.js'
+import type { Clock } from '../../../src/base/async/clock.js'
+import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
+import type { KvChange } from '../../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../../src/machine/types.js'
 
 /** Time in ms for which a leader keeps a lease beyond its ttl, because of clock drift and message delays. */

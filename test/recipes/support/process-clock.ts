@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../src/async/clock.js'
+import type { Clock, Timer } from '../../../src/base/async/clock.js'
 
 /** The clock of one process, which can be paused as by SIGSTOP or a long garbage collection. Time continues, but no timer fires. */
 export class ProcessClock implements Clock {

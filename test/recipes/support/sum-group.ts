@@ -1,7 +1,7 @@
 import { UnknownOutcomeError } from '../../../src/errors.js'
 import { ExactlyOnce } from '../../../src/machine/exactly-once.js'
 import { bytes, collect, text } from '../../storage/support.js'
-import type { Clock, Timer } from '../../../src/async/clock.js'
+import type { Clock, Timer } from '../../../src/base/async/clock.js'
 import type { Command, StateMachine } from '../../../src/machine/types.js'
 
 /** Adds up numbers and returns the sum, so that a command that runs twice is noticed. */

@@ -1,7 +1,7 @@
 import { NotLeaderError } from '../../../src/errors.js'
 import { decodeKvCommand } from '../../../src/machine/index.js'
-import { encodeKvResult } from '../../../src/machine/kv-result.js'
-import { LeaseKeeper } from '../../../src/service/leader/lease-keeper.js'
+import { encodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
+import { LeaseKeeper } from '../../../src/node/leader/lease-keeper.js'
 import { ManualClock } from './manual-clock.js'
 import type { KvObserver } from '../../../src/machine/types.js'
 

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../src/async/clock.js'
+import type { Clock, Timer } from '../../../src/base/async/clock.js'
 
 /** A clock that only moves when the test calls `advance`. */
 export class ManualClock implements Clock {

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../src/async/clock.js'
+import type { Clock, Timer } from '../../../src/base/async/clock.js'
 import type { Cpu } from './cpu.js'
 import type { Scheduler } from '../scheduler.js'
 

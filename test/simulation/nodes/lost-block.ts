@@ -1,5 +1,5 @@
 import { Image } from './image.js'
-import { byteString } from '../../../src/bytes.js'
+import { byteString } from '../../../src/base/bytes.js'
 import type { GroupPlaces } from './image.js'
 import type { RecordedBatch } from '../../../src/storage/index.js'
 import type { Random } from '../random.js'

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Raft } from '../../../src/raft/raft.js'
-import { GroupMembership } from '../../../src/service/member/group-membership.js'
+import { GroupMembership } from '../../../src/node/member/group-membership.js'
 import { Steward } from '../../../src/formation/index.js'
 import { inMacrotask } from './drain.js'
 import { runMerge } from './merge.js'

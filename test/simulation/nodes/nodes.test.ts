@@ -11,7 +11,7 @@ import { World } from './world.js'
 import { Random } from '../random.js'
 import type { FaultKind, Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { NamespaceHost } from '../../../src/service/member/namespace-host.js'
+import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 
 /** Enough for averages. `npm run test:sim` runs many more seeds. */
 const SEEDS = 4

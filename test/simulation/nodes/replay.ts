@@ -1,10 +1,10 @@
-import { decodeBundle, isBundle } from '../../../src/machine/bundle.js'
-import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv-command.js'
-import { byteString } from '../../../src/bytes.js'
+import { decodeBundle, isBundle } from '../../../src/machine/kv/commands/bundle.js'
+import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/commands/kv-command.js'
+import { byteString } from '../../../src/base/bytes.js'
 import { Known } from './known.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import type { Entry } from '../../../src/raft/types.js'
-import type { KvChange, KvCommand, KvEvent, KvRow } from '../../../src/machine/kv-types.js'
+import type { KvChange, KvCommand, KvEvent, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Applied } from '../../machine/memory-view.js'
 
 /** A committed command and its effect on the replayed state. */

@@ -1,6 +1,6 @@
 import { drain } from './drain.js'
 import { loseBlock } from './lost-block.js'
-import { byteString } from '../../../src/bytes.js'
+import { byteString } from '../../../src/base/bytes.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import type { Life } from './life.js'
 import type { Loss } from './lost-block.js'

@@ -1,10 +1,10 @@
 import { errorFromWire } from '../../../src/errors.js'
-import { serve } from '../../../src/service/member/command-handlers.js'
+import { serve } from '../../../src/node/member/command-handlers.js'
 import { failureOf } from '../../../src/wire/command/commands.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
-import type { CommandPort } from '../../../src/service/protocol/requests.js'
+import type { CommandPort } from '../../../src/node/protocol/requests.js'
 import type { RequestBody, Response } from '../../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 

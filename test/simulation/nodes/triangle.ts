@@ -3,9 +3,9 @@ import { faultKinds } from './plan.js'
 import { World } from './world.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { Client } from '../../../src/service/client/client.js'
-import type { Cluster } from '../../../src/service/member/cluster.js'
-import type { NamespaceHost } from '../../../src/service/member/namespace-host.js'
+import type { Client } from '../../../src/node/client/client.js'
+import type { Cluster } from '../../../src/node/member/cluster.js'
+import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 
 const REQUEST_MS = 3_000
 const PATIENCE_MS = 20_000

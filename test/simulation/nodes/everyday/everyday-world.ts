@@ -15,7 +15,7 @@ import type { SimNode } from '../sim-node.js'
 import type { RunOptions, RunResult } from '../world.js'
 import type { Cpu } from '../cpu.js'
 import type { MemberId } from '../../../../src/raft/types.js'
-import type { JoinOptions } from '../../../../src/service/api/api.js'
+import type { JoinOptions } from '../../../../src/api/api.js'
 
 const LOOK_MS = 250
 /** Time limit for the groups to settle after the end of the story. */

@@ -1,5 +1,5 @@
 import { multiaddr } from '@multiformats/multiaddr'
-import { BootstrapDialer } from '../../../../src/service/node/bootstrap-dialer.js'
+import { BootstrapDialer } from '../../../../src/node/service/bootstrap-dialer.js'
 import { addresses, recordOf } from '../sim-components.js'
 import type { SimNode } from '../sim-node.js'
 import type { EverydayWorld } from './everyday-world.js'

@@ -3,7 +3,7 @@ import { Cpu } from '../cpu.js'
 import type { Random } from '../../random.js'
 import type { EverydayWorld } from './everyday-world.js'
 import type { SimNode } from '../sim-node.js'
-import type { Cluster, JoinOptions } from '../../../../src/service/api/api.js'
+import type { Cluster, JoinOptions } from '../../../../src/api/api.js'
 
 /** Time limit until a started node is ready. The replacement of a failed voter takes `replaceAfter` and a few seconds. */
 const READY_MS = 60_000

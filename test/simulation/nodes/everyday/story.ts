@@ -1,5 +1,5 @@
 import type { People } from './people.js'
-import type { JoinOptions } from '../../../../src/service/api/api.js'
+import type { JoinOptions } from '../../../../src/api/api.js'
 
 /** Features of the product that some stories need. */
 export type Feature =

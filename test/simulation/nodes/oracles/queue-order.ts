@@ -1,9 +1,9 @@
-import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/queue-rows.js'
+import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { prefixEnd } from '../../../../src/storage/index.js'
 import { QUEUE } from '../programs/handlers.js'
 import { NodeOracle } from '../oracle.js'
 import type { LogReplay, Step } from '../replay.js'
-import type { KvCommand } from '../../../../src/machine/kv-types.js'
+import type { KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
 
 type Table = 'ready' | 'taken' | 'dead'
 interface Item { readonly table: Table, readonly lease: number }

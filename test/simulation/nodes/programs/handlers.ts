@@ -3,7 +3,7 @@ import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { QueueItem } from '../../../../src/recipes/queue.js'
+import type { QueueItem } from '../../../../src/recipes/queue/queue.js'
 
 interface Pushed { readonly group: string, readonly value: string, readonly sequence: number }
 interface Acked { readonly group: string, readonly sequence: number, readonly token: number, readonly who: string }

@@ -2,7 +2,7 @@ import { isOver, jobKey, parseKey, progressKey, workerKey } from '../../../../sr
 import { MAX_CATCH_UP, MAX_WAITING } from '../../../../src/recipes/cron/types.js'
 import type { Definition, Progress } from '../../../../src/recipes/cron/job.js'
 import type { RunRecord } from '../../../../src/recipes/cron/rows.js'
-import type { KvChange } from '../../../../src/machine/kv-types.js'
+import type { KvChange } from '../../../../src/machine/kv/commands/kv-types.js'
 import type { RunState } from '../../../../src/recipes/cron/types.js'
 import type { LogReplay } from '../replay.js'
 

@@ -1,9 +1,9 @@
-import { byteString } from '../../../../src/bytes.js'
+import { byteString } from '../../../../src/base/bytes.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { Held } from '../../../../src/recipes/place.js'
+import type { Held } from '../../../../src/recipes/lock/place.js'
 
 /** A lock or permit, as its holder received it. */
 interface Taken { readonly who: string, readonly group: string, readonly name: string, readonly token: number, readonly at: number }
@@ -12,7 +12,7 @@ interface Holder extends Taken { readonly place: Place, readonly held: Held }
 const LOCK = 'lock'
 const PERMITS = 2
 const SEMAPHORE = 'sem'
-/** Short enough that the drift of the clocks stays below the grace period of the leader (`src/service/leader/lease-keeper.ts`). */
+/** Short enough that the drift of the clocks stays below the grace period of the leader (`src/node/leader/lease-keeper.ts`). */
 const TTLS = [150, 400]
 
 /**

@@ -4,7 +4,7 @@ import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
 import type { SimNode } from '../sim-node.js'
 import type { World } from '../world.js'
-import type { Client, Cluster } from '../../../../src/service/api/api.js'
+import type { Client, Cluster } from '../../../../src/api/api.js'
 import type { Random } from '../../random.js'
 
 export type Handle = Cluster | Client

@@ -4,7 +4,7 @@ import type { Handle, Place } from './program.js'
 import type { Told } from './versions.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { Cluster } from '../../../../src/service/api/api.js'
+import type { Cluster } from '../../../../src/api/api.js'
 
 /** Number of barriers in a row. */
 const ROUNDS = 3

@@ -1,14 +1,14 @@
 import { CompactedError } from '../../../../src/errors.js'
-import { byteString } from '../../../../src/bytes.js'
-import { inSpan } from '../../../../src/machine/history.js'
-import { toSpan } from '../../../../src/service/protocol/spans.js'
+import { byteString } from '../../../../src/base/bytes.js'
+import { inSpan } from '../../../../src/machine/kv/history/history.js'
+import { toSpan } from '../../../../src/node/protocol/spans.js'
 import { eventText } from '../replay.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
 import type { KeySpan } from '../../../../src/machine/types.js'
-import type { KeyRange, Watch, WatchEvent } from '../../../../src/recipes/types.js'
+import type { KeyRange, Watch, WatchEvent } from '../../../../src/recipes/shared/types.js'
 
 /** A reader that continues where its last watch ended, whatever the reason. */
 interface Reader {

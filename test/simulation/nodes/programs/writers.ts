@@ -1,10 +1,10 @@
 import { RaftMeshError } from '../../../../src/errors.js'
-import { byteString } from '../../../../src/bytes.js'
+import { byteString } from '../../../../src/base/bytes.js'
 import { Program } from './program.js'
 import type { Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { Session } from '../../../../src/recipes/types.js'
+import type { Session } from '../../../../src/recipes/shared/types.js'
 
 interface Written { readonly who: string, readonly group: string, readonly value: string, how: 'done' | 'refused' | 'unknown', revision: number }
 

@@ -1,0 +1,60 @@
+// @ts-check
+// The folders of src/ in the order in which they may import each other. scripts/lint-imports.js checks every import against this file.
+
+/**
+ * The layers, the lowest first. A layer may import `errors.ts`, `base/` and the layers in its `uses`.
+ *
+ * `rooms` lists the folders of a layer, the lowest first. A file may import from its own room and from those before it. `.` is the layer's
+ * own folder. An entry point, such as `index.ts`, is a room of its own.
+ *
+ * @type {Record<string, { uses: string[], rooms?: string[] }>}
+ */
+export const layers = {
+  'errors.ts': { uses: [] },
+  'raft': { uses: [] },
+  'base': { uses: ['raft'], rooms: ['async', '.', 'memory'] },
+  'crypto': { uses: [] },
+  'libp2p': { uses: ['wire'] },
+  'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },
+  'wire': {
+    uses: ['raft', 'crypto', 'libp2p', 'storage'],
+    rooms: ['.', 'stream', 'link/pb', 'link', 'command/pb', 'command', 'index.ts']
+  },
+  'machine': {
+    uses: ['raft', 'storage'],
+    rooms: ['kv/commands', '.', 'kv/rules', 'kv/history', 'kv/rows', 'kv/store', 'kv', 'index.ts']
+  },
+  'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
+  'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure+.'] },
+  'backup': { uses: ['raft', 'crypto', 'storage', 'machine'] },
+  'recipes': { uses: ['machine'], rooms: ['shared+lock+queue+cron+config+event-log+import+.'] },
+  'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },
+  'node': {
+    uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api'],
+    rooms: ['protocol', 'access', 'peers', 'leader', 'merge', 'handle', 'local-kv', 'member', 'client', 'service']
+  },
+  'offline': {
+    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'node'],
+    rooms: ['format-1+migration+.']
+  },
+  'deprecated.ts': { uses: ['crypto', 'recipes'] },
+  'index.ts': {
+    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'node', 'offline', 'deprecated.ts']
+  },
+  'gateway': { uses: ['machine', 'engine', 'recipes', 'api', 'node', 'index.ts'], rooms: ['dashboard', 'endpoints+.'] },
+  'testing': { uses: ['recipes', 'api', 'node'] },
+  'cli': {
+    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'node', 'offline', 'gateway'],
+    rooms: ['commands+.']
+  }
+}
+
+/**
+ * Files and folders that only some others may import. All paths are relative to src/, and match by their beginning.
+ *
+ * @type {Array<{ path: string, only: string[], why: string }>}
+ */
+export const fences = [
+  { path: 'offline/format-1/', only: ['offline/format-1/', 'offline/migrate.ts'], why: 'only the migration reads format 1' },
+  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'node/', 'offline/', 'index.ts'], why: 'commands do not know links' }
+]

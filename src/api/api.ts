@@ -1,0 +1,19 @@
+/** All types of the public API. */
+export type * from './backup.js'
+export type * from './client.js'
+export type * from './cluster.js'
+export type * from './join-options.js'
+export type * from './logger.js'
+export type * from './membership.js'
+export type * from './node.js'
+export type * from './policy.js'
+export type * from './stats.js'
+export type * from './verification.js'
+export type { Duration, Size } from '../base/values.js'
+// All of its types except those that only recipes need.
+export type {
+  BatchOperation, Changes, Comparison, Complete, Condition, Consistency, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeyRange,
+  KeysOptions, KeyValue, Lease, LeaseOperations, LeaseOptions, LeaseStatus, LiveEvent, LiveSubscription, Page, ReadOptions, ReadResult, Row,
+  ScanOptions, Session, SessionOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent,
+  WatchOptions, WriteOptions, Written
+} from '../recipes/shared/types.js'

@@ -1,0 +1,74 @@
+import { toString } from 'uint8arrays/to-string'
+import { InvalidArgumentError, InvalidValueError, messageOf } from '../errors.js'
+
+/**
+ * Strictness of a conversion to or from JSON. `lenient` accepts the same values as `JSON.parse` and `JSON.stringify`. `exact` refuses
+ * values that the conversion would change.
+ */
+export type JsonMode = 'lenient' | 'exact'
+
+const FAILURE = { lenient: InvalidArgumentError, exact: InvalidValueError }
+const utf8 = new TextDecoder('utf-8', { fatal: true })
+/** An integer with fewer digits is always exact. */
+const LONG_INTEGER = /\d{16}/
+/** A pattern for a whole string would overflow the stack at a few million escapes. */
+const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|\d[\d.eE+-]*/g
+
+/** Parses JSON in UTF-8. `what` begins the message of the error. */
+export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
+  try {
+    if (mode === 'lenient') return JSON.parse(toString(bytes))
+    const text = utf8.decode(bytes)
+    const value: unknown = JSON.parse(text)
+    if (LONG_INTEGER.test(text)) refuseRounding(text)
+    return value
+  } catch (cause) {
+    const problem = cause instanceof RangeError ? 'cannot be read exactly' : 'is not JSON'
+    throw new FAILURE[mode](`${what} ${problem} (${messageOf(cause)}): read it as bytes or text`, { cause })
+  }
+}
+
+/** Another program may have stored a 64-bit id. An update of any other field would write it back rounded. */
+function refuseRounding (json: string): void {
+  let isInString = false
+  for (const [token] of json.matchAll(ESCAPE_QUOTE_OR_NUMBER)) {
+    if (token === '"') isInString = !isInString
+    if (isInString) continue
+    if (/^\d{16,}$/.test(token) && String(Number(token)) !== token) throw new RangeError(`${token} would become ${Number(token)}`)
+  }
+}
+
+/** Returns a value as JSON. `what` begins the message of the error. */
+export function formatJson (value: unknown, what: string, mode: JsonMode): string {
+  try {
+    const text = JSON.stringify(value, mode === 'exact' ? refuseChange : undefined) as string | undefined
+    // `JSON.stringify` returns undefined for undefined, functions and symbols.
+    if (text === undefined) throw new TypeError(`it is ${describeNonJson(value)}`)
+    return text
+  } catch (cause) {
+    const isTooDeep = cause instanceof RangeError && cause.message.includes('call stack')
+    const problem = isTooDeep ? 'it is nested too deeply. Flatten it, or store it as text' : messageOf(cause)
+    throw new FAILURE[mode](`${what} cannot be written as JSON: ${problem}`, { cause })
+  }
+}
+
+/** A replacer for `JSON.stringify`. It takes the value from its holder, because the second argument is already the result of `toJSON`. */
+function refuseChange (this: Record<string, unknown>, key: string): unknown {
+  const value = this[key]
+  const found = describeNonJson(value)
+  if (found === undefined) return value
+  const where = key === '' ? 'it' : Array.isArray(this) ? `element ${key}` : `the property ${JSON.stringify(key)}`
+  throw new TypeError(`${where} is ${found}. Use only null, booleans, finite numbers, strings, arrays and plain objects`)
+}
+
+/** Describes a value that JSON has no form for. Returns undefined for other values, without a look at their parts. */
+function describeNonJson (value: unknown): string | undefined {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean' || Array.isArray(value)) return undefined
+  if (value === undefined) return 'undefined'
+  if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value)
+  if (typeof value !== 'object') return `a ${typeof value}`
+  // Not compared with Object.prototype, because a test runner may have made the object in another realm.
+  const prototype = Object.getPrototypeOf(value) as object | null
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return undefined
+  return `an instance of ${prototype.constructor?.name || 'a class'}`
+}

@@ -1,0 +1,272 @@
+import type { Client, ClientOptions } from './client.js'
+import type { Cluster } from './cluster.js'
+import type { JoinOptions } from './join-options.js'
+import type { LeaveOptions } from './membership.js'
+import type { Logger } from './logger.js'
+import type { NodeStats } from './stats.js'
+import type { EntryPoint } from '../formation/index.js'
+import type { NodeStore } from '../storage/index.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { Size } from '../base/values.js'
+import type { Libp2p, PeerId, PrivateKey, ServiceMap, TypedEventTarget } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { Libp2pOptions } from 'libp2p'
+
+/**
+ * Limits on what other peers can make this node store or do. If a request would exceed one of them, the node refuses it and continues to
+ * serve the others.
+ */
+export interface NodeLimitOptions {
+  /**
+   * Maximum size of a frame that this node sends or receives, in bytes. Set it alike on all nodes. Default 8 MiB, which is also the
+   * minimum.
+   */
+  frameBytes?: Size | undefined
+  /**
+   * Maximum size of the incomplete frames of all streams, in bytes. Beyond it, the stream that has waited longest is closed. Default 256
+   * MiB.
+   */
+  partialBytes?: Size | undefined
+  /** Maximum number of command streams that one peer may open to this node. Default 16. */
+  streams?: number | undefined
+  /** Maximum number of unanswered requests from one peer, and also to one peer. Default 8,192. */
+  requests?: number | undefined
+  /** Maximum size of one peer's unanswered requests, and of the responses that it does not read, in bytes. Default 64 MiB. */
+  requestBytes?: Size | undefined
+  /** Maximum size of the votes, heartbeats and other short Raft messages queued for one peer, in bytes. More are dropped. Default 4 MiB. */
+  controlQueueBytes?: Size | undefined
+  /** Maximum size of the log entries queued for one peer, in bytes. More are dropped, and Raft sends them again. Default 64 MiB. */
+  logQueueBytes?: Size | undefined
+  /** Maximum number of snapshots that one peer may send to this node at the same time. Default 4. */
+  snapshots?: number | undefined
+  /**
+   * Maximum number of requests per minute that one peer may make to join one namespace. It may make 200 times as many for all namespaces
+   * together. Default 30.
+   */
+  joins?: number | undefined
+  /**
+   * Maximum number of requests from one peer that wait for a change or a message. All peers may have eight times as many. Default 1,024.
+   */
+  watches?: number | undefined
+  /**
+   * Maximum number of pages of rows or leases, up to 1 MiB each, that this node reads for one peer at the same time. All peers may have
+   * eight times as many. Default 16.
+   */
+  scans?: number | undefined
+  /**
+   * Number of connections at which this node accepts only the members of its groups. They have 1,024 more. Default 4,096. With `raft()`,
+   * or if you set `maxConnections` of libp2p's connection manager, the default is libp2p's own limit, which also refuses members.
+   */
+  connections?: number | undefined
+}
+
+/** Options of `raft()`, the service for a libp2p node of your own. */
+export interface RaftInit {
+  /**
+   * Name of this node for people, in `members()`, the logs and the dashboard: 1 to 64 printable characters. It need not be unique, and only
+   * those who may list the members see it. Default: the host name.
+   */
+  name?: string | undefined
+  /** Receives the log, for example `console` or a logger of pino. Default: only failures are printed, as warnings on standard error. */
+  logger?: Logger | undefined
+  /** Limits on what other peers can make this node store or do. */
+  limits?: NodeLimitOptions | undefined
+  /**
+   * Directory for everything that the node stores. Without it (and without `store`), the node can only create clients, and `join` throws
+   * InvalidArgumentError.
+   */
+  dataDir?: string | undefined
+  /**
+   * A store from `openNodeStore`, in place of `dataDir`, so that libp2p can use the same one as its datastore. The service does not close
+   * it: close it after the libp2p node has stopped.
+   */
+  store?: NodeStore | undefined
+  /**
+   * Maximum number of namespaces that get protocol names of their own, by which other peers see that this node serves them. Namespaces
+   * with an `encryptionKey` get them only if `join` has `advertise: true`. Default 8.
+   */
+  advertise?: number | undefined
+  /**
+   * Spread the leaders of all groups evenly over the nodes. After leaders have changed, a node hands some groups over to nodes that lead
+   * fewer. A group whose leader you chose with `transferLeadership` keeps it for ten minutes. If this is false, the node neither hands over
+   * leadership nor takes any for this purpose. Default true.
+   */
+  balanceLeaders?: boolean | undefined
+  /**
+   * Returns the addresses by which this node enters the mesh, and whether they were reached. The node founds a group only after it has
+   * reached a majority of these addresses and itself. Default: none, as for the first node of a mesh, which may found a group alone.
+   */
+  entryPoints?: (() => readonly EntryPoint[]) | undefined
+  /**
+   * Secret of at least 32 characters. A client that sends it to this node has the node's own rights in all its namespaces, so it can change
+   * their members. `raftmesh start` creates one and keeps it in the data directory, for the other commands. Default: none.
+   */
+  operatorToken?: string | undefined
+}
+
+/** Options of `createNode`. */
+export interface CreateNodeOptions extends AbortOptions {
+  /** Name of this node for people: see {@link RaftInit.name}. Default: the host name. */
+  name?: string | undefined
+  /** Receives the log, for example `console` or a logger of pino. Default: only failures are printed, as warnings on standard error. */
+  logger?: Logger | undefined
+  /**
+   * Directory for everything that the node stores, including its identity. Only one process can use it at a time. Without it, the node gets
+   * a new identity at each start and can only create clients. A leading `~` stands for the home directory.
+   */
+  dataDir?: string | undefined
+  /**
+   * Multiaddrs to listen on, such as `/ip4/0.0.0.0/tcp/4001` for all networks of this machine. Default `/ip4/127.0.0.1/tcp/0`: only
+   * programs on this machine can connect, at a free port that is chosen at each start. A node without `dataDir` does not listen by default.
+   * Required if a `bootstrap` address is on another machine. Every multiaddr may also be written as `host:port`, such as `0.0.0.0:4001`.
+   */
+  listen?: Array<string | Multiaddr> | undefined
+  /** Multiaddrs under which other nodes reach this one, for example behind NAT. Default: the addresses that it listens on. */
+  announce?: Array<string | Multiaddr> | undefined
+  /**
+   * Multiaddrs of other nodes of the mesh. The node dials them again, with back-off, for as long as it runs. Only the first node of a mesh
+   * has none. The node's own address may be among them. A DNS name stands for all of its addresses, and is resolved again.
+   */
+  bootstrap?: Array<string | Multiaddr> | undefined
+  /** Identity of the node. Default: created at the first start and stored in `dataDir`. */
+  privateKey?: PrivateKey | undefined
+  /** Also finds nodes on the local network. Default false. */
+  mdns?: boolean | undefined
+  /** Maximum number of namespaces with protocol names of their own: see {@link RaftInit.advertise}. Default 8. */
+  advertise?: number | undefined
+  /** Spread the leaders of all groups evenly over the nodes: see {@link RaftInit.balanceLeaders}. Default true. */
+  balanceLeaders?: boolean | undefined
+  /** Secret that gives a client this node's rights: see {@link RaftInit.operatorToken}. Default: none. */
+  operatorToken?: string | undefined
+  /** Limits on what other peers can make this node store or do. */
+  limits?: NodeLimitOptions | undefined
+  /**
+   * Options for `createLibp2p`. `addresses`, `connectionManager`, `connectionMonitor` and `services` are merged with those of `createNode`.
+   * All others replace them.
+   */
+  libp2p?: Libp2pOptions | undefined
+}
+
+/** Connection to one bootstrap address. */
+export interface BootstrapStatus {
+  /** The multiaddr. */
+  readonly address: string
+  /** Whether there is a connection now. */
+  readonly connected: boolean
+  /** Number of failed dials since the last successful one. */
+  readonly failures: number
+  /** Error of the last dial, if it failed. */
+  readonly error?: Error | undefined
+}
+
+/** Events of the {@link Raft} service, by name. The data is in `event.detail`. */
+export interface RaftEvents {
+  /**
+   * A write to the data directory has failed, with a StorePoisonedError. All namespaces of the node have stopped, and it can join no other.
+   * Stop the node and end the process, so that a supervisor restarts it.
+   */
+  'failed': CustomEvent<Error>
+  /** This node has learned the name of a node that shares a group with it, or that name has changed. `members()` has it from now on. */
+  'name': CustomEvent<{ peer: PeerId, name: string, addresses: Multiaddr[] }>
+}
+
+/** Events of a {@link RaftNode}, by name. The data is in `event.detail`. */
+export interface RaftNodeEvents extends RaftEvents {
+  /** The node reached a bootstrap address, lost the connection to it, or could not dial it. */
+  'bootstrap': CustomEvent<BootstrapStatus>
+}
+
+/** A running node, from `createNode`: a libp2p node with the raft service. */
+export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
+  /** The libp2p node, for everything else that it can do. Stop it only through `stop`. */
+  readonly libp2p: Libp2p<ServiceMap & { raft: Raft }>
+  /** The raft service: `libp2p.services.raft`. */
+  readonly raft: Raft
+  /** Identity of the node. Other nodes name it by this id. */
+  readonly peerId: PeerId
+  /** Returns the multiaddrs under which other nodes reach this one, each with `/p2p/<peer id>`. */
+  addresses: () => Multiaddr[]
+  /** Returns the state of the connection to each bootstrap address. */
+  bootstrap: () => BootstrapStatus[]
+  /**
+   * Makes this node a member of a namespace such as `/raft/orders`, and returns the handle. Finds the group or founds it with other nodes,
+   * and after a restart continues with the data on disk.
+   *
+   * Resolves as soon as the data is loaded and the first peers have responded, usually within a second. The group may still be forming
+   * then. Operations on the handle wait for it.
+   *
+   * @throws InvalidNamespaceError if the name is not `/raft/<segment>[/<segment>…]`; InvalidArgumentError for a wrong option, on a node
+   * without `dataDir`, or if the node has joined the namespace already; EncryptionKeyError if the key does not fit the data on disk or the
+   * other members; FormationError if the other nodes have a `bootstrap` that contradicts this one; StoreCorruptError if the data on disk is
+   * damaged
+   *
+   * @example
+   *
+   * ```ts
+   * const cluster = await node.join('/raft/orders')
+   * await cluster.set('key', 'value')
+   * ```
+   */
+  join: Raft['join']
+  /**
+   * Creates a client of a namespace, for a node that is not a member. It connects with its first request.
+   *
+   * @throws InvalidNamespaceError, InvalidArgumentError or EncryptionKeyError for a wrong argument
+   *
+   * @example
+   *
+   * ```ts
+   * const client = node.client('/raft/orders', { peers: [multiaddr('/dns4/node1/tcp/4001/p2p/12D3KooW…')] })
+   * await client.get('key')
+   * ```
+   */
+  client: Raft['client']
+  /**
+   * Stops the node: closes every namespace, after handing over its leadership, then libp2p and the store. The node remains a member of its
+   * groups and continues with its data at the next start.
+   *
+   * With `leave`, the node first leaves its groups for good, and you may delete its disk afterwards. Use it for machines that do not come
+   * back.
+   *
+   * @throws MembershipError if the node could not leave a group. It has stopped all the same. Keep the disk, because the group needs it
+   */
+  stop: (options?: { leave?: boolean | undefined }) => Promise<void>
+}
+
+/** The raft service of a libp2p node: `node.services.raft`. */
+export interface Raft extends TypedEventTarget<RaftEvents> {
+  /** The error of the event `failed`. Undefined while the data directory works. */
+  readonly failure: Error | undefined
+  /**
+   * Makes this node a member of a namespace such as `/raft/orders`, and returns the handle: see {@link RaftNode.join}.
+   *
+   * @throws UnavailableError if the libp2p node is not started; the errors of {@link RaftNode.join}
+   */
+  join: (namespace: string, options?: JoinOptions) => Promise<Cluster>
+  /**
+   * Creates a client of a namespace, for a node that is not a member: see {@link RaftNode.client}.
+   *
+   * @throws UnavailableError if the libp2p node is not started; the errors of {@link RaftNode.client}
+   */
+  client: (namespace: string, options?: ClientOptions) => Client
+  /**
+   * Leaves all groups of this node for good: see {@link Cluster.leave}.
+   *
+   * @throws MembershipError if the node could not leave a group. It then remains a member of that group
+   */
+  leaveAll: (options?: LeaveOptions) => Promise<void>
+  /** Returns the namespaces that this node has joined, sorted. */
+  namespaces: () => string[]
+  /** Returns the handle of a namespace that this node has joined, or undefined. It is the one that `join` returned. */
+  joined: (namespace: string) => Cluster | undefined
+  /**
+   * Creates a client for requests that this node makes on behalf of somebody else, in a namespace that it has joined. The group judges them
+   * by the rights of `principal`, never by those of this node. Use it to offer a namespace through an API of your own.
+   *
+   * @param principal - peer id, or name of an access token: see {@link PolicyOperations.setRole}
+   * @throws UnknownNamespaceError if this node has not joined the namespace; InvalidArgumentError
+   */
+  clientFor: (principal: PeerId | string, namespace: string) => Client
+  /** Returns statistics over all namespaces, and how much of the node's limits is in use. */
+  stats: () => NodeStats
+}

@@ -1,0 +1,369 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import { isMultiaddr } from '@multiformats/multiaddr'
+import { InvalidArgumentError } from '../errors.js'
+import { warnIfBlank } from '../base/warn.js'
+import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../base/size-limits.js'
+import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../base/arguments.js'
+import { KeyRing } from '../crypto/index.js'
+import { resolveNodeLimits } from './node-limits.js'
+import { DEFAULT_PRESET, presets } from './presets.js'
+import { checkAddress } from './address.js'
+import type {
+  AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
+  SplitFunction, TimeoutOptions
+} from './api.js'
+import type { NodeLimits } from './node-limits.js'
+import type { StateMachine } from '../machine/types.js'
+import type { GroupTimings, SnapshotPolicy } from '../engine/loop/types.js'
+import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { InNumbers } from '../base/values.js'
+
+const DAY = 24 * 60 * 60 * 1_000
+
+/** How much of the history of changes to keep for watches. */
+export interface HistoryPolicy {
+  readonly revisions: number
+  /** Maximum age in ms. Infinity: no limit. */
+  readonly age: number
+  readonly bytes: number
+}
+
+/** The checked options of `join`, with all defaults. */
+export interface ResolvedJoinOptions {
+  readonly bootstrap: Required<Pick<BootstrapOptions, 'threshold' | 'mode'>> & {
+    readonly waitForAddresses?: false
+    readonly timeout: number
+    readonly expect?: number
+    readonly founders?: readonly string[]
+  }
+  readonly timings: GroupTimings
+  readonly requestMs: number
+  readonly snapshots: SnapshotPolicy
+  readonly limits: InNumbers<LimitOptions>
+  readonly history: HistoryPolicy
+  readonly machine?: StateMachine
+  readonly role: 'voter' | 'learner'
+  readonly maxVoters: number
+  readonly replaceMs: number
+  readonly removeMs: number
+  readonly leaseReads: boolean
+  readonly repair: boolean
+  readonly advertise: boolean
+  readonly keepsFailed?: boolean
+  /** Whether the program has set `bootstrap.timeout`. */
+  readonly hasBootstrapTimeout?: boolean
+  readonly keys?: KeyRing
+  readonly encryptAtRest: boolean
+  readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
+  readonly onSplit?: OnSplit
+  readonly clusterId?: string
+}
+
+/** The checked options of `client`, with all defaults. */
+export interface ResolvedClientOptions {
+  readonly peers: ReadonlyArray<PeerId | Multiaddr>
+  readonly trust: 'named' | 'any'
+  readonly requestMs: number
+  readonly attemptMs: number
+  readonly keys?: KeyRing
+  readonly operatorToken?: string
+}
+
+export const defaultLimits: InNumbers<LimitOptions> = {
+  key: 4_096, value: 1 << 20, command: 4 << 20, batch: 10_000, uncommitted: 64 << 20, append: 1 << 20
+}
+
+/**
+ * An option of `join` for `raftmesh start`. If the namespace is damaged beyond repair, `join` resolves with a handle that has failed. So
+ * the node goes on with its other namespaces, and its status and metrics show this one.
+ */
+export const KEEP_FAILED = Symbol('keep failed')
+
+const JOIN_OPTIONS = [
+  'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'replaceAfter',
+  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise'
+]
+
+/**
+ * Checks the options of `join` and fills in the defaults. Checks all of them before anything is written, so that a refused `join` changes
+ * nothing.
+ *
+ * @throws InvalidArgumentError, EncryptionKeyError
+ */
+export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOptions {
+  checkOptions(options, JOIN_OPTIONS, 'the options of join')
+  const timeouts = resolveTimeouts(options.preset, options.timeouts)
+  const leaseReads = checkBoolean(options.leaseReads, false, 'leaseReads')
+  const keys = resolveKeyRing(options.encryptionKey)
+  if (keys === undefined && options.encryptAtRest === true) {
+    throw new InvalidArgumentError('encryptAtRest needs an encryptionKey: set one, or leave encryptAtRest out')
+  }
+  return {
+    bootstrap: resolveBootstrap(options.bootstrap),
+    timings: {
+      heartbeatMs: timeouts.heartbeat,
+      electionMs: timeouts.election,
+      // Shorter than the election timeout by a tenth, because the members' clocks may run at different rates.
+      leaseMs: Math.floor(timeouts.election * 0.9)
+    },
+    requestMs: timeouts.request,
+    snapshots: resolveSnapshots(options.snapshots),
+    limits: resolveLimits(options.limits),
+    history: resolveHistory(options.history),
+    machine: checkMachine(options.machine),
+    role: checkOneOf(options.role, ['voter', 'learner'], 'voter', 'role'),
+    maxVoters: checkNumber(options.maxVoters, 5, 'maxVoters', { min: 1, max: 9, integer: true }),
+    replaceMs: checkDuration(options.replaceAfter, 10_000, 'replaceAfter', { min: 500, max: DAY }),
+    removeMs: options.removeAfter === Infinity
+      ? Infinity
+      : checkDuration(options.removeAfter, DAY, 'removeAfter', { min: 1_000, max: 365 * DAY }),
+    leaseReads,
+    repair: checkBoolean(options.repair, true, 'repair'),
+    // identify shows the protocols to everybody, but a key is meant to hide who the members are.
+    advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
+    ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
+    ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
+    keys,
+    encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
+    admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),
+    onSplit: resolveOnSplit(options),
+    clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId)
+  }
+}
+
+export function checkClusterId (clusterId: unknown): string {
+  if (typeof clusterId === 'string' && /^[0-9a-f]{64}$/.test(clusterId)) return clusterId
+  throw new InvalidArgumentError(`clusterId must be 64 hex digits, as "raftmesh status" prints them, got ${describe(clusterId)}`)
+}
+
+function resolveOnSplit ({ onSplit, machine }: JoinOptions): OnSplit | undefined {
+  if (onSplit === undefined) return undefined
+  if (machine !== undefined) {
+    throw new InvalidArgumentError('onSplit does not work with a state machine of your own, because such groups cannot merge: leave it out')
+  }
+  if (typeof onSplit === 'function') return onSplit
+  return checkOneOf<Exclude<OnSplit, SplitFunction>>(onSplit, ['keep-both', 'last-writer', 'winner'], 'keep-both', 'onSplit')
+}
+
+function resolveAdmission (
+  own: JoinOptions['admission'], keys: KeyRing | undefined, mode: BootstrapOptions['mode'] = 'auto'
+): ResolvedJoinOptions['admission'] {
+  if (typeof own === 'function') return own
+  const admission = checkOneOf(own, ['open', 'key', 'allow-list'], keys === undefined ? 'open' : 'key', 'admission')
+  if (admission === 'key' && keys === undefined) {
+    throw new InvalidArgumentError('admission "key" needs an encryptionKey: set one, or choose another admission')
+  }
+  if (admission === 'allow-list' && keys === undefined && (mode === 'auto' || mode === 'expect')) {
+    throw new InvalidArgumentError('admission "allow-list" needs bootstrap.mode "founders" or an encryptionKey: ' +
+      'otherwise every peer that is there when the group is founded gets onto the list')
+  }
+  return admission
+}
+
+/**
+ * Checks the options of `client` and fills in the defaults.
+ *
+ * @throws InvalidArgumentError, EncryptionKeyError
+ */
+export function resolveClientOptions (options: ClientOptions = {}): ResolvedClientOptions {
+  checkOptions(options, ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken'], 'the options of client')
+  checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
+  const peers = checkClientPeers(options.peers ?? [])
+  const trust = checkOneOf(options.trust, ['named', 'any'], peers.length === 0 ? 'any' : 'named', 'trust')
+  if (trust === 'named' && peers.length === 0) {
+    throw new InvalidArgumentError('trust "named" needs peers: name the members that the client may believe')
+  }
+  const requestMs = checkDuration(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', { min: 1, max: DAY })
+  const operatorToken = checkOperatorToken(options.operatorToken)
+  if (operatorToken !== undefined && peers.length === 0) {
+    throw new InvalidArgumentError('operatorToken needs peers: name the node that the token belongs to as the first one')
+  }
+  // If a peer is cut off but its connection is still open, an attempt gets no response. It must leave time for another peer.
+  const attempt = Math.max(1, Math.min(requestMs, Math.floor(requestMs / 3)))
+  return {
+    peers,
+    trust,
+    requestMs,
+    operatorToken,
+    keys: resolveKeyRing(options.encryptionKey),
+    attemptMs: checkDuration(options.timeouts?.attempt, attempt, 'timeouts.attempt', { min: 1, max: DAY })
+  }
+}
+
+function checkClientPeers (peers: unknown): Array<PeerId | Multiaddr> {
+  if (!Array.isArray(peers)) throw new InvalidArgumentError(`peers must be an array of peer ids and multiaddrs, got ${describe(peers)}`)
+  return peers.map((peer: unknown) => checkPeerOrAddress(peer, 'peers', 'An entry of peers'))
+}
+
+/**
+ * Returns a peer id, or an address that ends in one. Both may be given as strings. `option` and `what` name it in error messages.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkPeerOrAddress (peer: unknown, option: string, what = option): PeerId | Multiaddr {
+  if (!isMultiaddr(peer) && !(typeof peer === 'string' && /[/:]/.test(peer))) return checkPeer(peer, what)
+  const address = checkAddress(peer, option)
+  const id = address.getComponents().findLast(part => part.name === 'p2p')
+  if (id === undefined) {
+    throw new InvalidArgumentError(`The address ${peer.toString()} in ${option} names no peer id: add /p2p/<peer id>, ` +
+      'or pass the address as bootstrap to createNode')
+  }
+  checkPeer(id.value, what)
+  return address
+}
+
+/** @throws EncryptionKeyError for a key that is too short or not base64 */
+export function resolveKeyRing (own: JoinOptions['encryptionKey']): KeyRing | undefined {
+  if (own === undefined || own instanceof KeyRing) return own
+  if (typeof own !== 'string' && !(own instanceof Uint8Array)) {
+    checkOptions(own, ['keys', 'current'], 'encryptionKey')
+    if (!Array.isArray(own.keys)) throw new InvalidArgumentError(`encryptionKey.keys must be an array of keys, got ${describe(own.keys)}`)
+    for (const key of own.keys as unknown[]) {
+      if (typeof key === 'string' || key instanceof Uint8Array) continue
+      throw new InvalidArgumentError(`encryptionKey.keys must hold bytes or base64, got ${typeof key}`)
+    }
+  }
+  return new KeyRing(own)
+}
+
+/** The checked options of `raft`, with all defaults. */
+export interface ResolvedInit extends Pick<RaftInit, 'dataDir' | 'store' | 'entryPoints' | 'operatorToken' | 'name' | 'logger'> {
+  readonly advertise: number
+  readonly balanceLeaders: boolean
+  readonly limits: NodeLimits
+}
+
+/** @throws InvalidArgumentError */
+export function resolveInit (init: RaftInit = {}): ResolvedInit {
+  checkOptions(init, [
+    'dataDir', 'store', 'advertise', 'balanceLeaders', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger'
+  ], 'the options of raft')
+  checkOperatorToken(init.operatorToken)
+  if (init.dataDir !== undefined && init.store !== undefined) throw new InvalidArgumentError('raft takes dataDir or store, not both')
+  if (init.dataDir !== undefined && (typeof init.dataDir !== 'string' || init.dataDir === '')) {
+    throw new InvalidArgumentError(`dataDir must be a path, got ${describe(init.dataDir)}`)
+  }
+  const advertise = checkNumber(init.advertise, 8, 'advertise', { min: 0, max: 256, integer: true })
+  const balanceLeaders = checkBoolean(init.balanceLeaders, true, 'balanceLeaders')
+  return { ...init, advertise, balanceLeaders, limits: resolveNodeLimits(init.limits) }
+}
+
+/** Minimum length of an operator token, so that nobody can guess it. */
+const TOKEN_LENGTH = 32
+
+function checkOperatorToken (token: unknown): string | undefined {
+  if (token !== undefined && (typeof token !== 'string' || token.length < TOKEN_LENGTH)) {
+    throw new InvalidArgumentError(`operatorToken must be a secret of at least ${TOKEN_LENGTH} characters`)
+  }
+  warnIfBlank(token, 'The operatorToken')
+  return token
+}
+
+function resolveTimeouts (preset: Preset | undefined, own: TimeoutOptions | undefined): InNumbers<TimeoutOptions> {
+  checkOptions(own, ['heartbeat', 'election', 'request'], 'timeouts')
+  const base = presets[checkOneOf(preset, Object.keys(presets) as Preset[], DEFAULT_PRESET, 'preset')]
+  const heartbeat = checkDuration(own?.heartbeat, base.heartbeat, 'timeouts.heartbeat', { min: 5, max: 60_000 })
+  const election = checkDuration(own?.election, Math.max(base.election, heartbeat * 5), 'timeouts.election', { min: 20, max: 600_000 })
+  if (election < heartbeat * 3) {
+    throw new InvalidArgumentError(`timeouts.election (${election} ms) must be at least 3 × timeouts.heartbeat (${heartbeat} ms): ` +
+      'otherwise one lost heartbeat starts an election')
+  }
+  return { heartbeat, election, request: checkDuration(own?.request, base.request, 'timeouts.request', { min: 1, max: DAY }) }
+}
+
+function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['bootstrap'] {
+  checkOptions(own, ['timeout', 'threshold', 'mode', 'expect', 'founders', 'waitForAddresses'], 'bootstrap')
+  const mode = checkOneOf(own.mode, ['auto', 'expect', 'join', 'force', 'founders'], 'auto', 'bootstrap.mode')
+  if ((mode === 'expect') !== (own.expect !== undefined)) {
+    throw new InvalidArgumentError('bootstrap.mode "expect" needs bootstrap.expect (the number of founders), and no other mode takes it')
+  }
+  if ((mode === 'founders') !== (own.founders !== undefined)) {
+    throw new InvalidArgumentError('bootstrap.mode "founders" needs bootstrap.founders (their peer ids), and no other mode takes it')
+  }
+  const waitForAddresses = checkBoolean(own.waitForAddresses, true, 'bootstrap.waitForAddresses')
+  if (!waitForAddresses && mode !== 'expect') {
+    throw new InvalidArgumentError('bootstrap.waitForAddresses can be false only with bootstrap.mode "expect"')
+  }
+  const bootstrap = {
+    ...(waitForAddresses ? {} : { waitForAddresses }),
+    timeout: checkDuration(own.timeout, 10_000, 'bootstrap.timeout', { min: 50, max: DAY }),
+    threshold: checkNumber(own.threshold, 0.8, 'bootstrap.threshold', { min: 0.05, max: 1 }),
+    mode
+  }
+  if (mode === 'expect') return { ...bootstrap, expect: checkNumber(own.expect, 0, 'bootstrap.expect', { min: 1, max: 9, integer: true }) }
+  if (mode === 'founders') return { ...bootstrap, founders: checkFounders(own.founders) }
+  return bootstrap
+}
+
+function checkFounders (founders: unknown): string[] {
+  if (!Array.isArray(founders) || founders.length === 0 || founders.length > 9) {
+    throw new InvalidArgumentError(`bootstrap.founders must list 1 to 9 peer ids, got ${describe(founders)}`)
+  }
+  const ids = founders.map(founder => checkPeer(founder, 'bootstrap.founders').toString()).sort()
+  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('bootstrap.founders names a peer twice')
+  return ids
+}
+
+/**
+ * Returns the peer id, which may be given as a string. `what`: name of the argument, for the error message.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkPeer (peer: unknown, what: string): PeerId {
+  if (typeof peer === 'object' && peer !== null && typeof (peer as PeerId).toMultihash === 'function') return peer as PeerId
+  if (typeof peer === 'string') {
+    try {
+      return peerIdFromString(peer)
+    } catch {
+      throw new InvalidArgumentError(`${what}: ${describe(peer)} is not a peer id such as 12D3KooW…`)
+    }
+  }
+  throw new InvalidArgumentError(`${what} must be a peer id, got ${describe(peer)}`)
+}
+
+function resolveSnapshots (own: SnapshotOptions | undefined): SnapshotPolicy {
+  checkOptions(own, ['interval', 'threshold', 'trailing', 'retain'], 'snapshots')
+  return {
+    intervalMs: checkDuration(own?.interval, 120_000, 'snapshots.interval', { min: 10, max: DAY }),
+    threshold: checkNumber(own?.threshold, 8_192, 'snapshots.threshold', { min: 1, max: 1e9, integer: true }),
+    trailing: checkNumber(own?.trailing, 10_240, 'snapshots.trailing', { min: 0, max: 1e9, integer: true }),
+    retain: checkNumber(own?.retain, 3, 'snapshots.retain', { min: 1, max: 100, integer: true })
+  }
+}
+
+function resolveHistory (own: HistoryOptions | undefined): HistoryPolicy {
+  checkOptions(own, ['revisions', 'age', 'bytes'], 'history')
+  return {
+    revisions: checkNumber(own?.revisions, 100_000, 'history.revisions', { min: 1, max: 1e9, integer: true }),
+    age: own?.age === undefined ? Infinity : checkDuration(own.age, 0, 'history.age', { min: 1_000, max: 365 * DAY }),
+    bytes: checkSize(own?.bytes, 64 << 20, 'history.bytes', { min: 1_024, max: 2 ** 36 })
+  }
+}
+
+function resolveLimits (own: LimitOptions | undefined): InNumbers<LimitOptions> {
+  checkOptions(own, ['key', 'value', 'command', 'batch', 'uncommitted', 'append'], 'limits')
+  const key = checkSize(own?.key, defaultLimits.key, 'limits.key', { min: 1, max: MAX_KEY_BYTES, integer: true })
+  const value = checkSize(own?.value, defaultLimits.value, 'limits.value', { min: 0, max: MAX_VALUE_BYTES, integer: true })
+  const needed = Math.max(defaultLimits.command, key + value + 1_024)
+  const command = checkSize(own?.command, needed, 'limits.command', { min: 1, max: MAX_COMMAND_BYTES, integer: true })
+  return {
+    key,
+    value,
+    command,
+    batch: checkNumber(own?.batch, defaultLimits.batch, 'limits.batch', { min: 1, max: MAX_BATCH_OPERATIONS, integer: true }),
+    append: checkSize(own?.append, defaultLimits.append, 'limits.append', { min: 1_024, max: 4 << 20, integer: true }),
+    uncommitted: checkSize(own?.uncommitted, defaultLimits.uncommitted, 'limits.uncommitted', { min: 1_024, max: 2 ** 31, integer: true })
+  }
+}
+
+function checkMachine (machine: unknown): StateMachine | undefined {
+  if (machine === undefined) return undefined
+  const candidate = machine as Partial<StateMachine> | null
+  for (const method of ['apply', 'snapshot', 'restore'] as const) {
+    if (typeof candidate?.[method] !== 'function') {
+      throw new InvalidArgumentError(`machine must be a StateMachine, but it has no method ${method}()`)
+    }
+  }
+  return machine as StateMachine
+}

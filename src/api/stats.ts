@@ -1,0 +1,164 @@
+import type { LatencyStats } from '../engine/loop/apply-latency.js'
+import type { Configuration } from '../raft/types.js'
+import type { AtRest, SetAside } from '../storage/index.js'
+import type { CommandServerStats, LinkStats } from '../wire/index.js'
+
+/**
+ * The present role of this node in the namespace:
+ *
+ * - `forming`: there is no group yet.
+ * - `joining`: there is a group, and this node is not a member yet. It may also be coming back as a new member, or waiting for the
+ *   repair of damaged data.
+ * - `follower`: a member that is not the leader, with or without a vote.
+ * - `candidate`: a member that stands for election, because it hears no leader.
+ * - `leader`: the leader.
+ * - `removed`: an operator removed this node. With the key-value store, the other members serve the calls on its handle, and it returns by
+ *   itself once an operator adds it again. With a state machine of your own that has no `reset`, close the handle and join again with a
+ *   fresh state machine.
+ * - `failed`: this member has stopped for good, and every call rejects with the reason. Close the handle.
+ * - `closed`: the handle is closed.
+ */
+export type ClusterState = 'forming' | 'joining' | 'follower' | 'candidate' | 'leader' | 'removed' | 'failed' | 'closed'
+
+/** Another group under the same namespace, as its peers report it to this node. It shares no data with this one. */
+export interface OtherGroup {
+  /** Identifies the group: 64 hex digits. */
+  readonly clusterId: string
+  /** Peer ids of its nodes that are known here, sorted. */
+  readonly peers: readonly string[]
+}
+
+/**
+ * How one member sees its group. Indexes are positions in the group's log, from 1, and 0 while there is no group. Counters start at 0 when
+ * the member opens the group, so a restart resets them.
+ */
+export interface ClusterStats {
+  /** Name of the namespace, such as `/raft/orders`. */
+  readonly namespace: string
+  /** Identifies the group: 64 hex digits. Empty while there is no group. */
+  readonly clusterId: string
+  /** The present role of this node in the namespace. */
+  readonly state: ClusterState
+  /** Number of the current term. It rises with every election. */
+  readonly term: number
+  /** Peer id of the leader. Absent if this member knows none. */
+  readonly leader?: string | undefined
+  /** Peer id of the member that forwards this member's requests to the leader, while this member cannot reach the leader itself. */
+  readonly servedThrough?: string | undefined
+  /** Last log entry that this member knows to be committed. */
+  readonly commitIndex: number
+  /** Last log entry that this member has applied. Its own state, which `stale` reads return, is as of this entry. */
+  readonly appliedIndex: number
+  /** Last entry in this member's log. It may not be committed yet. */
+  readonly lastIndex: number
+  /** First entry that is still in this member's log. Earlier ones are contained in a snapshot. */
+  readonly firstIndex: number
+  /** Last log entry that is safely on this member's disk. */
+  readonly storedIndex: number
+  /** The members by their role. A member id is `<peer id>.<incarnation>`. */
+  readonly configuration: Configuration
+  /** Log entry that set `configuration`. Pass it as `expectedIndex` to change the members only if nobody else has. */
+  readonly configurationIndex: number
+  /**
+   * Whether the group was founded by the mode `auto` a short while ago. If it meets another group of the same name, it gives way by itself.
+   */
+  readonly provisional: boolean
+  /** Other groups under this namespace that this node knows of. There should be none: see docs/guide/two-groups.md. */
+  readonly otherGroups: readonly OtherGroup[]
+  /**
+   * Cluster ids of groups that are about to merge into this one. Until they have, this group cannot merge into another one. If such a group
+   * is lost for good, call `cancelMerge`. Absent if there are none.
+   */
+  readonly pendingMerges?: readonly string[] | undefined
+  /**
+   * Number of voters that may fail now without stopping all writes. If negative, at least that many voters are missing for a majority.
+   * The leader measures it. Without a leader, this member counts the voters that it reaches. Absent while it is unknown: during an
+   * election, and on a node that is no member or has failed.
+   */
+  readonly faultTolerance?: number | undefined
+  /**
+   * Peer ids of the members that this one cannot reach. The leader lists those that do not respond, and the others those whose node they
+   * have no link to. Absent on a node that is no member or has failed.
+   */
+  readonly unreachable?: readonly string[] | undefined
+  /** A decision that a person must make before this node can continue, and how to make it. Absent if there is none. */
+  readonly needsDecision?: string | undefined
+  /** The damage that has stopped this member, until it is repaired. Absent if there is none. */
+  readonly damage?: string | undefined
+  /** Says that the members' states differed at their last comparison, and that no majority of the voters agreed. Mostly absent. */
+  readonly dispute?: string | undefined
+  /** Number of times that this node has repaired damaged data of the namespace since `join`. Absent if it never has. */
+  readonly repairs?: number | undefined
+  /** Number of the command set that the group uses. It rises by itself once all members run a newer version. Absent without a group. */
+  readonly commandSet?: number | undefined
+  /** On the leader: peer ids of the members that keep the group from a newer command set. Absent if there are none. */
+  readonly outdated?: readonly string[] | undefined
+  /** Whether the group is idle. Its members then send no heartbeats until there is something to do. */
+  readonly quiesced: boolean
+  /** Size of this member's log on disk, in bytes. */
+  readonly logBytes: number
+  /** Number of commands that this member has added to the log as the leader. */
+  readonly proposals: number
+  /** How long writes took until they were applied, while this member led. */
+  readonly applyLatency: LatencyStats
+  /** Number of reads on this member that were confirmed as linearizable. */
+  readonly reads: number
+  /** Number of times that this member stood for election. */
+  readonly elections: number
+  /** Number of times that this member got a new leader. */
+  readonly leaderChanges: number
+  /** Number of snapshots that this member has taken of its state. Checkpoints of the built-in KV count too. */
+  readonly snapshotsTaken: number
+  /** Number of snapshots that this member has received, because it was too far behind to catch up from the log. */
+  readonly snapshotsInstalled: number
+  /** Number of requests that this member refused because the peer had no right to make them. */
+  readonly refused: number
+  /** Number of Raft messages and snapshots that this member dropped because their sender is not a member. */
+  readonly strangers: number
+  /** Progress of the encryption of this node's disk. */
+  readonly atRest?: AtRest | undefined
+  /** Data of earlier memberships that this node keeps: two at most, newest first. `dropSetAside` deletes it. */
+  readonly setAside?: readonly SetAside[] | undefined
+  /**
+   * On the leader, how far each member is; empty on the others. `match` is the last log entry that the member is known to have. `state` is
+   * `replicate`, `snapshot` while the member gets one, or `probe` while the leader finds out how far the member is. `active`: it has
+   * responded recently.
+   */
+  readonly progress: ReadonlyArray<{ peer: string, match: number, state: string, active: boolean }>
+  /**
+   * Other members that this node is connected to, by peer id, with the round-trip time in ms. It is measured every ten seconds, and null
+   * before the first time.
+   */
+  readonly connections: Readonly<Record<string, number | null>>
+}
+
+/** Statistics of a node over all its namespaces. */
+export interface NodeStats {
+  /** Requests that this node serves for other peers. */
+  readonly commands: CommandServerStats
+  /** Connections for Raft messages between this node and others. */
+  readonly links: LinkStats
+  /** How much of each limit in `NodeLimitOptions` is in use now, and how often something was refused because of a limit. */
+  readonly used: {
+    /** Size of all incomplete frames, in bytes. */
+    readonly partialBytes: number
+    /** Number of streams that were closed because the incomplete frames exceeded their limit. */
+    readonly partialEvicted: number
+    /** Number of open command streams of peers. */
+    readonly streams: number
+    /** Number of requests of peers that this node is working on. */
+    readonly requests: number
+    /** Size of the Raft messages that wait to be sent, in bytes. */
+    readonly queuedBytes: number
+    /** Number of requests to join a namespace that were refused. */
+    readonly joinsRefused: number
+    /** Number of requests of peers that wait for a change or a message. */
+    readonly watches: number
+    /** Number of such requests that were refused. */
+    readonly watchesRefused: number
+    /** Number of pages of rows or leases that are being read for peers. */
+    readonly scans: number
+    /** Number of requests for such pages that were refused. */
+    readonly scansRefused: number
+  }
+}

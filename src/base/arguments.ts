@@ -1,0 +1,164 @@
+import { setMaxListeners } from 'node:events'
+import { copyOf, utf8Bytes } from './bytes.js'
+import { InvalidArgumentError } from '../errors.js'
+import { FORMS, parseDuration, parseSize } from './values.js'
+import { warnOnce } from './warn.js'
+import type { AbortOptions } from './async/signals.js'
+
+/**
+ * Returns the bytes themselves, or the UTF-8 bytes of a string. Use it only if the bytes are encoded before the caller can change them.
+ *
+ * @throws InvalidArgumentError for anything else. `what` begins the message
+ */
+export function viewBytes (value: unknown, what: string): Uint8Array {
+  if (value instanceof Uint8Array) return value
+  if (typeof value === 'string') return utf8Bytes(value)
+  throw new InvalidArgumentError(`${what} must be a string or a Uint8Array, got ${describe(value)}`)
+}
+
+/** Like {@link viewBytes}, but returns a copy, because the caller may reuse its buffer while a request is being sent. */
+export function toBytes (value: unknown, what: string): Uint8Array {
+  return value instanceof Uint8Array ? new Uint8Array(value) : viewBytes(value, what)
+}
+
+/** Returns options whose bytes are copies, for a call that reads them after its first wait. It leaves all checks to that call. */
+export function withOwnBytes<T extends object> (options: T): T {
+  const copies = Object.entries(options ?? {}).flatMap(([name, value]) => value instanceof Uint8Array ? [[name, copyOf(value)]] : [])
+  return copies.length === 0 ? options : { ...options, ...Object.fromEntries(copies) }
+}
+
+/**
+ * Checks that an options object has only known options. Otherwise a misspelt one would be ignored, and its default would apply unnoticed.
+ * Also checks `signal`, which means the same everywhere.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkOptions (value: unknown, allowed: readonly string[], what: string): void {
+  if (value === undefined) return
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    throw new InvalidArgumentError(`${what} must be an object, got ${describe(value)}`)
+  }
+  for (const key of Object.keys(value)) {
+    if (!allowed.includes(key)) throw new InvalidArgumentError(`Unknown option "${key}" in ${what}. Known options: ${allowed.join(', ')}`)
+  }
+  if ('signal' in value && value.signal !== undefined) prepareSignal(value.signal, what)
+}
+
+/** Checks the options of a call that only takes a signal. */
+export function checkSignal (options: AbortOptions | undefined, what: string): void {
+  checkOptions(options, ['signal'], `the options of ${what}`)
+}
+
+/**
+ * Warns about the options that a call ignores. It does not throw, because programs may reuse the options of another call to pass
+ * their `signal`.
+ */
+export function warnOfIgnored (options: unknown, what: string, allowed: readonly string[] = ['signal']): void {
+  for (const name of namesIn(options)) {
+    if (allowed.includes(name)) continue
+    const advice = /^timeout/.test(name) && allowed.includes('signal') ? '. For a time limit, pass signal: AbortSignal.timeout(ms)' : ''
+    warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}". Known options: ${allowed.join(', ') || 'none'}${advice}`)
+  }
+}
+
+/**
+ * Refuses options for a call that takes none. `advice` says where they belong.
+ *
+ * @throws InvalidArgumentError
+ */
+export function refuseOptions (options: unknown, what: string, advice: string): void {
+  const names = namesIn(options)
+  if (names.length > 0) throw new InvalidArgumentError(`${what}() takes no options, got ${names.join(', ')}: ${advice}`)
+}
+
+/** Returns the names of the options that are set. `Array.map` passes an index and an array, which are no options. */
+function namesIn (options: unknown): string[] {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) return []
+  return Object.entries(options).flatMap(([name, value]) => value === undefined ? [] : [name])
+}
+
+function prepareSignal (signal: unknown, what: string): void {
+  if (typeof (signal as AbortSignal | null)?.throwIfAborted !== 'function') {
+    throw new InvalidArgumentError(`signal in ${what} must be an AbortSignal, got ${describe(signal)}`)
+  }
+  // Many calls may share one signal. Without this, Node would report a leak from the eleventh on.
+  if (signal instanceof AbortSignal) setMaxListeners(0, signal)
+}
+
+/**
+ * Returns `value` if it is an integer from `min` to `max`. `what`: its name, for the error message.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkInteger (value: unknown, min: number, max: number, what: string): number {
+  if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max) {
+    throw new InvalidArgumentError(`${what} must be an integer from ${min} to ${max}, got ${describe(value)}`)
+  }
+  return value
+}
+
+export interface NumberRange { min: number, max: number, integer?: boolean }
+
+/**
+ * Returns `value`, or `fallback` if it is undefined. `what`: name of the option, for the error message.
+ *
+ * @throws InvalidArgumentError if it is not a number within the range
+ */
+export function checkNumber (value: unknown, fallback: number, what: string, { min, max, integer = false }: NumberRange): number {
+  if (value === undefined) return fallback
+  if (integer) return checkInteger(value, min, max, what)
+  if (typeof value !== 'number' || !Number.isFinite(value) || value < min || value > max) {
+    throw new InvalidArgumentError(`${what} must be a number from ${min} to ${max}, got ${describe(value)}`)
+  }
+  return value
+}
+
+/** Like {@link checkNumber} for ms. It also reads a text such as `10s`. */
+export function checkDuration (value: unknown, fallback: number, what: string, range: NumberRange): number {
+  return typeof value === 'string' ? checkText(value, 'duration', what, range) : checkNumber(value, fallback, what, range)
+}
+
+/** Like {@link checkNumber} for bytes. It also reads a text such as `64MiB`. */
+export function checkSize (value: unknown, fallback: number, what: string, range: NumberRange): number {
+  return typeof value === 'string' ? checkText(value, 'size', what, range) : checkNumber(value, fallback, what, range)
+}
+
+/**
+ * Returns the ms of a wait, which may be 0 or Infinity.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkWait (value: unknown, what: string): number {
+  const ms = typeof value === 'string' ? parseDuration(value) : value
+  if (typeof ms === 'number' && ms >= 0) return ms
+  throw new InvalidArgumentError(`${what} must be a number of ms, 0 or more, or a duration such as 10s, got ${describe(value)}`)
+}
+
+function checkText (text: string, kind: 'duration' | 'size', what: string, { min, max, integer = false }: NumberRange): number {
+  const [number, unit] = kind === 'duration' ? [parseDuration(text), 'ms'] : [parseSize(text), 'bytes']
+  if (number === undefined) throw new InvalidArgumentError(`${what} must be ${FORMS[kind]}, got ${describe(text)}`)
+  if (number >= min && number <= max && (!integer || Number.isInteger(number))) return number
+  throw new InvalidArgumentError(`${what} must be ${integer ? 'a whole number ' : ''}from ${min} to ${max} ${unit}, ` +
+    `got ${describe(text)}, which is ${number} ${unit}`)
+}
+
+/** Returns `value` if it is one of `allowed`, or `fallback` if it is undefined. Without a fallback, a value is required. */
+export function checkOneOf<T extends string> (value: unknown, allowed: readonly T[], fallback: T | undefined, what: string): T {
+  if (value === undefined && fallback !== undefined) return fallback
+  if (!allowed.includes(value as T)) throw new InvalidArgumentError(`${what} must be one of ${allowed.join(', ')}, got ${describe(value)}`)
+  return value as T
+}
+
+export function checkBoolean (value: unknown, fallback: boolean, what: string): boolean {
+  if (value === undefined) return fallback
+  if (typeof value !== 'boolean') throw new InvalidArgumentError(`${what} must be true or false, got ${describe(value)}`)
+  return value
+}
+
+/** Describes any value for an error message, in a few words. */
+export function describe (value: unknown): string {
+  if (typeof value === 'string') return `"${value.length > 60 ? `${value.slice(0, 60)}…` : value}"`
+  if (value instanceof Uint8Array) return `${value.byteLength} bytes`
+  if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object'
+  return String(value)
+}

@@ -1,0 +1,66 @@
+import { anySignal } from 'any-signal'
+import { asError } from '../../errors.js'
+import type { Clock, Timer } from './clock.js'
+
+/** Options of a call that can be cancelled. */
+export interface AbortOptions {
+  /** Ends the call with the signal's reason. */
+  signal?: AbortSignal | undefined
+}
+
+/** Returns the reason of an aborted signal as an Error, whatever type it has. */
+export function abortReason (signal: AbortSignal): Error { return asError(signal.reason) }
+
+/** Returns a signal that aborts after `ms`. Like `AbortSignal.timeout`, but by the node's own clock. */
+export function timeLimit (clock: Clock, ms: number): AbortSignal {
+  const limit = new AbortController()
+  clock.setTimer(ms, () => { limit.abort(new Error(`not done within ${Math.round(ms)} ms`)) })
+  return limit.signal
+}
+
+/**
+ * A signal that aborts with the first of several others, or after a time limit. Dispose it as soon as the work is done: `AbortSignal.any`
+ * would stay tied to a long-lived signal for as long as that lives.
+ */
+export class LinkedSignal implements Disposable {
+  readonly #own = new AbortController()
+  readonly #linked: ReturnType<typeof anySignal>
+  readonly #timers: Timer[] = []
+
+  constructor (signals: ReadonlyArray<AbortSignal | undefined>) { this.#linked = anySignal([...signals, this.#own.signal]) }
+
+  get signal (): AbortSignal { return this.#linked }
+
+  /** Aborts with the error that `late` returns, unless this is disposed within `ms`. */
+  limit (clock: Clock, ms: number, late: () => Error): void {
+    this.#timers.push(clock.setTimer(ms, () => { this.#own.abort(late()) }))
+  }
+
+  [Symbol.dispose] (): void {
+    for (const timer of this.#timers) timer.cancel()
+    this.#linked.clear()
+  }
+}
+
+/** Runs `task` with a signal that aborts after `ms`, or with `signal`. */
+export async function limited<T> (clock: Clock, ms: number, signal: AbortSignal, task: (limit: AbortSignal) => Promise<T>): Promise<T> {
+  using limit = new LinkedSignal([signal])
+  limit.limit(clock, ms, () => new Error(`no answer within ${ms} ms`))
+  return await task(limit.signal)
+}
+
+/** Resolves after `ms`. Rejects with the signal's reason if it aborts first. */
+export async function pause (clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+  signal?.throwIfAborted()
+  await new Promise<void>((resolve, reject) => {
+    const onAbort = (): void => {
+      timer.cancel()
+      reject(signal?.reason)
+    }
+    const timer = clock.setTimer(ms, () => {
+      signal?.removeEventListener('abort', onAbort)
+      resolve()
+    })
+    signal?.addEventListener('abort', onAbort, { once: true })
+  })
+}

@@ -1,0 +1,28 @@
+import { ProtocolVersionError } from '../errors.js'
+import type { Configuration } from '../raft/types.js'
+
+/**
+ * Number of the newest command set, which is everything that this version understands in a log, a snapshot or a policy. Every change of
+ * these, or of the result of a command, takes the next number. See docs/decisions/0020-versions.md.
+ *
+ * 1. The first one. It is in force in a configuration that names none.
+ * 2. The command set in the configuration, and marks at which members compare their states.
+ * 3. Appointed voters in the policy's record of members.
+ */
+export const COMMAND_SET = 3
+
+/** The first command set that has each of these features. */
+export const NEEDED_SETS = { marks: 2, appointedVoters: 3 } as const
+
+/** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
+export function commandSetOf ({ commandSet }: Pick<Configuration, 'commandSet'>): number { return commandSet ?? 1 }
+
+/** Returns the field that names a command set. It is absent for set 1, because nodes that know only that one would misread it. */
+export function commandSetField (commandSet: number): Pick<Configuration, 'commandSet'> { return commandSet > 1 ? { commandSet } : {} }
+
+/** @throws ProtocolVersionError if this version of raftmesh is too old for the command set */
+export function checkCommandSet (commandSet: number): void {
+  if (commandSet <= COMMAND_SET) return
+  throw new ProtocolVersionError(`its log has commands of a newer version of raftmesh (command set ${commandSet}, and this version knows ` +
+    `${COMMAND_SET}). Nothing is lost: start this node with the newer version, as the other members`)
+}

@@ -1,0 +1,56 @@
+import { commands, subcommands, UsageError } from '../args.js'
+import { printLines } from '../output.js'
+import type { CommandSpec } from '../option-specs.js'
+import type { Output } from '../output.js'
+
+/** Prints a script that completes commands and options. Returns the exit code. */
+export function printCompletion (shell: string, output: Output): number {
+  const script = scripts[shell]
+  if (script === undefined) {
+    throw new UsageError(`There is no completion for "${shell}", only for ${Object.keys(scripts).join(', ')}`, 'completion')
+  }
+  printLines(output, script().split('\n'))
+  return 0
+}
+
+const scripts: Readonly<Record<string, () => string>> = {
+  // `complete` looks for the longest command that the line begins with, and offers its options or the next word of commands.
+  bash: () => [
+    '_raftmesh () {',
+    '  local current="${COMP_WORDS[COMP_CWORD]}" line="${COMP_WORDS[*]:1:COMP_CWORD-1}" words=""',
+    '  case "$line" in',
+    ...cases().map(([line, words]) => `    ${line}) words="${words}" ;;`),
+    '  esac',
+    '  COMPREPLY=($(compgen -W "$words" -- "$current"))',
+    '  [ ${#COMPREPLY[@]} -gt 0 ] || COMPREPLY=($(compgen -f -- "$current"))',
+    '}',
+    'complete -F _raftmesh raftmesh'
+  ].join('\n'),
+  zsh: () => ['autoload -U +X bashcompinit && bashcompinit', (scripts['bash'] as () => string)()].join('\n'),
+  fish: () => Object.entries(commands as Record<string, CommandSpec>).flatMap(([name, { summary, options }]) => {
+    const words = name.split(' ')
+    const seen = words.map(word => `__fish_seen_subcommand_from ${word}`)
+    const before = seen.length === 1 ? '__fish_use_subcommand' : `'${seen[0]}'`
+    return [
+      `complete -c raftmesh -f -n ${before} -a ${words.at(-1)} -d ${quoted(summary)}`,
+      ...Object.entries(options).map(([option, { help }]) => {
+        return `complete -c raftmesh -n '${seen.join('; and ')}' -l ${option} -d ${quoted(help)}`
+      })
+    ]
+  }).join('\n')
+}
+
+/** Returns patterns for the beginning of a line, the longest first, with the words that may follow. */
+function cases (): Array<[string, string]> {
+  const names = Object.keys(commands)
+  const groups = [...new Set(names.filter(name => name.includes(' ')).map(name => name.split(' ')[0] as string))]
+  return [
+    ['""', [...new Set(names.map(name => name.split(' ')[0]))].join(' ')],
+    ...groups.map((group): [string, string] => [`"${group}"`, subcommands(group).map(name => name.slice(group.length + 1)).join(' ')]),
+    ...Object.entries(commands as Record<string, CommandSpec>).map(([name, { options }]): [string, string] => {
+      return [`"${name}"*`, Object.keys(options).map(option => `--${option}`).join(' ')]
+    })
+  ]
+}
+
+const quoted = (text: string): string => `'${text.replaceAll("'", "\\'")}'`

@@ -1,0 +1,131 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createNode } from '../../node/service/create-node.js'
+import { serveHttp } from '../../gateway/index.js'
+import { onClusterFailure } from '../failure.js'
+import { commandLogger } from '../logger.js'
+import { errorText } from '../output.js'
+import type { HttpServer } from '../../gateway/index.js'
+import type { Cluster, RaftNode } from '../../api/api.js'
+import type { Parsed } from '../args.js'
+import type { Output } from '../output.js'
+
+const NAMESPACE = '/raft/dev'
+const DEFAULT_PORT = 8080
+
+interface Context { readonly signal: AbortSignal, readonly output: Output }
+
+/** Runs three nodes with sample data and the dashboard until `signal` aborts or a node fails, and then deletes their data. */
+export async function runDev (parsed: Parsed, { signal: stop, output }: Context): Promise<number> {
+  const failing = new AbortController()
+  const signal = AbortSignal.any([stop, failing.signal])
+  const directory = await mkdtemp(join(tmpdir(), 'raftmesh-dev-'))
+  const nodes: RaftNode[] = []
+  try {
+    const start = async (name: string): Promise<void> => {
+      const bootstrap = nodes[0]?.addresses() ?? []
+      const [dataDir, listen] = [join(directory, name), ['/ip4/127.0.0.1/tcp/0']]
+      nodes.push(await createNode({ name: `node-${name}`, logger: commandLogger(), dataDir, listen, bootstrap, signal }))
+    }
+    await start('a')
+    await Promise.all([start('b'), start('c')])
+    const clusters = await Promise.all(nodes.map(async node => {
+      return await node.join(NAMESPACE, {
+        // Short enough to see an election, and long enough for a busy laptop.
+        preset: 'local', timeouts: { election: 1_000 }, bootstrap: { mode: 'expect', expect: nodes.length }, signal
+      })
+    }))
+    for (const cluster of clusters) onClusterFailure(cluster, error => { failing.abort(error) })
+    const [first] = clusters as [Cluster]
+    await first.waitForLeader({ signal })
+    await using web = await serve(nodes[0] as RaftNode, parsed.number('port'))
+    output.out(`Dashboard: ${web.url}`)
+    output.out(`Write:     curl -X PUT ${web.url}/v1/kv/greeting -d hello`)
+    output.out(`Watch:     curl -N ${web.url}/v1/watch`)
+    output.out('Ctrl-C stops the three nodes and deletes their data.')
+    await Promise.all(samples.map(async sample => { await repeat(sample, clusters, signal, output) }))
+    output.out('stopping')
+  } catch (error) {
+    // Ctrl-C also ends a start that is not finished.
+    if (!signal.aborted) throw error
+  } finally {
+    await Promise.allSettled(nodes.map(async node => { await node.stop() }))
+    await rm(directory, { recursive: true, force: true })
+  }
+  failing.signal.throwIfAborted()
+  return 0
+}
+
+/** Everything runs on this machine and is thrown away, so the dashboard may also change members. */
+async function serve (node: RaftNode, port: number | undefined): Promise<HttpServer> {
+  if (port !== undefined) return await serveHttp(node, { port, admin: true })
+  return await serveHttp(node, { port: DEFAULT_PORT, admin: true }).catch(async () => await serveHttp(node, { admin: true }))
+}
+
+type Sample = (clusters: readonly Cluster[], signal: AbortSignal) => Promise<void>
+
+/** Runs a part of the sample until the end. While there is no leader, it fails and begins anew. */
+async function repeat (sample: Sample, clusters: readonly Cluster[], signal: AbortSignal, output: Output): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      await sample(clusters, signal)
+    } catch (error) {
+      if (signal.aborted) return
+      output.err(`sample: ${errorText(error)}`)
+      await sleep(1_000, undefined, { signal }).catch(() => { /* the end */ })
+    }
+  }
+}
+
+const cities = ['Athens', 'Bergen', 'Cork', 'Dakar', 'Essen', 'Faro']
+
+const samples: readonly Sample[] = [
+  // Keys that change all the time.
+  async ([cluster], signal) => {
+    for (let i = 0; ; i++) {
+      const city = cities[i % cities.length]
+      const degrees = 10 + Math.round(10 * Math.sin(i / 9))
+      await cluster?.setJson(`weather/${city}`, { city, degrees, at: new Date().toISOString() }, { signal })
+      await sleep(400, undefined, { signal })
+    }
+  },
+  // A job that runs every five seconds on one of the nodes, and sometimes fails.
+  async (clusters, signal) => {
+    const [first] = clusters as [Cluster]
+    const job = { name: 'cleanup', schedule: { every: 5_000 }, delivery: 'at-least-once', retries: { max: 1 } } as const
+    await first.cron.add(job, { ifExists: 'keep', signal })
+    const workers = await Promise.all(clusters.map(async cluster => await cluster.cron.run('cleanup', async ({ tick }) => {
+      await sleep(300, undefined, { signal })
+      if (tick.getTime() % 7 === 0) throw new Error('the disk was busy')
+    }, { signal })))
+    await Promise.all(workers.map(async worker => { await worker.closed }))
+  },
+  // A queue with a consumer. Every ninth letter cannot be delivered.
+  async ([producer, consumer], signal) => {
+    const [outbox, inbox] = [producer?.queue('letters'), consumer?.queue('letters')]
+    await outbox?.configure({ maxAttempts: 2 }, { signal })
+    await Promise.all([
+      (async () => {
+        for (let i = 1; ; i++) {
+          await outbox?.push(`letter ${i}${i % 9 === 0 ? ' without an address' : ''}`, { signal })
+          await sleep(1_500, undefined, { signal })
+        }
+      })(),
+      inbox?.consume(async ({ value }) => {
+        await sleep(1_000, undefined, { signal })
+        if (Buffer.from(value).toString().includes('without')) throw new Error('nobody lives there')
+      }, { signal })
+    ])
+  },
+  // A lock that the nodes hold in turn.
+  async (clusters, signal) => {
+    await Promise.all(clusters.map(async cluster => {
+      while (!signal.aborted) {
+        await using held = await cluster.lock('printer', { signal })
+        await sleep(4_000, undefined, { signal: AbortSignal.any([signal, held.signal]) })
+      }
+    }))
+  }
+]

@@ -1,0 +1,26 @@
+import { runCommand } from '../child.js'
+import { LOST } from './lock.js'
+import { printData, toJson, textField } from '../output.js'
+import type { Handler } from '../context.js'
+
+/** Waits until this process leads, and runs the command while it does. Returns the command's exit code. */
+export const runElection: Handler = async (client, parsed, { signal, output }) => {
+  const [, name = '', value = ''] = parsed.positionals
+  await using leadership = await client.election(name).campaign(value, { ttl: parsed.number('ttl'), signal })
+  const env = { RAFTMESH_ELECTION_NAME: name, RAFTMESH_ELECTION_TOKEN: String(leadership.token) }
+  const code = await runCommand(parsed.rest, { env, until: [leadership.signal, signal], output }).catch((error: unknown) => {
+    if (!leadership.signal.aborted) throw error
+    return LOST
+  })
+  if (!leadership.signal.aborted) return code
+  output.err(`raftmesh: ${(leadership.signal.reason as Error).message}`)
+  return LOST
+}
+
+export const showLeader: Handler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
+  const leader = await client.election(name).leader({ signal })
+  if (json) output.out(toJson(leader === undefined ? { leader: null } : { ...textField('leader', leader.value), token: leader.token }))
+  else if (leader === undefined) output.err(`Nobody leads ${name}`)
+  else printData(output, leader.value)
+  return leader === undefined ? 1 : 0
+}

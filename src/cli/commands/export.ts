@@ -1,0 +1,41 @@
+import { STANDARD_STREAM } from '../input-file.js'
+import { writeNewFile } from '../new-file.js'
+import { printData, textField, toJson } from '../output.js'
+import type { Handler } from '../context.js'
+import type { Row } from '../../recipes/shared/types.js'
+
+/** The largest page that a scan allows. Each page is read at one revision. */
+const PAGE_ROWS = 10_000
+
+/** Writes keys and values as the lines of JSON that `import` reads, to a new file or to standard output. */
+export const exportData: Handler = async (client, { positionals: [, path = ''], ...parsed }, { signal, output, json }) => {
+  const prefix = parsed.text('prefix')
+  const first = await client.scan({ prefix, limit: PAGE_ROWS, signal })
+  let page = first
+  let exported = 0
+  let leased = 0
+  const pages = async function * (): AsyncGenerator<string> {
+    while (true) {
+      exported += page.rows.length
+      leased += page.rows.filter(({ lease }) => lease !== 0).length
+      if (page.rows.length > 0) yield page.rows.map(lineOf).join('')
+      if (page.next === undefined) return
+      output.err(json ? toJson({ written: exported }) : `${exported} keys`)
+      page = await client.scan({ prefix, after: page.next, limit: PAGE_ROWS, signal })
+    }
+  }
+  const isOutput = path === STANDARD_STREAM
+  if (isOutput) for await (const lines of pages()) printData(output, Buffer.from(lines.slice(0, -1)))
+  else await writeNewFile(path, 'export', pages())
+
+  const [firstRevision, revision] = [first.revision, page.revision]
+  const when = firstRevision === revision ? `as of revision ${revision}` : `between revisions ${firstRevision} and ${revision}`
+  const report = isOutput ? output.err : output.out
+  report(json ? toJson({ exported, leased, firstRevision, revision }) : `exported ${exported} keys of ${client.namespace} ${when}`)
+  if (json) return 0
+  if (firstRevision !== revision) output.err('The namespace changed during the export. For a copy as of one revision, use raftmesh backup')
+  if (leased > 0) output.err(`${leased} of the keys have a lease. An import stores them without one, so they do not expire`)
+  return 0
+}
+
+function lineOf ({ key, value }: Row): string { return `${toJson({ ...textField('key', key), ...textField('value', value) })}\n` }

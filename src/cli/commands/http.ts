@@ -1,0 +1,77 @@
+import { InvalidArgumentError } from '../../errors.js'
+import { openToOthers } from '../../base/owner-only.js'
+import { tryDecodeText } from '../../base/text-file.js'
+import { warnOnce } from '../../base/warn.js'
+import { UsageError } from '../args.js'
+import { readBytes, readText } from '../input-file.js'
+import type { Parsed } from '../args.js'
+import type { HttpServerOptions } from '../../gateway/index.js'
+
+/** Returns the options of the HTTP server that the command line asks for. Undefined if it asks for none. */
+export async function httpServerOptions (parsed: Parsed, namespaces: readonly string[]): Promise<HttpServerOptions | undefined> {
+  const at = parsed.text('http')
+  if (at === undefined) return undefined
+  return {
+    ...parseAddress(at),
+    secret: await secretOf(parsed),
+    tls: await tlsOf(parsed),
+    proxies: parsed.list('http-proxy'),
+    namespaces: servedOf(parsed, namespaces),
+    ...(parsed.flag('http-admin') ? { admin: true } : {})
+  }
+}
+
+function parseAddress (text: string): { host: string, port: number } {
+  const [, host = '', port = ''] = /^(.*):(\d{1,5})$/.exec(text) ?? []
+  if (host === '' || Number(port) > 65_535) {
+    throw new UsageError(`--http must be an address with a port, such as 127.0.0.1:8080, got "${text}"`, 'start')
+  }
+  return { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }
+}
+
+/** HTTP clients read and write without the key. So namespaces with a key are served only if they are named. */
+function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly string[] {
+  const named = parsed.list('http-namespace')
+  const unknown = named.find(namespace => !namespaces.includes(namespace))
+  if (unknown !== undefined) throw new UsageError(`--http-namespace ${unknown} is not among the namespaces of this node`, 'start')
+  if (named.length === 0 && parsed.text('key-file') !== undefined) {
+    throw new UsageError('--http with --key-file needs --http-namespace for each namespace to serve, ' +
+      'because HTTP clients do not need the key', 'start')
+  }
+  return named.length > 0 ? named : namespaces
+}
+
+async function secretOf (parsed: Parsed): Promise<string | undefined> {
+  const path = parsed.text('secret-file')
+  if (path === undefined) return process.env['RAFTMESH_SECRET'] || undefined
+  const secret = (await readText(path, 'the secret in')).trim()
+  // An empty file must not start a gateway that is open to everyone on this machine.
+  if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --secret-file`)
+  await warnIfOpen(path, 'secret')
+  return secret
+}
+
+async function tlsOf (parsed: Parsed): Promise<HttpServerOptions['tls']> {
+  const [cert, key] = [parsed.text('http-cert'), parsed.text('http-key')]
+  if ((cert === undefined) !== (key === undefined)) throw new UsageError('--http-cert and --http-key belong together', 'start')
+  if (cert === undefined || key === undefined) return undefined
+  const tls = { cert: await readPem(cert, 'certificate'), key: await readPem(key, 'private key') }
+  await warnIfOpen(key, 'private key')
+  return tls
+}
+
+async function readPem (path: string, what: string): Promise<string | Buffer> {
+  const bytes = await readBytes(path, `the ${what} in`)
+  // TLS skips the comments around a PEM block, so they may have any encoding.
+  const text = tryDecodeText(bytes)
+  // Node would start a server that fails every handshake.
+  if (text?.trim() === '') throw new InvalidArgumentError(`The ${what} file ${path} is empty: write the ${what} into it, in PEM format`)
+  return text ?? bytes
+}
+
+/** Only warns, because Docker and Kubernetes mount secrets readable for everybody in the container. */
+async function warnIfOpen (path: string, what: string): Promise<void> {
+  const problem = await openToOthers(path)
+  if (problem === undefined) return
+  warnOnce('RAFTMESH_OPEN_FILE', `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`)
+}

@@ -1,0 +1,101 @@
+import { createReadStream } from 'node:fs'
+import { readdir, stat } from 'node:fs/promises'
+import { join, relative, sep } from 'node:path'
+import { addAbortSignal } from 'node:stream'
+import { viewBytes } from '../../base/arguments.js'
+import { systemClock } from '../../base/async/clock.js'
+import { importEntries } from '../../recipes/import/import-entries.js'
+import { parseEntries } from '../../recipes/import/parse-entries.js'
+import { MAX_VALUE_BYTES } from '../../base/size-limits.js'
+import { UsageError } from '../args.js'
+import { checkFileSize, readBytes, STANDARD_STREAM, unreadable } from '../input-file.js'
+import { toJson } from '../output.js'
+import type { Parsed } from '../args.js'
+import type { Context, Handler } from '../context.js'
+import type { ImportedEntry } from '../../recipes/import/import-entries.js'
+import type { EntryFormat } from '../../recipes/import/parse-entries.js'
+
+/** A pipe cannot be read twice. This much of it is checked in memory before the first write. */
+const READ_AHEAD = { bytes: 32 * 1024 * 1024, entries: 100_000 }
+/** Time between two lines about the check of a file, in ms. */
+const PROGRESS_MS = 2_000
+
+/** Writes the entries of a file, a directory or standard input into a namespace. */
+export const importData: Handler = async (client, parsed, context) => {
+  const { signal, output, json } = context
+  const prefix = Buffer.from(parsed.text('prefix') ?? '')
+  const entries = await checkedEntries(parsed, context)
+  const withPrefix = async function * (): AsyncGenerator<ImportedEntry> {
+    for await (const { key, value } of entries) yield { key: Buffer.concat([prefix, Buffer.from(key)]), value }
+  }
+  const onProgress = (written: number): void => { output.err(json ? toJson({ written }) : `${written} keys`) }
+  const written = await importEntries(client, withPrefix(), { signal, onProgress })
+  output.out(json ? toJson({ imported: written }) : `imported ${written} keys into ${client.namespace}`)
+  return 0
+}
+
+/** Returns entries that throw a mistake of the file before they yield the first one, as far as the kind of file allows. */
+async function checkedEntries (parsed: Parsed, context: Context): Promise<AsyncIterable<ImportedEntry>> {
+  const path = parsed.positionals[1] ?? ''
+  const info = path === STANDARD_STREAM ? undefined : await stat(path).catch((cause: unknown) => { throw unreadable(path, cause) })
+  if (info?.isDirectory() === true) {
+    const option = ['format', 'encoding'].find(name => parsed.text(name) !== undefined)
+    if (option === undefined) return filesIn(path, context)
+    throw new UsageError(`--${option} does not apply to a directory, whose files are stored byte for byte`, 'import')
+  }
+  if (info?.isFile() !== true) return readAhead(entriesIn(path, parsed, context))
+  const { output, json } = context
+  let checked = 0
+  let shownAt = systemClock.now()
+  for (const entries = entriesIn(path, parsed, context); (await entries.next()).done !== true;) {
+    checked++
+    if (systemClock.now() - shownAt < PROGRESS_MS) continue
+    shownAt = systemClock.now()
+    output.err(json ? toJson({ checked }) : `checked ${checked} keys`)
+  }
+  return entriesIn(path, parsed, context)
+}
+
+async function * entriesIn (path: string, parsed: Parsed, { signal }: Context): AsyncGenerator<ImportedEntry> {
+  const isInput = path === STANDARD_STREAM
+  // Opened at the first read, so that no stream is left open if an option is refused.
+  const pieces = async function * (): AsyncGenerator<Buffer> {
+    yield * addAbortSignal(signal, isInput ? process.stdin : createReadStream(path))
+  }
+  const format = parsed.text('format') as EntryFormat | undefined
+  try {
+    yield * parseEntries(pieces(), { format, encoding: parsed.text('encoding'), ignoreFields: parsed.list('ignore-field') })
+  } catch (cause) {
+    signal.throwIfAborted()
+    throw unreadable(isInput ? 'standard input' : path, cause)
+  }
+}
+
+async function * readAhead (entries: AsyncIterable<ImportedEntry>): AsyncGenerator<ImportedEntry> {
+  const held: ImportedEntry[] = []
+  let bytes = 0
+  let count = 0
+  for await (const entry of entries) {
+    // As bytes, because a short string can keep the whole text in memory that it was cut from.
+    const [key, value] = [viewBytes(entry.key, 'A key'), viewBytes(entry.value, 'A value')]
+    held.push({ key, value })
+    bytes += key.length + value.length
+    if (++count > READ_AHEAD.entries || bytes > READ_AHEAD.bytes) yield * held.splice(0)
+  }
+  yield * held
+}
+
+/** Each file becomes a key with its path inside the directory. Checks the sizes of all files before it yields the first one. */
+async function * filesIn (directory: string, { output, json }: Context): AsyncGenerator<ImportedEntry> {
+  const paths: string[] = []
+  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name)
+    if (entry.isFile()) {
+      await checkFileSize(path, 'the file', MAX_VALUE_BYTES)
+      paths.push(path)
+    } else if (!entry.isDirectory()) output.err(json ? toJson({ skipped: path }) : `skipped ${path}: it is a link or a special file`)
+  }
+  for (const path of paths) {
+    yield { key: relative(directory, path).split(sep).join('/'), value: await readBytes(path, 'the file', MAX_VALUE_BYTES) }
+  }
+}

@@ -1,0 +1,70 @@
+import { open } from 'node:fs/promises'
+import { EncryptionKeyError, InvalidArgumentError } from '../../errors.js'
+import { generateEncryptionKey, KeyRing } from '../../crypto/index.js'
+import { openToOthers } from '../../base/owner-only.js'
+import { tryDecodeText } from '../../base/text-file.js'
+import { readBytes } from '../input-file.js'
+import type { Parsed } from '../args.js'
+import type { Output } from '../output.js'
+
+/** Generates a key, and prints it or writes it to a file that only its owner can read. Returns the exit code. */
+export async function runKeygen (parsed: Parsed, { output }: { output: Output }): Promise<number> {
+  const key = generateEncryptionKey()
+  const path = parsed.text('out')
+  if (path === undefined) {
+    output.out(key)
+    return 0
+  }
+  await writeKeyFile(path, key)
+  output.err(`wrote a key with id ${new KeyRing(key).current.id} to ${path}: give it only to members and clients of the namespace`)
+  return 0
+}
+
+async function writeKeyFile (path: string, key: string): Promise<void> {
+  try {
+    // Never overwrite a key. Everything that was encrypted with it would be lost.
+    await using file = await open(path, 'wx', 0o600)
+    await file.writeFile(`${key}\n`)
+    await file.sync()
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'EEXIST') {
+      throw new InvalidArgumentError(`${path} already exists, and keygen does not overwrite files: choose another name`)
+    }
+    throw new InvalidArgumentError(`Cannot write the key to ${path}`, { cause })
+  }
+}
+
+/** Reads the keys of --key-file, one per line. The first one is current. Returns undefined without the option. */
+export async function keyRing (parsed: Parsed): Promise<KeyRing | undefined> {
+  const path = parsed.text('key-file')
+  if (path === undefined) return undefined
+  let bytes: Buffer
+  let problem: string | undefined
+  try {
+    problem = await openToOthers(path)
+    bytes = await readBytes(path, 'the key file')
+  } catch (cause) {
+    throw new EncryptionKeyError(cause instanceof InvalidArgumentError ? cause.message : `Cannot read the key file ${path}`, { cause })
+  }
+  if (problem !== undefined) throw new EncryptionKeyError(`The key file ${problem}. If somebody else may have read it, rotate the key`)
+  const text = tryDecodeText(bytes)
+  if (text === undefined) {
+    throw new EncryptionKeyError(`The key file ${path} is not UTF-8 or UTF-16 text: write each key as one line of base64`)
+  }
+  const keys = text.split(/\r\n?|\n/).flatMap((line, i) => line.trim() === '' ? [] : [checkKey(line, i + 1, path)])
+  if (keys.length === 0) throw new EncryptionKeyError(`The key file ${path} is empty: make a key with raftmesh keygen --out FILE`)
+  try {
+    return new KeyRing({ keys })
+  } catch (cause) {
+    throw new EncryptionKeyError(`The key file ${path} cannot be used: ${(cause as Error).message}`, { cause })
+  }
+}
+
+function checkKey (key: string, line: number, path: string): string {
+  try {
+    new KeyRing(key)
+    return key
+  } catch (cause) {
+    throw new EncryptionKeyError(`The key file ${path} contains an invalid key in line ${line}: ${(cause as Error).message}`, { cause })
+  }
+}

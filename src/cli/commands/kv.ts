@@ -1,0 +1,135 @@
+import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { checkJsonShape } from '../../base/json-limits.js'
+import { JsonSource } from '../../base/json-source.js'
+import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
+import { UsageError } from '../args.js'
+import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
+import { printData, printLines, table, textField, toJson } from '../output.js'
+import type { Handler } from '../context.js'
+import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/shared/types.js'
+import type { Parsed } from '../args.js'
+
+export const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
+  const bytes = await valueOrInput(value)
+  const { revision } = await client.set(key, bytes, { signal, version: parsed.number('version'), lease: parsed.number('lease') })
+  output.out(json ? toJson({ key, revision }) : `set ${key} at revision ${revision}`)
+  return 0
+}
+
+export const getKey: Handler = async (client, parsed, { signal, output, json }) => {
+  const key = parsed.positionals[1] ?? ''
+  const { row } = await client.read(key, { signal, consistency: parsed.text('consistency') as Consistency | undefined })
+  if (row === undefined) {
+    if (json) output.out(toJson({ key, value: null }))
+    else output.err(`${key} has no value`)
+    return 1
+  }
+  const { value, ...meta } = metaOf(row)
+  if (json) output.out(toJson({ key, ...textField('value', value), ...(parsed.flag('meta') ? meta : {}) }))
+  else {
+    printData(output, value)
+    if (parsed.flag('meta')) output.err(Object.entries(meta).map(([name, number]) => `${name} ${number}`).join('   '))
+  }
+  return 0
+}
+
+function metaOf ({ value, version, createRevision, modRevision, lease }: Row): Pick<Row, 'value'> & Record<string, unknown> {
+  return { value, version, createRevision, modRevision, ...(lease === 0 ? {} : { lease }) }
+}
+
+export const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
+  const version = parsed.number('version')
+  const isPrefix = parsed.flag('prefix')
+  if (isPrefix && version !== undefined) throw new UsageError('--version works only for a single key, without --prefix', 'del')
+  if (isPrefix && key === '') throw new UsageError('del --prefix needs the beginning of the keys, so that not all are deleted', 'del')
+  const { revision, deleted } = isPrefix ? await client.deleteRange({ prefix: key, signal }) : await client.delete(key, { signal, version })
+  if (json) output.out(toJson({ key, revision, deleted }))
+  else if (isPrefix) output.out(`deleted ${deleted} keys at revision ${revision}`)
+  else output.out(deleted === 0 ? `${key} was not there` : `deleted ${key} at revision ${revision}`)
+  return 0
+}
+
+export const listKeys: Handler = async (client, parsed, { signal, output, json }) => {
+  const keys = await client.keys({
+    signal,
+    prefix: parsed.text('prefix'),
+    after: parsed.text('after'),
+    limit: parsed.number('limit'),
+    consistency: parsed.text('consistency') as Consistency | undefined
+  })
+  if (json) output.out(toJson(keys))
+  else printLines(output, keys)
+  return 0
+}
+
+/** Runs a transaction from a file. The exit code tells whether its conditions held. */
+export const runTxn: Handler = async (client, { positionals: [, file = ''] }, { signal, output, json }) => {
+  const txn = parseTxn(await readTextOrInput(file, 'the transaction', JSON_FILE.bytes))
+  const { revision, succeeded, results } = await client.txn(txn, { signal })
+  const plain = results.map(plainResult)
+  if (json) output.out(toJson({ revision, succeeded, results: plain }))
+  else {
+    output.out(`${succeeded ? 'then' : 'else'} was run at revision ${revision}`)
+    for (const result of plain) output.out(toJson(result))
+  }
+  return succeeded ? 0 : 1
+}
+
+function parseTxn (json: string): Txn {
+  checkJsonShape(json, { ...JSON_FILE, items: MAX_TXN_OPS }, 'The transaction')
+  try {
+    return JsonSource.parse(json) as Txn
+  } catch (cause) {
+    const example = '{"compare":[{"key":"k","version":1}],"then":[{"type":"delete","key":"k"}]}'
+    throw new InvalidArgumentError(`${messageOf(cause)}. A transaction is JSON such as ${example}`, { cause })
+  }
+}
+
+function plainResult (result: TxnOperationResult): object {
+  if (result.type === 'append') return { type: result.type, ...textField('key', result.key) }
+  if (result.type !== 'get') return result
+  const { row } = result
+  if (row === undefined) return { type: 'get', value: null }
+  const { value, ...meta } = metaOf(row)
+  return { type: 'get', ...meta, ...textField('key', row.key), ...textField('value', value) }
+}
+
+export const grantLease: Handler = async (client, parsed, { signal, output, json }) => {
+  const { id, ttl } = await client.leases.grant({ ttl: parsed.number('ttl'), signal })
+  output.out(json ? toJson({ id, ttl }) : String(id))
+  return 0
+}
+
+export const renewLease: Handler = async (client, parsed, { signal, output, json }) => {
+  const id = leaseId(parsed)
+  const { ttl } = await client.leases.keepAlive(id, { signal })
+  output.out(json ? toJson({ id, ttl }) : `lease ${id} lasts for another ${ttl} ms`)
+  return 0
+}
+
+export const revokeLease: Handler = async (client, parsed, { signal, output, json }) => {
+  const id = leaseId(parsed)
+  await client.leases.revoke(id, { signal })
+  output.out(json ? toJson({ revoked: id }) : `lease ${id} has ended`)
+  return 0
+}
+
+export const showLease: Handler = async (client, parsed, { signal, output, json }) => {
+  const { keys, ...lease } = await client.leases.timeToLive(leaseId(parsed), { signal })
+  const names = keys.map(key => Buffer.from(key).toString())
+  output.out(json ? toJson({ ...lease, keys: names }) : `lease ${lease.id} lasts for another ${lease.remaining} of ${lease.ttl} ms`)
+  if (!json) for (const name of names) output.out(`  ${name}`)
+  return 0
+}
+
+export const listLeases: Handler = async (client, _parsed, { signal, output, json }) => {
+  const leases = await client.leases.list({ signal })
+  if (json) output.out(toJson(leases))
+  else if (leases.length > 0) printLines(output, table([['LEASE', 'TTL'], ...leases.map(({ id, ttl }) => [String(id), `${ttl} ms`])]))
+  return 0
+}
+
+function leaseId ({ positionals: [, id = ''], command }: Parsed): number {
+  if (/^\d+$/.test(id)) return Number(id)
+  throw new UsageError(`A lease has a number, as "lease grant" prints it, got "${id}"`, command)
+}

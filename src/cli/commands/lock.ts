@@ -1,0 +1,46 @@
+import { WaitOverError } from '../../recipes/lock/turns.js'
+import { runCommand } from '../child.js'
+import { toJson } from '../output.js'
+import type { Parsed } from '../args.js'
+import type { Output } from '../output.js'
+import type { Lock } from '../../recipes/lock/lock.js'
+import type { Recipes } from '../../recipes/recipes.js'
+
+/** Exit codes besides those of the command itself: others hold the lock; the lock was lost. */
+export const NOT_FREE = 75
+export const LOST = 76
+
+interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
+
+/** Runs a command while holding a lock. Returns the command's exit code. */
+export async function runLock (client: Recipes, parsed: Parsed, context: Context): Promise<number> {
+  const { signal, output, json } = context
+  const [, name = ''] = parsed.positionals
+  const graceMs = parsed.number('grace')
+  const lock = await acquire(client, name, parsed, signal)
+  if (lock === undefined) {
+    output.err(json ? toJson({ lock: name, held: false }) : `the lock "${name}" is not free`)
+    return NOT_FREE
+  }
+  await using held = lock
+  const env = { RAFTMESH_LOCK_NAME: held.name, RAFTMESH_LOCK_TOKEN: String(held.token) }
+  const code = await runCommand(parsed.rest, { env, until: [held.signal, signal], output, graceMs }).catch((error: unknown) => {
+    // The lock was lost before the command started.
+    if (!held.signal.aborted) throw error
+    return LOST
+  })
+  if (!held.signal.aborted) return code
+  output.err(`raftmesh: ${(held.signal.reason as Error).message}`)
+  return LOST
+}
+
+async function acquire (client: Recipes, name: string, parsed: Parsed, signal: AbortSignal): Promise<Lock | undefined> {
+  const [ttl, wait] = [parsed.number('ttl'), parsed.number('timeout')]
+  if (parsed.flag('try')) return await client.tryLock(name, { ttl, signal })
+  try {
+    return await client.lock(name, { ttl, wait, signal })
+  } catch (error) {
+    if (error instanceof WaitOverError) return undefined
+    throw error
+  }
+}

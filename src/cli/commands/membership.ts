@@ -1,0 +1,84 @@
+import { systemClock } from '../../base/async/clock.js'
+import { InvalidArgumentError } from '../../errors.js'
+import { printLines, table, toJson } from '../output.js'
+import { READY_MS } from '../reach.js'
+import type { Client, MemberChangeOptions, VoteResult } from '../../api/api.js'
+import type { Parsed } from '../args.js'
+import type { Context } from '../context.js'
+
+type Change = (client: Client, peers: readonly string[], options: MemberChangeOptions, parsed: Parsed) => Promise<VoteResult | void>
+
+/** The commands that change members, with the text to print when they are done. */
+const changes: Readonly<Record<string, readonly [Change, string]>> = {
+  'member add': [async (client, [peer = ''], options, parsed) => {
+    const add = parsed.flag('learner') ? client.addLearner : client.addVoter
+    return await add(peer, parsed.text('incarnation'), options)
+  }, 'is a member'],
+  'member promote': [async (client, [peer = ''], options) => await client.promote(peer, options), 'is a voter'],
+  'member demote': [async (client, [peer = ''], options) => { await client.demote(peer, options) }, 'is a learner'],
+  'member remove': [
+    async (client, [peer = ''], options) => { await client.removeServer(peer, options) },
+    'is removed, and comes back only by "raftmesh member add" or its own joinVoter()'
+  ],
+  'member replace': [
+    async (client, [old = '', successor = ''], options) => { await client.replace(old, successor, options) },
+    'has given its vote away'
+  ]
+}
+
+export async function changeMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+  const found = changes[parsed.command]
+  if (found === undefined) throw new InvalidArgumentError(`"${parsed.command}" changes no members`)
+  const [change, done] = found
+  const [, ...peers] = parsed.positionals
+  const result: Partial<VoteResult> = await change(client, peers, { signal, force: parsed.flag('force') }, parsed) ?? {}
+  const lack = result.voter === false ? `, but has no vote: ${result.reason}. "raftmesh member promote" asks for it again` : ''
+  output.out(json ? toJson({ changed: peers, ...result }) : `${peers[0]} ${done}${lack}`)
+  return 0
+}
+
+export async function transferLeadership (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+  await client.transferLeadership(parsed.text('to'), { signal })
+  const { leader } = await client.members({ signal })
+  output.out(json ? toJson({ leader: leader?.toString() ?? null }) : `leader ${leader?.toString() ?? 'not known yet'}`)
+  return 0
+}
+
+export async function cancelMerge (
+  client: Client, { positionals: [, clusterId = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  await client.cancelMerge(clusterId, { signal })
+  output.out(json ? toJson({ cancelled: clusterId }) : `${client.namespace} no longer waits for cluster ${clusterId}`)
+  return 0
+}
+
+/** Makes the node that gets the request leave the group. */
+export async function leaveGroup (client: Client, parsed: Parsed, { signal, output, json, node }: Context): Promise<number> {
+  await client.leave(node, { signal, force: parsed.flag('force'), timeout: parsed.number('timeout') })
+  output.out(json
+    ? toJson({ left: client.namespace, node })
+    : `${node} has left ${client.namespace}: once that node is stopped, its data may be deleted`)
+  return 0
+}
+
+export async function verifyMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+  if (!json) output.err(`raftmesh: all members of ${client.namespace} read their data now, at up to 16 MiB a second`)
+  const verification = await client.verify({ signal, timeout: parsed.number('timeout') })
+  const { index, ok, members } = verification
+  const rows = members.map(({ peer, result, digest = '' }) => [peer, result, digest.slice(0, 16)])
+  const summary = ok ? `no member differs at log index ${index}` : 'not all members agree: "raftmesh status" on each says more'
+  printLines(output, json ? [toJson(verification)] : [...table([['PEER', 'RESULT', 'DIGEST'], ...rows]), summary])
+  return ok ? 0 : 1
+}
+
+export async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {
+  const endsAt = startedAt + (parsed.number('timeout') ?? READY_MS)
+  let shown: string | undefined
+  const onProgress = (missing: string): void => {
+    if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${missing}`)
+    shown = missing
+  }
+  await client.ready({ signal, member: node, timeout: Math.max(1, endsAt - systemClock.now()), onProgress: json ? undefined : onProgress })
+  output.out(json ? toJson({ ready: true, node }) : `${client.namespace} is ready on ${node}`)
+  return 0
+}

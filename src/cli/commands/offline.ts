@@ -1,0 +1,124 @@
+import { createReadStream } from 'node:fs'
+import { access } from 'node:fs/promises'
+import { createInterface } from 'node:readline/promises'
+import { InvalidArgumentError } from '../../errors.js'
+import { checkNamespace } from '../../api/validate.js'
+import { UsageError } from '../args.js'
+import { dataDirOf } from '../data-dir.js'
+import { keyRing } from './keys.js'
+import { printLines, table, toJson } from '../output.js'
+import type { Parsed } from '../args.js'
+import type { Output } from '../output.js'
+import type { NamespaceReport } from '../../offline/inspect.js'
+import type { RecoveryFacts } from '../../offline/recover.js'
+
+interface Context { readonly signal: AbortSignal, readonly output: Output }
+export type OfflineCommand = 'id' | 'inspect' | 'migrate' | 'recover' | 'restore'
+
+/** Runs a command on the data of a node that is not running. Returns the exit code. */
+export async function runOffline (parsed: Parsed, context: Context): Promise<number> {
+  const dataDir = await dataDirOf(parsed)
+  return await commands[parsed.command as OfflineCommand](dataDir, parsed, context)
+}
+
+const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed, context: Context) => Promise<number>>> = {
+  id: async (dataDir, parsed, { output }) => {
+    const { peerIdOf } = await import('../peer-id.js')
+    const peer = await peerIdOf(dataDir)
+    output.out(parsed.flag('json') ? toJson({ peer }) : peer)
+    return 0
+  },
+
+  inspect: async (dataDir, parsed, { signal, output }) => {
+    const { inspectNode } = await import('../../offline/inspect.js')
+    const report = await inspectNode({ dataDir, keys: await keyRing(parsed), signal })
+    const isDamaged = report.groups.some(group => 'problem' in group)
+    if (parsed.flag('json')) output.out(toJson(report))
+    else {
+      output.out(`peer ${report.peer}${report.groups.length === 0 ? ', which has no namespaces' : ''}`)
+      for (const group of report.groups) printLines(output, ['', group.namespace, ...groupLines(group)])
+    }
+    return isDamaged ? 1 : 0
+  },
+
+  migrate: async (dataDir, parsed, context) => await (await import('./migrate.js')).runMigrate(dataDir, parsed, context),
+
+  restore: async (dataDir, parsed, { signal, output }) => {
+    const [path = ''] = parsed.positionals
+    const namespace = parsed.text('namespace')
+    if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
+    checkNamespace(namespace)
+    const { restoreGroup } = await import('../../offline/restore.js')
+    await access(path).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${path}`, { cause }) })
+    const encryptionKey = await keyRing(parsed)
+    const { clusterId, header } = await restoreGroup(createReadStream(path), { dataDir, namespace, encryptionKey, signal })
+    printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
+      `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
+      `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}. Other nodes can then join`
+    ])
+    return 0
+  },
+
+  recover: async (dataDir, parsed, { signal, output }) => {
+    const [namespace] = parsed.positionals
+    checkNamespace(namespace)
+    const { recoverGroup } = await import('../../offline/recover.js')
+    const confirm = async (facts: RecoveryFacts): Promise<boolean> => {
+      for (const line of warning(namespace, facts)) output.err(line)
+      return await isTyped(facts.clusterId, signal)
+    }
+    const recovered = await recoverGroup({ dataDir, namespace, keys: await keyRing(parsed), confirm, signal })
+    if (recovered === undefined) {
+      output.err('That is not the cluster id. Nothing was changed')
+      return 1
+    }
+    printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
+      `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
+      `The data as it was before is in ${recovered.copy}.`,
+      'Start this node, and then the others one at a time, with their old data or without. They join this group'
+    ])
+    return 0
+  }
+}
+
+function warning (namespace: string, { clusterId, voters, reached, lastIndex, lastWrite }: RecoveryFacts): string[] {
+  return [
+    `${namespace}, cluster ${clusterId}: besides this node, ${reached.length} of its ${voters.length} voters respond.`,
+    `The log of this node ends at index ${lastIndex}, which was written at ${lastWrite.toISOString()}.`,
+    'Everything that the others have acknowledged after that is lost.',
+    'If another node of the group is left, compare with "raftmesh inspect" there, and recover the one whose log has the higher last term,',
+    'or with the same last term the higher last index.',
+    'If the other nodes can come back, start them instead.',
+    'To replace the group by a new one with the data of this node, type the cluster id:'
+  ]
+}
+
+async function isTyped (clusterId: string, signal: AbortSignal): Promise<boolean> {
+  const input = createInterface({ input: process.stdin })
+  try {
+    for await (const line of input) return line.trim() === clusterId
+    signal.throwIfAborted()
+    return false
+  } finally {
+    input.close()
+  }
+}
+
+function groupLines (group: NamespaceReport): string[] {
+  if ('problem' in group) return [`PROBLEM: ${group.problem}`]
+  const setAside = group.setAside.map(old => ['set aside', `cluster ${old.clusterId}: ${old.reason}`])
+  if (group.clusterId === null) return table([['cluster', 'none: this node has no group yet'], ...setAside])
+  const { clusterId, incarnation, term, vote, log, committed, voters, learners, snapshots, kv } = group
+  const rows: Array<[string, string]> = [
+    ['cluster', clusterId],
+    ['incarnation', incarnation],
+    ['term', `${term}, vote ${vote ?? 'none'}`],
+    ['log', `${log.first} to ${log.last}, last term ${log.lastTerm}, ${log.bytes} bytes`],
+    ['committed', `at least ${committed}`],
+    ['voters', voters.join(' ')],
+    ['learners', learners.length === 0 ? 'none' : learners.join(' ')],
+    ['snapshots', snapshots.length === 0 ? 'none' : snapshots.map(({ index, bytes }) => `of ${index} (${bytes} bytes)`).join(', ')]
+  ]
+  if (kv !== undefined) rows.push(['state', `revision ${kv.revision}, ${kv.rows} keys, ${kv.leases} leases, ${kv.sessions} sessions`])
+  return table([...rows, ...setAside])
+}

@@ -1,0 +1,38 @@
+import { printLines, table, toJson } from '../output.js'
+import type { Handler } from '../context.js'
+import type { Role } from '../../api/api.js'
+
+export const showPolicy: Handler = async (client, _parsed, { signal, output, json }) => {
+  const { admission, authorized, roles, removed = [] } = await client.policy({ signal })
+  const plain = roles.map(({ peer, prefix, role }) => ({ peer, prefix: Buffer.from(prefix).toString(), role }))
+  if (json) {
+    output.out(toJson({ admission: admission ?? null, authorized, roles: plain, removed }))
+    return 0
+  }
+  output.out(`who may join: ${admission === undefined ? 'as the option admission of the leader says' : 'the peers on the allow-list'}`)
+  for (const peer of authorized) output.out(`  ${peer}`)
+  const rows = plain.map(({ peer, prefix, role }) => [peer, role, prefix === '' ? 'all' : `${prefix}…`])
+  if (rows.length > 0) printLines(output, table([['PEER', 'ROLE', 'KEYS'], ...rows]))
+  for (const peer of removed) output.out(`removed: ${peer}`)
+  return 0
+}
+
+export const authorizePeer: Handler = async (client, { positionals: [, peer = ''] }, { signal, output, json }) => {
+  await client.authorize(peer, { signal })
+  output.out(json ? toJson({ authorized: peer }) : `${peer} may join`)
+  return 0
+}
+
+export const deauthorizePeer: Handler = async (client, { positionals: [, peer = ''] }, { signal, output, json }) => {
+  await client.deauthorize(peer, { signal })
+  output.out(json ? toJson({ deauthorized: peer }) : `${peer} may neither join nor use a role of its own`)
+  return 0
+}
+
+export const setRole: Handler = async (client, { positionals: [, peer = '', role = ''], ...parsed }, { signal, output, json }) => {
+  const prefix = parsed.text('prefix')
+  await client.setRole(peer, role as Role | 'default', { signal, ...(prefix === undefined ? {} : { prefix }) })
+  const keys = prefix === undefined ? '' : ` for keys that start with ${prefix}`
+  output.out(json ? toJson({ peer, role, prefix: prefix ?? '' }) : `${peer} has the role ${role}${keys}`)
+  return 0
+}

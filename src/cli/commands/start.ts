@@ -1,0 +1,175 @@
+import { KEEP_FAILED, resolveJoinOptions } from '../../api/options.js'
+import { isLoopback } from '../../node/peers/addresses.js'
+import { describeNode, mainAddress } from '../../node/peers/describe-node.js'
+import { splitWarning } from '../../node/member/split-warning.js'
+import { checkNamespace } from '../../api/validate.js'
+import { UsageError } from '../args.js'
+import { onClusterFailure, whenNodeFails } from '../failure.js'
+import { httpServerOptions } from './http.js'
+import { commandLogger } from '../logger.js'
+import { keyRing } from './keys.js'
+import { dataDirOf } from '../data-dir.js'
+import { errorText, toJson } from '../output.js'
+import { readToken } from '../token.js'
+import { parseBootstrap } from '../../node/service/bootstrap-dialer.js'
+import { warningLine } from '../warning-line.js'
+import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
+import type { Parsed } from '../args.js'
+import type { Output } from '../output.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
+export async function runStart (parsed: Parsed, { signal, output }: { signal: AbortSignal, output: Output }): Promise<number> {
+  const namespaces = [...new Set(parsed.list('namespace'))]
+  if (namespaces.length > 1 && parsed.text('cluster') !== undefined) {
+    throw new UsageError('--cluster needs exactly one --namespace', 'start')
+  }
+  if (namespaces.length === 0) throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo', 'start')
+  const options = { ...joinOptions(parsed), encryptionKey: await keyRing(parsed) }
+  // Check all options before the node starts.
+  for (const namespace of namespaces) checkNamespace(namespace)
+  resolveJoinOptions(options)
+  const http = await httpServerOptions(parsed, namespaces)
+
+  const dataDir = await dataDirOf(parsed)
+  const tell = teller(output, parsed.flag('json'))
+  const connections = parsed.number('max-connections')
+  const listen = parsed.list('listen')
+  const announce = parsed.list('announce')
+  const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
+  checkListen(bootstrap, listen)
+  const { createNode } = await import('../../node/service/create-node.js')
+  await using node = await createNode({
+    logger: commandLogger(),
+    dataDir,
+    name: parsed.text('name'),
+    bootstrap,
+    limits: connections === undefined ? undefined : { connections },
+    mdns: parsed.flag('mdns'),
+    signal,
+    operatorToken: await readToken(parsed),
+    listen: listen.length > 0 ? listen : undefined,
+    announce: announce.length > 0 ? announce : undefined
+  })
+  const addresses = node.addresses().map(String)
+  tell('node', { peer: node.peerId.toString(), addresses, data: dataDir },
+    () => [`node ${node.peerId.toString()}`, ...addresses.map(address => `  listening on ${address}`)])
+  // Before the namespaces are joined, so that /ready can tell that they are not.
+  await using web = http === undefined ? undefined : await (await import('../../gateway/index.js')).serveHttp(node, http)
+  if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
+  node.addEventListener('name', ({ detail }) => {
+    tell('name', { peer: detail.peer.toString(), name: detail.name, addresses: detail.addresses.map(String) },
+      () => [`member ${describeNode(detail)}`])
+  })
+  node.addEventListener('bootstrap', ({ detail: { address, connected, failures, error } }) => {
+    if (connected || failures === 1) {
+      tell('bootstrap', { address, connected, error: error?.message },
+        () => [connected ? `connected to ${address}` : error === undefined ? `lost ${address}` : errorText(error)])
+    }
+  })
+
+  let failed = false
+  const stopped = new Promise<void>(resolve => {
+    if (signal.aborted) resolve()
+    else signal.addEventListener('abort', () => { resolve() }, { once: true })
+  })
+  // At the same time, because a new node may wait some seconds for the peers of each.
+  await Promise.all(namespaces.map(async namespace => {
+    const cluster = await node.join(namespace, namespaces.length > 1 ? { ...options, [KEEP_FAILED as symbol]: true } : options)
+    report(cluster, tell)
+    onClusterFailure(cluster, error => {
+      failed = true
+      tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
+    })
+  }))
+  const failure = await Promise.race([whenNodeFails(node.raft), stopped])
+  if (failure !== undefined) {
+    // Also with --leave, the node stays a member: it continues with its data after a restart.
+    tell('stopping', { leave: false, error: failure }, () => [`stopping: ${failure}`])
+    return 1
+  }
+  const leave = parsed.flag('leave')
+  tell('stopping', { leave }, () => [leave ? 'stopping: leaving the groups for good' : 'stopping: handing leadership over'])
+  await node.stop({ leave })
+  tell('stopped', {}, () => ['stopped'])
+  return failed ? 1 : 0
+}
+
+/** createNode checks this too, but names its own options. */
+function checkListen (join: readonly Multiaddr[], listen: readonly string[]): void {
+  const elsewhere = listen.length > 0 ? undefined : join.find(address => !isLoopback(address))
+  if (elsewhere === undefined) return
+  throw new UsageError(`${elsewhere.toString()} is on another machine, whose nodes cannot reach this one, ` +
+    'because it listens only on loopback: add --listen, such as --listen /ip4/0.0.0.0/tcp/4001', 'start')
+}
+
+export function joinOptions (parsed: Parsed): JoinOptions {
+  const founders = parsed.list('founder')
+  const expect = parsed.number('expect')
+  const mode = parsed.text('bootstrap-mode') ?? (expect !== undefined ? 'expect' : founders.length > 0 ? 'founders' : undefined)
+  return {
+    preset: parsed.text('preset') as Preset | undefined,
+    timeouts: { heartbeat: parsed.number('heartbeat'), election: parsed.number('election'), request: parsed.number('request-timeout') },
+    snapshots: {
+      interval: parsed.number('snapshot-interval'),
+      threshold: parsed.number('snapshot-threshold'),
+      trailing: parsed.number('snapshot-trailing'),
+      retain: parsed.number('snapshot-retain')
+    },
+    admission: parsed.text('admission') as JoinOptions['admission'],
+    maxVoters: parsed.number('max-voters'),
+    role: parsed.flag('learner') ? 'learner' : 'voter',
+    replaceAfter: parsed.number('replace-after'),
+    removeAfter: parsed.number('remove-after'),
+    clusterId: parsed.text('cluster'),
+    repair: !parsed.flag('no-repair'),
+    bootstrap: {
+      mode: mode as BootstrapOptions['mode'],
+      timeout: parsed.number('bootstrap-timeout'),
+      threshold: parsed.number('bootstrap-threshold'),
+      expect,
+      founders: founders.length > 0 ? founders : undefined
+    }
+  }
+}
+
+type Tell = (event: string, fields: Record<string, unknown>, text: () => string[]) => void
+
+function teller (output: Output, json: boolean): Tell {
+  return (event, fields, text) => {
+    if (json) output.out(toJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...fields }))
+    else for (const line of text()) output.out(line)
+  }
+}
+
+/** Returns how serious an event is, so that log collectors can filter by it. */
+function levelOf (event: string, { error, otherGroups }: Record<string, unknown>): 'info' | 'warn' | 'error' {
+  if (event === 'failed' || (event === 'stopping' && error !== undefined)) return 'error'
+  return error !== undefined || (Array.isArray(otherGroups) && otherGroups.length > 0) ? 'warn' : 'info'
+}
+
+/** Prints the events of a namespace as they happen. */
+function report (cluster: Cluster, tell: Tell): void {
+  const { namespace } = cluster
+  cluster.addEventListener('formation', ({ detail: { phase, detail, elapsedMs } }) => {
+    tell('formation', { namespace, phase, detail, elapsedMs }, () => [`${namespace}: ${detail} (${Math.round(elapsedMs)} ms)`])
+  })
+  cluster.addEventListener('state', ({ detail: { state, previous } }) => {
+    tell('state', { namespace, state, previous }, () => [`${namespace}: ${previous} → ${state}`])
+  })
+  cluster.addEventListener('leader', ({ detail: { leader, term } }) => {
+    const member = cluster.members().find(({ peer }) => peer.equals(leader))
+    const named = member?.name === undefined ? '' : `: ${member.name} at ${mainAddress(member) ?? 'an unknown address'}`
+    tell('leader', { namespace, leader: leader?.toString() ?? null, name: member?.name, term },
+      () => [`${namespace}: ${leader === undefined ? 'no leader' : `leader ${leader.toString()}`}, term ${term}${named}`])
+  })
+  cluster.addEventListener('members', ({ detail: { members } }) => {
+    tell('members', { namespace, members: members.map(m => ({ peer: m.peer.toString(), name: m.name, voter: m.voter })) },
+      () => [`${namespace}: members ${members.map(m => `${describeNode(m)}${m.voter ? '' : ' (learner)'}`).join(', ')}`])
+  })
+  cluster.addEventListener('split', ({ detail: { clusterId, otherGroups } }) => {
+    tell('split', { namespace, clusterId, otherGroups }, () => [otherGroups.length > 0
+      ? splitWarning(namespace, clusterId, otherGroups)
+      : `${namespace}: no other group of this name is in sight any more`])
+  })
+}

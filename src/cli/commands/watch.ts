@@ -1,0 +1,29 @@
+import { escapeLine } from '../../base/escape-line.js'
+import { textField, toJson } from '../output.js'
+import type { Parsed } from '../args.js'
+import type { Output } from '../output.js'
+import type { KeyValue, WatchEvent } from '../../recipes/shared/types.js'
+
+interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
+
+/** Prints changes until it is interrupted, which is its normal end. */
+export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+  const revision = parsed.number('from')
+  try {
+    await using watch = await client.watch({ prefix: parsed.text('prefix') ?? '', signal, ...(revision === undefined ? {} : { revision }) })
+    for await (const event of watch) output.out(json ? toJson(plain(event)) : line(event))
+  } catch (error) {
+    if (!signal.aborted) throw error
+  }
+  return 0
+}
+
+function line (event: WatchEvent): string {
+  const key = escapeLine(event.key)
+  return event.type === 'set' ? `${event.revision} set ${key} ${escapeLine(event.row.value)}` : `${event.revision} del ${key}`
+}
+
+function plain (event: WatchEvent): Record<string, unknown> {
+  const fields = { revision: event.revision, type: event.type, ...textField('key', event.key) }
+  return event.type === 'set' ? { ...fields, ...textField('value', event.row.value), version: event.row.version } : fields
+}

@@ -1,0 +1,155 @@
+import { randomBytes } from 'node:crypto'
+import { fromString } from 'uint8arrays/from-string'
+import { toString } from 'uint8arrays/to-string'
+import { EncryptionKeyError } from '../errors.js'
+import { copyOf, hex } from '../base/bytes.js'
+import { tryDecodeText } from '../base/text-file.js'
+import { deriveKey, KEY_BYTES } from './derive.js'
+
+/**
+ * An encryption secret: at least 32 random bytes, as bytes or as base64 (either alphabet).
+ * `raftmesh keygen` and {@link generateEncryptionKey} make one.
+ */
+export type Secret = Uint8Array | string
+
+/** Keys to put into a {@link KeyRing}. `current` is the id of the key to seal with. Default: the first key. */
+export interface KeyRingInit { readonly keys: readonly Secret[], readonly current?: string | undefined }
+
+const KEY_ID_BYTES = 8
+const MAX_KEYS = 16
+const NO_SALT = new Uint8Array(0)
+/** A key as text. 43 characters of base64 are 32 bytes. */
+const KEY_TEXT = /^[A-Za-z0-9+/_-]{43,}={0,2}$/
+
+/** A secret and its id. The id is derived from the secret without revealing it, so nodes with the same secret agree on the id. */
+export class EncryptionKey {
+  /** 16 hex digits. */
+  readonly id: string
+  readonly #idBytes: Uint8Array
+  readonly #secret: Uint8Array
+
+  constructor (secret: Secret) {
+    this.#secret = secretBytes(secret)
+    this.#idBytes = deriveKey(this.#secret, 'key id', NO_SALT, [], KEY_ID_BYTES)
+    this.id = hex(this.#idBytes)
+  }
+
+  /** The id as bytes. Each call returns a copy. */
+  get idBytes (): Uint8Array { return copyOf(this.#idBytes) }
+
+  /** Derives a key for one use in one context; see `deriveKey`. */
+  derive (use: string, salt: Uint8Array, context: ReadonlyArray<string | Uint8Array> = []): Uint8Array {
+    return deriveKey(this.#secret, use, salt, context)
+  }
+}
+
+/**
+ * The encryption keys that a namespace's members and clients share. The current key seals. Every key in the ring opens.
+ *
+ * To rotate keys without an interruption: `add` the new key on every node, then `use` it on every node, then `drop` the old one on every
+ * node.
+ */
+export class KeyRing {
+  readonly #keys = new Map<string, EncryptionKey>()
+  readonly #listeners = new Set<() => void>()
+  #current: EncryptionKey
+
+  constructor (init: Secret | KeyRingInit) {
+    const { keys, current } = typeof init === 'string' || init instanceof Uint8Array ? { keys: [init], current: undefined } : init
+    for (const secret of keys) this.#add(secret)
+    const [first] = this.#keys.values()
+    if (first === undefined) throw new EncryptionKeyError('A key ring needs at least one key: make one with `raftmesh keygen`')
+    this.#current = current === undefined ? first : this.#require(current)
+  }
+
+  get current (): EncryptionKey { return this.#current }
+  /** All keys, in the order in which they were added. */
+  get keys (): EncryptionKey[] { return [...this.#keys.values()] }
+  /** Ids of all keys, separated by commas, for messages. */
+  get ids (): string { return [...this.#keys.keys()].join(', ') }
+
+  get (id: string): EncryptionKey | undefined { return this.#keys.get(id) }
+
+  /** Adds a key that opens from now on. The current key stays the same. Returns the id of the new key. */
+  add (secret: Secret): string {
+    const { id } = this.#add(secret)
+    this.#changed()
+    return id
+  }
+
+  /** Makes a key of the ring the current one: it seals from now on. Every other node must have it first. */
+  use (id: string): void {
+    this.#current = this.#require(id)
+    this.#changed()
+  }
+
+  /** Removes a key from the ring. No other node may still seal with it. */
+  drop (id: string): void {
+    if (this.#require(id) === this.#current) {
+      throw new EncryptionKeyError(`Cannot drop key ${id}, because it is the current key: make another key current first`)
+    }
+    this.#keys.delete(id)
+    this.#changed()
+  }
+
+  /** Calls `listener` after each change of the ring. Returns a function that removes the listener. */
+  onChange (listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => { this.#listeners.delete(listener) }
+  }
+
+  #add (secret: Secret): EncryptionKey {
+    const key = new EncryptionKey(secret)
+    const held = this.#keys.get(key.id)
+    if (held !== undefined) return held
+    if (this.#keys.size === MAX_KEYS) {
+      throw new EncryptionKeyError(`A key ring holds at most ${MAX_KEYS} keys: drop one that no node seals with any more`)
+    }
+    if (typeof secret !== 'string') warnIfText(secret, key.id)
+    this.#keys.set(key.id, key)
+    return key
+  }
+
+  #require (id: string): EncryptionKey {
+    const key = this.#keys.get(id)
+    if (key === undefined) throw new EncryptionKeyError(`This key ring has no key ${id}, only ${this.ids}: add the key first`)
+    return key
+  }
+
+  #changed (): void { for (const listener of this.#listeners) listener() }
+}
+
+/** Returns a new random secret as base64url text, for a file or a setting. */
+export function generateEncryptionKey (): string { return toString(randomBytes(KEY_BYTES), 'base64url') }
+
+/** Ids of the keys that had their warning. A program may pass the same key to thousands of namespaces. */
+const warned = new Set<string>()
+
+/** Warns of a key file that was read without an encoding. The bytes stay the key, because data may be sealed with them already. */
+function warnIfText (bytes: Uint8Array, id: string): void {
+  if (warned.has(id) || !KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
+  warned.add(id)
+  process.emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +
+    'These bytes are another key than the text, which --key-file uses. For a new namespace, pass the text: readFile(path, \'utf8\'). ' +
+    'If this key is in use already, keep it and pass bytes.toString(\'base64\'), which is the same key',
+  { type: 'RaftMeshWarning', code: 'RAFTMESH_KEY_BYTES' })
+}
+
+function secretBytes (secret: Secret): Uint8Array {
+  const bytes = typeof secret === 'string' ? decodeBase64(secret.trim()) : Uint8Array.from(secret)
+  if (bytes.length < KEY_BYTES) {
+    throw new EncryptionKeyError(
+      `An encryption key has at least ${KEY_BYTES} bytes, not ${bytes.length}: make one with \`raftmesh keygen\``)
+  }
+  return bytes
+}
+
+function decodeBase64 (text: string): Uint8Array {
+  if (text.includes('\0')) {
+    throw new EncryptionKeyError('The encryption key has zero bytes, as a UTF-16 file has when it is read as UTF-8: save the file as UTF-8')
+  }
+  if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) {
+    throw new EncryptionKeyError('An encryption key must be bytes or base64 text: make one with `raftmesh keygen`')
+  }
+  return fromString(text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', ''), 'base64url')
+}

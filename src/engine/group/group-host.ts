@@ -1,0 +1,42 @@
+import type { Clock } from '../../base/async/clock.js'
+import type { Cooling } from '../loop/cooling.js'
+import type { Core } from '../../raft/types.js'
+import type { SharedBudget } from '../../base/memory/shared-budget.js'
+import type { Network } from '../../wire/link/types.js'
+import type { Group } from './group.js'
+import type { GroupSnapshots } from './group-snapshots.js'
+import type { OpenGroup } from './open-group.js'
+import type { EngineLog, EngineOptions, GroupLimits, TickPlan } from '../loop/options.js'
+import type { Peers } from '../loop/peers.js'
+import type { SnapshotBuilder } from '../snapshots/snapshot-builder.js'
+import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
+import type { Ticker } from '../loop/ticker.js'
+import type { WriteQueue } from '../loop/write-queue.js'
+
+/** The parts of the engine that its groups use. */
+export interface GroupHost {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly network: Network
+  readonly log: EngineLog
+  readonly options: EngineOptions
+  readonly writes: WriteQueue
+  readonly ticker: Ticker<Group>
+  readonly cooling: Cooling<OpenGroup>
+  readonly peers: Peers<OpenGroup>
+  readonly builder: SnapshotBuilder<GroupSnapshots>
+  readonly sender: SnapshotSendQueue<GroupSnapshots>
+  /** Limits the logs of all groups together; see {@link EngineOptions.spareEntries}. */
+  readonly logBudget: SharedBudget<OpenGroup>
+  /** Gives the group a turn soon, because it has work to do. */
+  requestTurn: (group: Group) => void
+  /** The group's handle was closed. Its cluster id can be opened again. */
+  groupClosed: (group: OpenGroup) => void
+}
+
+export interface GroupParts {
+  readonly owner: OpenGroup
+  readonly core: Core
+  readonly plan: TickPlan
+  readonly limits: GroupLimits
+}

@@ -1,0 +1,256 @@
+import { StoreCorruptError, UnavailableError } from '../../errors.js'
+import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
+import type { MemberId, SnapshotMeta } from '../../raft/types.js'
+import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
+import type { Group } from './group.js'
+import type { GroupHost } from './group-host.js'
+import type { Buildable, Purpose } from '../snapshots/snapshot-builder.js'
+import type { SendingGroup } from '../snapshots/snapshot-send-queue.js'
+
+/**
+ * Shortest time between two snapshots that are taken because the log is too long. Without it, a failing build would
+ * start again after every apply.
+ */
+const RETRY_MS = 5_000
+/** The log may grow to this many times `maxLogBytes` if the state is large. */
+const LARGE_STATE = 4
+/** Number of entries that a trimmed log keeps at least. A follower needs them if it becomes leader while another one is a little behind. */
+const MIN_KEPT = 8
+/** Part of its spare entries that a trimmed log keeps too, because the members of a busy group are further apart. */
+const KEPT_PART = 1 / 4
+/** Size of log data that costs as much as one more entry when the node starts. */
+const ENTRY_BYTES = 4096
+
+interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uint8Array>, readonly close: () => Promise<void> }
+
+/**
+ * Builds the snapshots of one group, compacts the log afterwards, and provides snapshots for members that are too
+ * far behind to use the log.
+ *
+ * A state that is in the store is copied only when somebody needs the copy. To compact its log, a checkpoint is enough.
+ */
+export class GroupSnapshots implements Buildable, SendingGroup {
+  readonly installs: SnapshotInstalls
+  readonly snapshotPhase: number
+  readonly #group: Group
+  readonly #host: GroupHost
+  /** Index of the newest snapshot or checkpoint. */
+  #newest = 0
+  /** Size of that snapshot before compression. 0 for a checkpoint. */
+  #newestBytes = 0
+  #lastBuildAt = -Infinity
+  /** Lowest index of the snapshots that are being sent. */
+  #sending = Infinity
+
+  constructor (group: Group, host: GroupHost) {
+    this.#group = group
+    this.#host = host
+    this.snapshotPhase = host.random()
+    this.#updateNewest()
+    this.installs = new SnapshotInstalls(group.storage, group.machine, group.self, () => { host.requestTurn(group) })
+  }
+
+  get namespace (): string { return this.#group.namespace }
+  get clusterId (): Uint8Array { return this.#group.clusterId }
+  get self (): MemberId { return this.#group.self }
+  get storage (): GroupStorage { return this.#group.storage }
+  get term (): number { return this.#group.core.term }
+  get snapshotIntervalMs (): number { return this.#group.init.snapshots.intervalMs }
+  get retryMs (): number { return this.#group.init.timings.heartbeatMs }
+
+  /**
+   * Checks after each apply whether a snapshot is due. A group that applies nothing costs nothing.
+   *
+   * The log must have grown by the size of the newest snapshot, up to a limit. Otherwise, a large state would be written again and again
+   * for a few changes, or for a member whose transfer was interrupted. A state machine that is restored from snapshots replays the rest of
+   * the log at each start, so that part stays shorter.
+   */
+  considerBuild (): void {
+    const { applies, init, storage, limits, machine } = this.#group
+    const isWorthwhile = applies.applied - this.#newest >= init.snapshots.threshold
+    if (!isWorthwhile && storage.logBytes <= limits.maxLogBytes / 2) return
+    const grown = storage.logBytesAfter(this.#newest)
+    const isDurable = machine.durableIndex > this.#newest
+    if (grown < Math.min(this.#newestBytes, limits.maxLogBytes * (isDurable ? LARGE_STATE : 1))) return
+    // All members have the same log, and should not be busy at the same time.
+    const isTooLong = grown > limits.maxLogBytes * (0.75 + this.snapshotPhase / 2)
+    if (isTooLong && this.#host.clock.now() - this.#lastBuildAt >= RETRY_MS) this.#host.builder.requestInBackground(this)
+    else if (isWorthwhile) this.#host.builder.watch(this)
+  }
+
+  /** Reports to the node's budget how much a trim could remove from the log. */
+  reportSpareEntries (): void {
+    const { core, storage, owner, ended } = this.#group
+    const spare = ended ? 0 : this.#spareEntries
+    const bytes = spare === 0 ? 0 : storage.logBytes * spare / (core.lastIndex - core.firstIndex + 1)
+    this.#host.logBudget.set(owner, spare + Math.floor(bytes / ENTRY_BYTES))
+  }
+
+  /**
+   * Number of entries that no member needs. A trim leaves the others, because a member that is away would need a snapshot without them. A
+   * state machine that is not in the store has no spare entries, because its snapshots are expensive.
+   */
+  get #spareEntries (): number {
+    const { core, applies, machine } = this.#group
+    if (machine.isInStore !== true) return 0
+    return Math.max(0, Math.min(core.replicated, applies.applied) - core.firstIndex + 1 - MIN_KEPT)
+  }
+
+  installed (): void {
+    this.#updateNewest()
+    this.#group.counters.snapshotsInstalled++
+  }
+
+  async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
+    try {
+      await this.#build(signal, purpose)
+    } catch (error) {
+      this.stopIfDamaged(error)
+      throw error
+    }
+  }
+
+  /** Stops the group if a snapshot could not be built or read because of damage. Every further attempt would fail in the same way. */
+  stopIfDamaged (error: unknown): void { if (error instanceof StoreCorruptError) this.#group.fail(error) }
+
+  async #build (signal: AbortSignal, purpose: Purpose): Promise<void> {
+    if (purpose === 'trim') return await this.#trim()
+    this.#lastBuildAt = this.#host.clock.now()
+    const needsCopy = purpose === 'copy' || this.#group.machine.isInStore !== true
+    const meta = needsCopy ? await this.#saveSnapshot(signal) : await this.#saveCheckpoint()
+    if (meta === undefined) return
+    this.#updateNewest()
+    this.#group.counters.snapshotsTaken++
+    const { init: { snapshots }, limits } = this.#group
+    const trailingFrom = Math.max(meta.index - snapshots.trailing + 1, this.storage.logTailStart(meta.index, limits.maxTrailingBytes))
+    await this.#compact(meta, trailingFrom - 1)
+  }
+
+  /** Removes most of the spare entries, whatever the snapshot policy says. */
+  async #trim (): Promise<void> {
+    const count = Math.ceil(this.#spareEntries * (1 - KEPT_PART))
+    if (count === 0 || this.installs.isBusy) return
+    const last = this.#group.core.firstIndex - 1 + count
+    if (this.#newest < last) await this.#saveCheckpoint()
+    this.#updateNewest()
+    const { base } = this.storage
+    if (base !== undefined) await this.#compact(base, Math.min(last, base.index))
+  }
+
+  async snapshotToSend (): Promise<SnapshotManifest> {
+    if (this.#newestUsable() === undefined) await this.#host.builder.request(this)
+    const manifest = this.#newestUsable()
+    if (manifest === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
+    this.#sending = Math.min(this.#sending, manifest.meta.index)
+    return manifest
+  }
+
+  leadsIn (term: number): boolean {
+    const { ended, core } = this.#group
+    return !ended && core.role === 'leader' && core.term === term
+  }
+
+  snapshotSent (member: MemberId, index: number): void { this.#group.run(core => { core.snapshotSent(member, index) }) }
+
+  snapshotFailed (member: MemberId): void { this.#group.run(core => { core.snapshotFailed(member) }) }
+
+  /**
+   * Returns the index after which members still need the log. A member that takes long to install a snapshot would otherwise find the
+   * entries after it deleted, get another snapshot, and never catch up. But a member that is too slow must not make the log grow for ever.
+   */
+  #neededAfter (): number {
+    const { core, storage, limits } = this.#group
+    const active = core.status().progress.filter(({ recentlyActive, state }) => recentlyActive || state === 'snapshot')
+    if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
+    const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
+    const index = Math.min(...needed)
+    return storage.logBytesAfter(index) <= 2 * LARGE_STATE * limits.maxLogBytes ? index : Infinity
+  }
+
+  #updateNewest (): void {
+    this.#newest = this.storage.base?.index ?? 0
+    this.#newestBytes = this.storage.snapshots().find(({ meta }) => meta.index === this.#newest)?.bytes ?? 0
+  }
+
+  /** Returns the newest snapshot, if the log continues from it without a gap. */
+  #newestUsable (): SnapshotManifest | undefined {
+    const newest = this.storage.snapshots()[0]
+    return newest !== undefined && newest.meta.index >= this.#group.core.firstIndex - 1 ? newest : undefined
+  }
+
+  async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {
+    const view = await this.#betweenApplies(async () => await this.#capture())
+    if (view === undefined) return undefined
+    try {
+      await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#group.init.snapshots.retain, signal })
+    } finally {
+      await view.close()
+    }
+    return view.meta
+  }
+
+  async #saveCheckpoint (): Promise<SnapshotMeta | undefined> {
+    const meta = await this.#betweenApplies(async () => this.#appliedAfter(this.#newest))
+    if (meta === undefined) return undefined
+    // A restart knows no configuration from before the checkpoint, so it must not find an earlier state.
+    await this.#group.machine.flush()
+    await this.storage.saveCheckpoint(meta, { keepFrom: this.#neededAfter() })
+    return meta
+  }
+
+  async #betweenApplies<T> (run: () => Promise<T>): Promise<T> {
+    return await new Promise((resolve, reject) => {
+      this.#group.applies.betweenPages(() => { run().then(resolve, reject) })
+    })
+  }
+
+  /** Describes the last applied entry. Undefined unless it comes after `index`. */
+  #appliedAfter (index: number): SnapshotMeta | undefined {
+    const { ended, machine, core } = this.#group
+    if (ended) throw new UnavailableError(`${this.namespace} has stopped on this node: no snapshot is taken`)
+    if (this.installs.inProgress) throw new UnavailableError(`${this.namespace} is installing a snapshot of its leader: try again later`)
+    return machine.appliedIndex > index ? core.snapshotMeta(machine.appliedIndex) : undefined
+  }
+
+  /** Gets a view of the state. Undefined if the newest snapshot contains everything that is applied. */
+  async #capture (): Promise<View | undefined> {
+    const { applies, machine } = this.#group
+    const meta = this.#appliedAfter(this.storage.snapshots()[0]?.meta.index ?? 0)
+    if (meta === undefined) return undefined
+    const { index } = meta
+    // The machine may need some time to create the view, and must not apply entries meanwhile.
+    applies.pause()
+    try {
+      const { index: shown, source, close } = await machine.snapshot()
+      if (shown === index) return { meta, source, close }
+      await close()
+      throw new Error(`the state machine of ${this.namespace} returned a snapshot of index ${shown}, but has applied index ${index}`)
+    } finally {
+      applies.resume()
+    }
+  }
+
+  /**
+   * Removes the log entries up to `last`, now that the snapshot is durable. Entries that the machine would have to replay after a restart
+   * must stay.
+   */
+  async #compact (meta: SnapshotMeta, last: number): Promise<void> {
+    const { machine, core } = this.#group
+    if (this.#group.ended || this.installs.inProgress) return
+    if (machine.durableIndex < meta.index) await machine.flush()
+    if (this.#group.ended || this.installs.inProgress) return
+    const unneeded = Math.min(last, machine.durableIndex, this.#neededAfter())
+    if (unneeded < core.firstIndex) return
+    const released = machine.releaseLog === undefined ? unneeded : await machine.releaseLog(unneeded)
+    const to = Math.min(released, this.#neededAfter())
+    if (this.#group.ended || this.installs.inProgress || to < core.firstIndex) return
+    this.#group.run(core => {
+      const { term } = core.snapshotMeta(to)
+      const prevIndex = core.compact(meta, meta.index - to)
+      if (prevIndex !== to) throw new Error(`the core compacted ${this.namespace} to index ${prevIndex} in place of index ${to}`)
+      this.#group.writes.compact(prevIndex, term)
+      this.#host.writes.add(this.#group)
+    })
+    this.reportSpareEntries()
+  }
+}

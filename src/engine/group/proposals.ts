@@ -1,0 +1,261 @@
+import { BusyError, ClosedError, NotLeaderError, UnknownOutcomeError } from '../../errors.js'
+import { Fifo } from '../../base/async/fifo.js'
+import { refusalError } from './refusals.js'
+import { abortReason } from '../../base/async/signals.js'
+import type { Core, Entry } from '../../raft/types.js'
+
+/** The log index of one command, and what the state machine returned for it. */
+export interface ProposalResult { readonly index: number, readonly result: Uint8Array }
+
+/** Larger batches save nothing, and add latency on the followers. */
+const MAX_BATCH_BYTES = 1 << 20
+const MAX_BATCH_ENTRIES = 4_096
+
+/**
+ * One write of a caller. It is queued, then appended to the log at the indexes `first` to `last` in `term`, then settled exactly once. It
+ * is itself the listener of its abort signal, so that a write costs one promise and no closure.
+ */
+class Proposal {
+  first = 0
+  last = 0
+  /** 0 until it is appended. */
+  term = 0
+  settled = false
+  readonly results: ProposalResult[] = []
+
+  constructor (
+    readonly commands: readonly Uint8Array[],
+    readonly signal: AbortSignal | undefined,
+    readonly namespace: string,
+    readonly resolve: (answers: ProposalResult[]) => void,
+    readonly reject: (error: Error) => void
+  ) {
+    signal?.addEventListener('abort', this)
+  }
+
+  handleEvent (): void {
+    const reason = abortReason(this.signal as AbortSignal)
+    if (this.term === 0) {
+      this.fail(reason)
+    } else {
+      this.fail(new UnknownOutcomeError(
+        `the write at index ${this.first} of ${this.namespace} was aborted while it was waiting for commit (${reason.message}): ` +
+        'it may still be committed, so read before trying again', { cause: reason }))
+    }
+  }
+
+  done (): void {
+    if (this.settled) return
+    this.#settle()
+    this.resolve(this.results)
+  }
+
+  fail (error: Error): void {
+    if (this.settled) return
+    this.#settle()
+    this.reject(error)
+  }
+
+  #settle (): void {
+    this.settled = true
+    this.signal?.removeEventListener('abort', this)
+  }
+}
+
+/**
+ * The writes that wait for commit, by log index.
+ *
+ * Losing leadership settles no write, because the next leader may still commit what this one appended. A write is settled
+ * when an entry is applied:
+ *
+ * - If the entry has the index and the term of the write, the write succeeded.
+ * - If the entry has a later term than the write, and the index of the write or a lower one, the write has failed. All future leaders have
+ *   that entry (Raft §5.4.3), and terms never decrease along a log, so the write can never be committed.
+ *
+ * The lower indexes matter. Otherwise, a write that the next leader truncated would wait until new entries reach its
+ * index, which may be never.
+ */
+export class Proposals {
+  readonly #namespace: string
+  readonly #maxQueued: number
+  /**
+   * Never more than the limit on uncommitted bytes. The core accepts a single batch of any size, so larger batches
+   * would get around that limit.
+   */
+  readonly #maxBatchBytes: number
+  readonly #queue = new Fifo<Proposal>()
+  /** Writes appended since this node last became leader, ascending by index. */
+  readonly #appended = new Fifo<Proposal>()
+  /** Writes appended in earlier terms that this node led. Their indexes may overlap. Nearly always empty. */
+  #earlier: Proposal[] = []
+
+  constructor (namespace: string, maxQueued: number, maxUncommittedBytes: number) {
+    this.#namespace = namespace
+    this.#maxQueued = maxQueued
+    this.#maxBatchBytes = Math.min(MAX_BATCH_BYTES, maxUncommittedBytes)
+  }
+
+  get queued (): number { return this.#queue.length }
+  get waiting (): number { return this.#queue.length + this.#appended.length + this.#earlier.length }
+
+  /**
+   * Queues a write for the next turn. (This and `Handle.propose` are not `async`, because one more promise would cost
+   * more than everything else.)
+   */
+  enqueue (commands: readonly Uint8Array[], signal: AbortSignal | undefined): Promise<ProposalResult[]> {
+    if (signal?.aborted === true) return Promise.reject(abortReason(signal))
+    if (this.#queue.length >= this.#maxQueued) {
+      return Promise.reject(new BusyError(`${this.#namespace} has ${this.#queue.length} writes in its queue: try again after a pause`))
+    }
+    return new Promise((resolve, reject) => { this.#queue.push(new Proposal(commands, signal, this.#namespace, resolve, reject)) })
+  }
+
+  /** Resolves when an entry that was appended in another way is applied. Used for membership changes. */
+  async track (index: number, term: number, signal: AbortSignal | undefined): Promise<ProposalResult[]> {
+    return await new Promise((resolve, reject) => {
+      this.#append(new Proposal([], signal, this.#namespace, resolve, reject), index, index, term)
+    })
+  }
+
+  /** Hands all queued writes to the core, in as few batches as its limits allow. Returns the number of appended commands. */
+  submit (core: Core, wallMs: number): number {
+    let appended = 0
+    while (this.#queue.length > 0) {
+      const { batch, commands } = this.#nextBatch()
+      if (batch.length === 0) break
+      const proposed = core.propose(commands, wallMs)
+      if (proposed.ok) {
+        appended += this.#place(batch, proposed.index - commands.length + 1, proposed.term)
+      } else if (proposed.reason === 'busy' && batch.length > 1) {
+        // The batch exceeds the limit on uncommitted bytes. Try its writes one by one, because some may fit.
+        for (const proposal of batch) {
+          const single = core.propose(proposal.commands, wallMs)
+          if (single.ok) appended += this.#place([proposal], single.index - proposal.commands.length + 1, single.term)
+          else proposal.fail(refusalError(this.#namespace, single.reason, single.detail, core.leader))
+        }
+      } else {
+        for (const proposal of batch) proposal.fail(refusalError(this.#namespace, proposed.reason, proposed.detail, core.leader))
+      }
+    }
+    return appended
+  }
+
+  /** Settles the writes that these applied entries decide. `results[i]` belongs to `entries[i]`. */
+  applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
+    const last = entries[entries.length - 1].index
+    let head = this.#appended.first
+    while (head !== undefined && head.first <= last) {
+      this.#match(head, entries, results)
+      if (!head.settled) break
+      this.#appended.shift()
+      head = this.#appended.first
+    }
+    for (const proposal of this.#earlier) this.#match(proposal, entries, results)
+    this.#committed(entries[entries.length - 1].term)
+  }
+
+  /** Settles the writes up to `index`, whose entries were replaced by a snapshot. It does not show whether they were committed. */
+  replacedBySnapshot (index: number, term: number): void {
+    const unknown = (proposal: Proposal): void => {
+      if (proposal.first > index) return
+      proposal.fail(new UnknownOutcomeError(
+        `a snapshot of ${this.#namespace} up to index ${index} replaced the write at index ${proposal.first}, whose outcome is unknown: ` +
+        'read before trying again'))
+    }
+    while (this.#appended.first !== undefined && this.#appended.first.first <= index) unknown(this.#appended.shift() as Proposal)
+    for (const proposal of this.#earlier) unknown(proposal)
+    this.#committed(term)
+  }
+
+  /** Settles all writes because the group ends: those never appended with `refused`, those appended with `unknown`. */
+  end (refused: Error, unknown: Error): void {
+    for (const proposal of this.#queue.drain()) proposal.fail(refused)
+    for (const proposal of [...this.#appended.drain(), ...this.#earlier]) proposal.fail(unknown)
+    this.#earlier = []
+  }
+
+  #nextBatch (): { batch: Proposal[], commands: readonly Uint8Array[] } {
+    const batch: Proposal[] = []
+    const commands: Uint8Array[] = []
+    let bytes = 0
+    while (this.#queue.first !== undefined) {
+      const proposal = this.#queue.first
+      if (!proposal.settled) {
+        let size = 0
+        for (const command of proposal.commands) size += command.length
+        const isFull = bytes + size > this.#maxBatchBytes || commands.length + proposal.commands.length > MAX_BATCH_ENTRIES
+        if (batch.length > 0 && isFull) break
+        bytes += size
+        batch.push(proposal)
+        for (const command of proposal.commands) commands.push(command)
+      }
+      this.#queue.shift()
+    }
+    return { batch, commands }
+  }
+
+  #place (batch: readonly Proposal[], first: number, term: number): number {
+    let next = first
+    for (const proposal of batch) {
+      this.#append(proposal, next, next + proposal.commands.length - 1, term)
+      next += proposal.commands.length
+    }
+    return next - first
+  }
+
+  #append (proposal: Proposal, first: number, last: number, term: number): void {
+    proposal.first = first
+    proposal.last = last
+    proposal.term = term
+    const before = this.#appended.last
+    if (before !== undefined && before.term !== term) {
+      for (const old of this.#appended.drain()) if (!old.settled) this.#earlier.push(old)
+    }
+    this.#appended.push(proposal)
+  }
+
+  #match (proposal: Proposal, entries: readonly Entry[], results: readonly Uint8Array[]): void {
+    if (proposal.settled) return
+    const base = entries[0].index
+    const from = proposal.first + proposal.results.length
+    const to = Math.min(proposal.last, entries[entries.length - 1].index)
+    for (let index = from; index <= to; index++) {
+      const entry = entries[index - base]
+      if (entry.term !== proposal.term) {
+        this.#superseded(proposal)
+        return
+      }
+      proposal.results.push({ index, result: results[index - base] })
+    }
+    if (to === proposal.last) proposal.done()
+  }
+
+  /** Fails the waiting writes of earlier terms, because an entry of `term` is committed. */
+  #committed (term: number): void {
+    const { first } = this.#appended
+    // These writes all have the same term.
+    if (first !== undefined && first.term < term) for (const proposal of this.#appended.drain()) this.#superseded(proposal)
+    if (this.#earlier.length === 0) return
+    for (const proposal of this.#earlier) if (proposal.term < term) this.#superseded(proposal)
+    this.#earlier = this.#earlier.filter(proposal => !proposal.settled)
+  }
+
+  #superseded (proposal: Proposal): void {
+    const done = proposal.results.at(-1)?.index
+    if (done !== undefined) {
+      proposal.fail(new UnknownOutcomeError(
+        `${this.#namespace} lost its leader in the middle of a write: the commands at index ${proposal.first} to ${done} were applied, ` +
+        'the others were not'))
+    } else {
+      proposal.fail(new NotLeaderError(
+        `the write at index ${proposal.first} of ${this.#namespace} was not committed, because this node stopped leading: try again`))
+    }
+  }
+}
+
+/** Returns the error for calls on a group that was closed or has failed. */
+export function endedError (namespace: string, failure: Error | undefined): ClosedError {
+  return failure === undefined
+    ? new ClosedError(`${namespace} is closed on this node: nothing was written`)
+    : new ClosedError(`${namespace} has stopped on this node (${failure.message}): nothing was written`, { cause: failure })
+}

@@ -1,0 +1,161 @@
+import type { Clock } from '../../base/async/clock.js'
+import type { HostedMachine } from '../../machine/types.js'
+import type { RaftOptions } from '../../raft/types.js'
+import type { GroupStorage, OrderedStore } from '../../storage/types.js'
+import type { Network } from '../../wire/link/types.js'
+import type { GroupTimings, SnapshotPolicy } from './types.js'
+
+/** A logger with the shape of js-libp2p's `Logger`. */
+export interface EngineLog {
+  (message: string, ...details: unknown[]): void
+  error: (message: string, ...details: unknown[]) => void
+}
+
+export interface EngineInit {
+  /** The store that all groups of this node share, so that one batch and one sync serve them all. */
+  readonly store: OrderedStore
+  readonly network: Network
+  /** Default: the system clock. */
+  readonly clock?: Clock
+  /** Returns a number in [0, 1). Default: `Math.random`. Tests and simulations pass a seeded one. */
+  readonly random?: () => number
+  readonly logger?: EngineLog
+  readonly options?: Partial<EngineOptions>
+  /** Called once, when a write to the store has failed and every group has stopped. The process should report the error and exit. */
+  readonly onFailure?: (error: Error) => void
+}
+
+export interface EngineOptions {
+  /** Longest time that the engine works before it returns to the event loop. Default 4 ms. */
+  readonly turnMs: number
+  /** Groups tick only at multiples of this time, so that one timer serves them all. Default 5 ms. */
+  readonly tickGrainMs: number
+  /** Maximum number of messages that one group processes before the next group has its turn. Default 256. */
+  readonly messagesPerTurn: number
+  /**
+   * Number of groups that are notified at a time when a peer goes down or comes back. The others follow in steps of `wakeSpacingMs`, so
+   * that they don't all start an election at once. Default 32.
+   */
+  readonly wakeAtOnce: number
+  /** Pause between two such steps. Default 5 ms. */
+  readonly wakeSpacingMs: number
+  /** Maximum number of snapshots that this node builds at the same time. Default 1. */
+  readonly snapshotBuilds: number
+  /** Maximum number of snapshots that this node sends at the same time. Default 2. */
+  readonly snapshotSends: number
+  /**
+   * Number of log entries that all groups together keep although no member needs them. Each 4 KiB of data count as one more entry. Beyond
+   * it, the longest logs of the built-in KV are trimmed. Default 131,072.
+   */
+  readonly spareEntries: number
+}
+
+export const defaultEngineOptions: EngineOptions = {
+  turnMs: 4, tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 2,
+  spareEntries: 131_072
+}
+
+/** Limits of one group. Sizes in bytes count the data of log entries. */
+export interface GroupLimits {
+  /** Maximum size of one append message. Default 1 MiB. */
+  readonly maxAppendBytes: number
+  /** Maximum number of append messages in flight to one follower. Default 256. */
+  readonly maxInflight: number
+  /** Maximum size of all append messages in flight to one follower. Default 16 MiB. */
+  readonly maxInflightBytes: number
+  /** Maximum size of uncommitted entries. Proposals beyond it are refused with BusyError. Default 64 MiB. */
+  readonly maxUncommittedBytes: number
+  /** Maximum size of the committed entries that the state machine gets at a time. Default 1 MiB. */
+  readonly maxCommittedBytes: number
+  /** Maximum size of the applied entries that a leader keeps in memory until it has sent them to all followers. Default 1 MiB. */
+  readonly maxCachedBytes: number
+  /**
+   * Number of received messages that may wait to be processed. More appends are dropped, and the leader sends them again. Other messages
+   * are dropped only at four times this number. Default 4,096.
+   */
+  readonly maxInbox: number
+  /** Maximum number of committed entries that are not applied yet. A leader with more refuses proposals with BusyError. Default 65,536. */
+  readonly maxApplyLag: number
+  /** Maximum size of these entries. A follower with more accepts no entries until it has applied some. Default 64 MiB. */
+  readonly maxApplyLagBytes: number
+  /** Maximum number of proposals that wait for the next turn. More are refused with BusyError. Default 65,536. */
+  readonly maxQueuedProposals: number
+  /**
+   * Size on disk of the entries after the newest snapshot at which another one is taken, without waiting for the interval. Each member adds
+   * or subtracts up to a quarter. After a larger snapshot, the log grows by the size of that, but at most by four times this value. Default
+   * 256 MiB.
+   */
+  readonly maxLogBytes: number
+  /** Maximum size on disk of the entries that are kept behind a snapshot. Default 64 MiB. */
+  readonly maxTrailingBytes: number
+}
+
+export const defaultGroupLimits: GroupLimits = {
+  maxAppendBytes: 1 << 20,
+  maxInflight: 256,
+  maxInflightBytes: 16 << 20,
+  maxUncommittedBytes: 64 << 20,
+  maxCommittedBytes: 1 << 20,
+  maxCachedBytes: 1 << 20,
+  maxInbox: 4_096,
+  maxApplyLag: 65_536,
+  maxApplyLagBytes: 64 << 20,
+  maxQueuedProposals: 65_536,
+  maxLogBytes: 256 << 20,
+  maxTrailingBytes: 64 << 20
+}
+
+export function groupLimits ({ limits }: Pick<GroupInit, 'limits'>): GroupLimits {
+  return limits === undefined ? defaultGroupLimits : { ...defaultGroupLimits, ...limits }
+}
+
+export interface GroupInit {
+  readonly namespace: string
+  /** The group's storage. Formation has written the group's identity to it already. */
+  readonly storage: GroupStorage
+  readonly machine: HostedMachine
+  /** This node's peer id. */
+  readonly peerId: string
+  readonly timings: GroupTimings
+  readonly snapshots: SnapshotPolicy
+  readonly limits?: Partial<GroupLimits>
+  /** Allow reads that rely on the leader's lease. Default false. */
+  readonly leaseReads?: boolean
+  /** See {@link RaftOptions}. */
+  readonly closes?: (policy: string | undefined) => boolean
+  /**
+   * Called when a mark is applied, and no later entry yet. If it returns a promise, later entries wait for that. It must not throw or
+   * reject.
+   */
+  readonly onMark?: (index: number) => Promise<void> | undefined
+}
+
+/** Fine enough to spread elections over time, and coarse enough to cost little. */
+const TICKS_PER_HEARTBEAT = 2
+
+/** Length of a tick, and the election and heartbeat timeouts in ticks. */
+export interface TickPlan { readonly tickMs: number, readonly electionTicks: number, readonly heartbeatTicks: number }
+
+export function tickPlan (timings: GroupTimings): TickPlan {
+  const tickMs = timings.heartbeatMs / TICKS_PER_HEARTBEAT
+  const electionTicks = Math.max(Math.ceil(timings.electionMs / tickMs), 2 * TICKS_PER_HEARTBEAT)
+  return { tickMs, heartbeatTicks: TICKS_PER_HEARTBEAT, electionTicks }
+}
+
+export function raftOptions (id: string, plan: TickPlan, init: GroupInit, limits: GroupLimits, random: () => number): RaftOptions {
+  return {
+    id,
+    electionTicks: plan.electionTicks,
+    heartbeatTicks: plan.heartbeatTicks,
+    maxAppendBytes: limits.maxAppendBytes,
+    maxInflight: limits.maxInflight,
+    maxInflightBytes: limits.maxInflightBytes,
+    maxUncommittedBytes: limits.maxUncommittedBytes,
+    maxCommittedBytes: limits.maxCommittedBytes,
+    maxCachedBytes: limits.maxCachedBytes,
+    leaseReads: init.leaseReads ?? false,
+    leaseMs: init.timings.leaseMs,
+    random,
+    closes: init.closes
+  }
+}

@@ -1,0 +1,89 @@
+import type { Clock, Timer } from '../../base/async/clock.js'
+
+/** Called when a tick is due. */
+export interface Tickable { tickDue: () => void }
+
+interface Slot<T> { readonly item: T, readonly everyMs: number, due: number }
+
+/**
+ * Serves the ticks of all groups of a node with one timer.
+ *
+ * Each group ticks at its own phase. Its ticks are counted from the clock's origin, so that delays do not add up. They are rounded up to a
+ * grid, so that groups that tick at nearly the same time send their messages together.
+ */
+export class Ticker<T extends Tickable> {
+  readonly #clock: Clock
+  readonly #grainMs: number
+  readonly #slots = new Map<T, Slot<T>>()
+  /** The slots that are due at each point of the grid. Slots that have been removed are skipped. */
+  readonly #grid = new Map<number, Array<Slot<T>>>()
+  #timer: Timer | undefined
+  #timerAt = Infinity
+
+  constructor (clock: Clock, grainMs: number) {
+    this.#clock = clock
+    this.#grainMs = grainMs
+  }
+
+  get active (): number { return this.#slots.size }
+
+  /** Ticks `item` every `everyMs`, shifted by `phase`, a part of the interval in [0, 1). The first tick comes after `delayMs` at least. */
+  add (item: T, everyMs: number, phase: number, delayMs = 0): void {
+    if (this.#slots.has(item)) return
+    const now = this.#clock.now()
+    const slot = { item, everyMs, due: Math.floor(now / everyMs) * everyMs + phase * everyMs }
+    this.#slots.set(item, slot)
+    this.#plan(slot, now + delayMs)
+    this.#arm()
+  }
+
+  remove (item: T): void {
+    this.#slots.delete(item)
+  }
+
+  stop (): void {
+    this.#slots.clear()
+    this.#grid.clear()
+    this.#timer?.cancel()
+    this.#timer = undefined
+    this.#timerAt = Infinity
+  }
+
+  /**
+   * Schedules the first tick after `now`. Ticks that were missed while this process was stopped (garbage collection, suspend, SIGSTOP) are
+   * not made up for. They would only make this node's timeouts run out early.
+   */
+  #plan (slot: Slot<T>, now: number): void {
+    if (slot.due <= now) slot.due += (Math.floor((now - slot.due) / slot.everyMs) + 1) * slot.everyMs
+    const place = Math.ceil(slot.due / this.#grainMs)
+    const there = this.#grid.get(place)
+    if (there === undefined) this.#grid.set(place, [slot])
+    else there.push(slot)
+  }
+
+  #arm (): void {
+    let next = Infinity
+    for (const place of this.#grid.keys()) next = Math.min(next, place)
+    if (next === Infinity || this.#slots.size === 0) return
+    const at = next * this.#grainMs
+    if (this.#timer !== undefined && this.#timerAt <= at) return
+    this.#timer?.cancel()
+    this.#timerAt = at
+    this.#timer = this.#clock.setTimer(Math.max(at - this.#clock.now(), 0), () => { this.#fire() })
+  }
+
+  #fire (): void {
+    this.#timer = undefined
+    this.#timerAt = Infinity
+    const now = this.#clock.now()
+    const places = [...this.#grid.keys()].filter(place => place * this.#grainMs <= now).sort((a, b) => a - b)
+    const due = places.flatMap(place => this.#grid.get(place) ?? [])
+    for (const place of places) this.#grid.delete(place)
+    for (const slot of due) {
+      if (this.#slots.get(slot.item) !== slot) continue
+      this.#plan(slot, now)
+      slot.item.tickDue()
+    }
+    this.#arm()
+  }
+}

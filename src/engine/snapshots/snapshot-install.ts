@@ -1,0 +1,165 @@
+import { defer } from '../../base/async/deferred.js'
+import { asError } from '../../errors.js'
+import type { SnapshotInstall } from '../loop/pending-writes.js'
+import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
+import type { InstallSnapshot, MemberId, SnapshotMeta } from '../../raft/types.js'
+import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types.js'
+import type { SnapshotOffer } from '../../wire/link/types.js'
+
+/**
+ * - `preparing`: the state machine reads the snapshot. Its present state stays in use.
+ * - `prepared`: the snapshot waits until the apply queue is idle. Then it is offered to the core.
+ * - `writing`: the core has accepted the snapshot. It is part of the batch that replaces the log.
+ * - `committing`: the batch is durable, and the state machine switches to the new state.
+ */
+type Phase = 'preparing' | 'prepared' | 'writing' | 'committing'
+
+/** The installation of one received snapshot. */
+class Install implements SnapshotInstall {
+  phase: Phase = 'preparing'
+  prepared: PreparedRestore | undefined
+  error: Error | undefined
+  /** Resolves when the snapshot is installed or dropped, or has failed. Never rejects. */
+  readonly ended = defer()
+  promoted: () => void = () => {}
+
+  constructor (readonly offer: SnapshotOffer, readonly storage: GroupStorage) {}
+
+  get meta (): SnapshotMeta { return this.offer.manifest.meta }
+
+  addTo (ops: StoreOp[]): void {
+    this.promoted = this.storage.promoteStaged(ops, this.offer.manifest)
+    for (const op of this.prepared?.ops ?? []) ops.push(op)
+  }
+}
+
+/**
+ * Installs snapshots that the leader has sent, one at a time. The slow and risky steps, which are verifying the snapshot and reading it
+ * into the state machine, leave the present state alone. After that, one batch replaces the log and the state together, at a moment when no
+ * entry is being applied.
+ */
+export class SnapshotInstalls {
+  readonly #storage: GroupStorage
+  readonly #machine: HostedMachine
+  readonly #self: MemberId
+  readonly #wake: () => void
+  #current: Install | undefined
+  #stopped = false
+
+  /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
+  constructor (storage: GroupStorage, machine: HostedMachine, self: MemberId, wake: () => void) {
+    this.#storage = storage
+    this.#machine = machine
+    this.#self = self
+    this.#wake = wake
+  }
+
+  /** Whether the core has accepted a snapshot that is not installed yet. Until then, the log and the state machine do not match. */
+  get inProgress (): boolean { return this.#current?.phase === 'writing' || this.#current?.phase === 'committing' }
+
+  get isBusy (): boolean { return this.#current !== undefined }
+
+  /**
+   * Returns where to store an offered snapshot. Undefined while another one is being installed, because storing this one would replace it.
+   */
+  async stage (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
+    if (this.#current !== undefined || this.#stopped) return undefined
+    return await this.#storage.stage(offer.manifest)
+  }
+
+  /** Installs a snapshot that was received completely. Resolves when it is installed, or dropped because it is no longer needed. */
+  async received (offer: SnapshotOffer): Promise<void> {
+    if (this.#current !== undefined || this.#stopped) return
+    const install = new Install(offer, this.#storage)
+    this.#current = install
+    try {
+      install.prepared = await this.#machine.prepareRestore(this.#storage.openStaged(offer.manifest), install.meta)
+      install.phase = 'prepared'
+    } catch (thrown) {
+      // The state machine cannot read it. This member keeps its state. The leader gets the error, and sends a snapshot again.
+      install.error = asError(thrown)
+    }
+    if (install.error !== undefined || this.#stopped) await this.#drop(install)
+    else this.#wake()
+    await install.ended.promise
+    if (install.error !== undefined) throw install.error
+  }
+
+  /** Returns the message that offers a prepared snapshot to the core, if there is one. Step it only while the apply queue is idle. */
+  installMessage (): InstallSnapshot | undefined {
+    const install = this.#current
+    if (install?.phase !== 'prepared' || this.#stopped) return undefined
+    return { type: 'install-snapshot', from: install.offer.from, to: this.#self, term: install.offer.term, meta: install.meta }
+  }
+
+  /** Called when a write of the core replaces the log by a snapshot. That must be the one that was just offered. */
+  beginWrite (meta: SnapshotMeta): SnapshotInstall {
+    const install = this.#current
+    if (install?.phase !== 'prepared' || install.meta.index !== meta.index || install.meta.term !== meta.term) {
+      throw new Error(`the core installs a snapshot (index ${meta.index}, term ${meta.term}) that this node has not received`)
+    }
+    install.phase = 'writing'
+    return install
+  }
+
+  /** Drops the snapshot if the core did not accept it, because its log already contains that index. */
+  dropIfPrepared (): void {
+    if (this.#current?.phase === 'prepared') void this.#drop(this.#current)
+  }
+
+  /** Switches the state machine to the snapshot's state, now that the batch is durable. */
+  async commit (): Promise<SnapshotMeta> {
+    const install = this.#current
+    if (install?.phase !== 'writing' || install.prepared === undefined) throw new Error('the written snapshot is not being installed')
+    install.phase = 'committing'
+    try {
+      install.promoted()
+      await install.prepared.commit()
+    } catch (thrown) {
+      install.error = asError(thrown)
+      throw thrown
+    } finally {
+      this.#end(install)
+    }
+    return install.meta
+  }
+
+  /** Stops installing snapshots. One that the core has accepted is completed first. Any other is dropped. */
+  async stop (): Promise<void> {
+    this.#stopped = true
+    const install = this.#current
+    if (install?.phase === 'prepared') await this.#drop(install)
+    else await install?.ended.promise
+  }
+
+  /**
+   * Stops because the group has failed. A snapshot that may be in a batch on its way to the disk is left there,
+   * and the next start finds it.
+   */
+  fail (error: Error): void {
+    this.#stopped = true
+    const install = this.#current
+    if (install === undefined) return
+    install.error ??= error
+    if (install.phase === 'prepared') void this.#drop(install)
+    else if (install.phase !== 'preparing') this.#end(install)
+  }
+
+  /** Never rejects. Data that cannot be removed now is removed when the storage is opened next time. */
+  async #drop (install: Install): Promise<void> {
+    install.phase = 'preparing'
+    try {
+      await install.prepared?.abort()
+      await this.#storage.discardStaged()
+    } catch (thrown) {
+      install.error ??= asError(thrown)
+    } finally {
+      this.#end(install)
+    }
+  }
+
+  #end (install: Install): void {
+    if (this.#current === install) this.#current = undefined
+    install.ended.resolve()
+  }
+}

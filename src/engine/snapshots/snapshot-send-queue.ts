@@ -1,0 +1,115 @@
+import { Fifo } from '../../base/async/fifo.js'
+import { asError } from '../../errors.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { MemberId } from '../../raft/types.js'
+import type { GroupStorage, SnapshotChunk, SnapshotManifest } from '../../storage/types.js'
+import type { Network } from '../../wire/link/types.js'
+import type { EngineLog } from '../loop/options.js'
+
+/** The part of a group that {@link SnapshotSendQueue} uses. */
+export interface SendingGroup {
+  readonly namespace: string
+  readonly clusterId: Uint8Array
+  readonly self: MemberId
+  readonly storage: GroupStorage
+  readonly term: number
+  /** Pause before a failed transfer is tried again. */
+  readonly retryMs: number
+  /** Whether this member still leads the group in `term`. */
+  leadsIn: (term: number) => boolean
+  /** Returns a complete snapshot from which the log continues without a gap. Takes one if there is none. */
+  snapshotToSend: () => Promise<SnapshotManifest>
+  snapshotSent: (member: MemberId, index: number) => void
+  snapshotFailed: (member: MemberId) => void
+  stopIfDamaged: (error: unknown) => void
+}
+
+interface Job<G> { readonly group: G, readonly member: MemberId, readonly term: number, readonly abort: AbortController }
+
+/**
+ * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
+ * node. Nothing else waits for them. (In openraft, one unreachable peer blocked all replication.)
+ */
+export class SnapshotSendQueue<G extends SendingGroup> {
+  readonly #network: Network
+  readonly #clock: Clock
+  readonly #atOnce: number
+  readonly #log: EngineLog
+  readonly #jobs = new Map<G, Map<MemberId, Job<G>>>()
+  readonly #queue = new Fifo<Job<G>>()
+  #running = 0
+
+  constructor (network: Network, clock: Clock, atOnce: number, log: EngineLog) {
+    this.#network = network
+    this.#clock = clock
+    this.#atOnce = atOnce
+    this.#log = log
+  }
+
+  send (group: G, member: MemberId): void {
+    const jobs = this.#jobs.get(group) ?? new Map<MemberId, Job<G>>()
+    const before = jobs.get(member)
+    if (before?.term === group.term) return
+    before?.abort.abort(new Error(`the term of ${group.namespace} has moved on`))
+    const job = { group, member, term: group.term, abort: new AbortController() }
+    jobs.set(member, job)
+    this.#jobs.set(group, jobs)
+    this.#queue.push(job)
+    this.#pump()
+  }
+
+  has (group: G): boolean { return this.#jobs.has(group) }
+
+  /** Cancels all transfers of `group`, because it no longer leads on this node or is closing. */
+  cancel (group: G): void {
+    for (const job of this.#jobs.get(group)?.values() ?? []) job.abort.abort(new Error(`${group.namespace} no longer leads on this node`))
+    this.#jobs.delete(group)
+  }
+
+  #pump (): void {
+    while (this.#running < this.#atOnce) {
+      const job = this.#queue.shift()
+      if (job === undefined) return
+      if (job.abort.signal.aborted) continue
+      this.#running++
+      void this.#run(job).finally(() => {
+        this.#running--
+        this.#pump()
+      })
+    }
+  }
+
+  async #run ({ group, member, term, abort: { signal } }: Job<G>): Promise<void> {
+    try {
+      const manifest = await group.snapshotToSend()
+      signal.throwIfAborted()
+      const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
+      await this.#network.sendSnapshot(offer, from => storedChunks(group, manifest, from), { signal })
+      this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
+    } catch (thrown) {
+      if (signal.aborted) return
+      this.#log('cannot send a snapshot of %s to %s, will try again: %s', group.namespace, member, asError(thrown).message)
+      // Report the failure after a pause. Otherwise a member that refuses at once would be offered the next snapshot at once, in an endless
+      // loop.
+      this.#clock.setTimer(group.retryMs, () => { this.#end(group, member, term, () => { group.snapshotFailed(member) }) })
+    }
+  }
+
+  #end (group: G, member: MemberId, term: number, report: () => void): void {
+    const jobs = this.#jobs.get(group)
+    if (jobs?.get(member)?.term !== term) return
+    jobs.delete(member)
+    if (jobs.size === 0) this.#jobs.delete(group)
+    if (group.leadsIn(term)) report()
+  }
+}
+
+/** Damage is told apart here, because the error of a transfer may also be one that the receiver has sent about its own disk. */
+async function * storedChunks (group: SendingGroup, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
+  try {
+    yield * group.storage.chunks(manifest, from)
+  } catch (error) {
+    group.stopIfDamaged(error)
+    throw error
+  }
+}

@@ -1,0 +1,152 @@
+import { concatAll, utf8Bytes } from '../../../base/bytes.js'
+
+/** Keeps a byte order mark: without it, two different names would become the same. */
+const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/**
+ * Writes the fields of a command or result. Numbers are safe integers of 0 or more, encoded as LEB128. Byte arrays and texts have their
+ * length before them.
+ */
+export class Output {
+  readonly #parts: Uint8Array[] = []
+  #small: number[] = []
+
+  byte (value: number): this {
+    this.#small.push(value)
+    return this
+  }
+
+  number (value: number): this {
+    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a safe integer of 0 or more`)
+    // Not with shifts, because they cut a number to 32 bits.
+    for (; value >= 0x80; value = Math.floor(value / 0x80)) this.#small.push((value % 0x80) | 0x80)
+    this.#small.push(value)
+    return this
+  }
+
+  bytes (value: Uint8Array): this { return this.number(value.length).raw(value) }
+
+  text (value: string): this { return this.bytes(utf8Bytes(value)) }
+
+  list<T> (values: readonly T[], write: (value: T) => void): this {
+    this.number(values.length)
+    values.forEach(write)
+    return this
+  }
+
+  raw (value: Uint8Array): this {
+    this.#flush()
+    this.#parts.push(value)
+    return this
+  }
+
+  finish (): Uint8Array {
+    this.#flush()
+    return concatAll(this.#parts)
+  }
+
+  #flush (): void {
+    if (this.#small.length === 0) return
+    this.#parts.push(Uint8Array.from(this.#small))
+    this.#small = []
+  }
+}
+
+/** Returns the number of bytes that `writeLength` writes. Code that runs for every write uses both, because an `Output` is slower. */
+export function lengthBytes (length: number): number {
+  let bytes = 1
+  for (; length >= 0x80; length >>>= 7) bytes++
+  return bytes
+}
+
+/** A list has more items than the reader accepts. */
+export class TooManyItemsError extends Error {
+  override readonly name = 'TooManyItemsError'
+  constructor (readonly count: number, readonly most: number) { super(`a list has ${count} items, and at most ${most} are accepted`) }
+}
+
+/**
+ * Reads what {@link Output} wrote, and refuses everything else. Each value has only one encoding, so that equal commands are equal bytes.
+ * Byte arrays in the results are views of the source.
+ */
+export class Input {
+  #offset = 0
+  /**
+   * @param fail - returns the error to throw for a problem
+   * @param maxItems - longest list to accept; a longer one is refused before anything is allocated for it
+   */
+  constructor (readonly source: Uint8Array, readonly fail: (what: string) => Error, readonly maxItems = Infinity) {}
+
+  get left (): number { return this.source.length - this.#offset }
+
+  byte (): number {
+    if (this.left === 0) throw this.fail('it ends early')
+    return this.source[this.#offset++]
+  }
+
+  number (): number {
+    let value = 0
+    for (let scale = 1; scale <= 2 ** 49; scale *= 0x80) {
+      const byte = this.byte()
+      value += (byte & 0x7f) * scale
+      if (byte >= 0x80) continue
+      if (byte === 0 && scale > 1) throw this.fail('a number has more bytes than it needs')
+      if (!Number.isSafeInteger(value)) break
+      return value
+    }
+    throw this.fail('a number is over 2^53')
+  }
+
+  flag (): boolean {
+    const byte = this.byte()
+    if (byte > 1) throw this.fail(`a flag is ${byte}, not 0 or 1`)
+    return byte === 1
+  }
+
+  bytes (): Uint8Array { return this.raw(this.number()) }
+
+  text (most: number): string {
+    const bytes = this.bytes()
+    if (bytes.length > most) throw this.fail(`a text has ${bytes.length} bytes, more than ${most}`)
+    try {
+      return strictUtf8.decode(bytes)
+    } catch {
+      throw this.fail('a text is not UTF-8')
+    }
+  }
+
+  key (): Uint8Array { return this.filled(this.bytes()) }
+
+  filled (key: Uint8Array): Uint8Array {
+    if (key.length === 0) throw this.fail('a key is empty')
+    return key
+  }
+
+  /**
+   * @param least - size of the shortest value, in bytes; a count that cannot fit into the remaining bytes is refused before anything is
+   *   allocated
+   * @param most - longest list that is valid
+   */
+  list<T> (least: number, read: () => T, most = Infinity): T[] {
+    const count = this.number()
+    if (count > most) throw this.fail(`a list has ${count} items, more than ${most}`)
+    if (count > this.maxItems) throw new TooManyItemsError(count, this.maxItems)
+    if (count * least > this.left) throw this.fail(`a list of ${count} items cannot fit into ${this.left} bytes`)
+    const values: T[] = []
+    for (let i = 0; i < count; i++) values.push(read())
+    return values
+  }
+
+  raw (length: number): Uint8Array {
+    if (length > this.left) throw this.fail(`${length} bytes expected, but only ${this.left} are left`)
+    const view = this.source.subarray(this.#offset, this.#offset + length)
+    this.#offset += length
+    return view
+  }
+
+  rest (): Uint8Array { return this.raw(this.left) }
+
+  end (): void {
+    if (this.left !== 0) throw this.fail(`${this.left} bytes after the end`)
+  }
+}

@@ -1,0 +1,26 @@
+import { SharedBudget } from '../../base/memory/shared-budget.js'
+
+export const HISTORY_BATCH_BYTES = 1024 * 1024
+
+export interface KvBudgetLimits {
+  /** Bytes of changes that wait to be written to the store. Default 32 MiB. */
+  readonly pendingBytes?: number
+  /** Bytes of cached rows and cached history. Default 32 MiB. */
+  readonly cachedBytes?: number
+  /** Approximate size of the batches in which a long history is written, in bytes. Default 1 MiB. */
+  readonly historyBatchBytes?: number
+}
+
+/** The memory that all key-value machines of a node share. With the defaults, a single machine reaches its own limits first. */
+export class KvBudgets {
+  readonly pending: SharedBudget<{ start: () => void }>
+  readonly caches: SharedBudget<{ dropCache: () => void }>
+  readonly historyBatchBytes: number
+
+  constructor (limits: KvBudgetLimits = {}) {
+    const { pendingBytes = 32 * 1024 * 1024, cachedBytes = 32 * 1024 * 1024, historyBatchBytes = HISTORY_BATCH_BYTES } = limits
+    this.historyBatchBytes = historyBatchBytes
+    this.pending = new SharedBudget(pendingBytes, writes => { writes.start() })
+    this.caches = new SharedBudget(cachedBytes, machine => { machine.dropCache() })
+  }
+}

@@ -1,0 +1,168 @@
+import { isDeleted, cellName } from './overlay.js'
+import type { Cell, NamedCell, TableSpan } from './overlay.js'
+import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
+
+/** A request for the cells of a span, in order: at least `atLeast` of them, or all there are. */
+export interface RangeRequest extends TableSpan { readonly atLeast: number, readonly withoutValues?: boolean }
+
+/** Thrown by a view if a command needs a range that is not in memory. */
+export class RangeNotLoaded {
+  constructor (readonly request: RangeRequest) {}
+}
+
+/** The state before a command. */
+export interface BaseState {
+  readonly leases: number
+  leasesOf: (owner: string) => number
+  readonly compacted: number
+  readonly revision: number
+  cell: (name: string, table: Cell['table'], key: Uint8Array) => Cell | undefined
+  /** Returns at least the requested cells, or undefined if the range is not in memory. */
+  range: (request: RangeRequest) => readonly NamedCell[] | undefined
+}
+
+/** The changes of one command. */
+export interface CommandEffects {
+  readonly cells: ReadonlyMap<string, Cell>
+  readonly change: KvChange | undefined
+  readonly compacted: number
+  /** The revision after the command. */
+  readonly revision: number
+}
+
+/** The state as one command sees it: the state before it, and its own changes so far. */
+export class CommandView implements View {
+  compacted: number
+  revision: number
+  writes = 0
+  readonly #base: BaseState
+  #cells = new Map<string, Cell>()
+  /** Cells of the state before the command that were read. A row of a range may lack its value. */
+  readonly #read = new Map<string, Cell | undefined>()
+  #leases: number
+
+  constructor (base: BaseState) {
+    this.#base = base
+    this.compacted = base.compacted
+    this.revision = base.revision
+    this.#leases = base.leases
+  }
+
+  get leases (): number { return this.#leases }
+
+  leasesOf (owner: string): number { return this.#base.leasesOf(owner) }
+
+  row (key: Uint8Array): KvRow | undefined { return this.#cell('row', key)?.row }
+
+  rows ({ from, to, limit, withoutValues }: Parameters<View['rows']>[0]): KvRow[] {
+    return this.#range({ table: 'row', from, to }, limit, withoutValues).map(({ cell }) => cell.row as KvRow)
+  }
+
+  putRow (row: KvRow): void { this.#set({ table: 'row', key: row.key, row }) }
+
+  deleteRow (key: Uint8Array): void { this.#set({ table: 'row', key }) }
+
+  record (table: RecordTable, key: Uint8Array): Uint8Array | undefined { return this.#cell(table, key)?.value }
+
+  records (
+    table: RecordTable, { from, to, limit }: { from: Uint8Array, to?: Uint8Array, limit: number }
+  ): Array<{ key: Uint8Array, value: Uint8Array }> {
+    return this.#range({ table, from, to }, limit).map(({ cell }) => ({ key: cell.key, value: cell.value as Uint8Array }))
+  }
+
+  putRecord (table: RecordTable, key: Uint8Array, value: Uint8Array): void {
+    if (table === 'lease' && this.record(table, key) === undefined) this.#leases++
+    this.#set({ table, key, value })
+  }
+
+  deleteRecord (table: RecordTable, key: Uint8Array): void {
+    if (table === 'lease' && this.record(table, key) !== undefined) this.#leases--
+    this.#set({ table, key })
+  }
+
+  attempt (run: () => KvResult): KvResult {
+    const before = { cells: new Map(this.#cells), leases: this.#leases, compacted: this.compacted, writes: this.writes }
+    const result = run()
+    if (!result.ok) {
+      this.#cells = before.cells
+      this.#leases = before.leases
+      this.compacted = before.compacted
+      this.writes = before.writes
+    }
+    return result
+  }
+
+  /** Returns the command's changes, in the order in which it last wrote each key. */
+  changed (revision: number): CommandEffects {
+    const events: KvEvent[] = []
+    for (const [name, cell] of this.#cells) {
+      const { table, key, row } = cell
+      // For every cell, so that `before` reads nothing from the store while the changes take effect.
+      const before = this.before(name, cell)
+      if (table !== 'row') continue
+      if (row !== undefined) events.push({ type: 'put', row })
+      // A row that the same command has created and deleted never existed for anybody else.
+      else if (before?.row !== undefined) events.push({ type: 'delete', key })
+    }
+    return {
+      cells: this.#cells,
+      change: events.length === 0 ? undefined : { revision, events },
+      compacted: this.compacted,
+      revision: this.writes > 0 ? revision : this.revision
+    }
+  }
+
+  /** Returns a cell as it was before the command. A row may lack its value. */
+  before (name: string, { table, key }: Pick<Cell, 'table' | 'key'>): Cell | undefined {
+    return this.#read.has(name) ? this.#read.get(name) : this.#readBase(name, table, key)
+  }
+
+  #readBase (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
+    const cell = this.#base.cell(name, table, key)
+    this.#read.set(name, cell)
+    return cell
+  }
+
+  #cell (table: Cell['table'], key: Uint8Array): Cell | undefined {
+    const name = cellName(table, key)
+    return this.#cells.get(name) ?? this.#readBase(name, table, key)
+  }
+
+  #set (cell: Cell): void {
+    const name = cellName(cell.table, cell.key)
+    this.#cells.delete(name)
+    this.#cells.set(name, cell)
+    // Results of sessions are no changes: a write that is repeated, and not run again, has no revision.
+    if (cell.table !== 'answer') this.writes++
+  }
+
+  #range (span: TableSpan, limit: number, withoutValues?: boolean): NamedCell[] {
+    // Plus as many as this command has deleted in the span.
+    const request = { ...span, atLeast: limit + deletedWithin(this.#cells, span), withoutValues }
+    const found = this.#base.range(request)
+    if (found === undefined) throw new RangeNotLoaded(request)
+    for (const { name, cell } of found) this.#read.set(name, cell)
+    return overlay(found, this.#cells, span).slice(0, limit)
+  }
+}
+
+function deletedWithin (cells: ReadonlyMap<string, Cell>, { table, from, to }: TableSpan): number {
+  if (cells.size === 0) return 0
+  const first = cellName(table, from)
+  const end = to === undefined ? undefined : cellName(table, to)
+  let deleted = 0
+  for (const [name, cell] of cells) {
+    if (isDeleted(cell) && cell.table === table && name >= first && (end === undefined || name < end)) deleted++
+  }
+  return deleted
+}
+
+/** Returns the found cells with the command's own changes in the span, in order. */
+function overlay (found: readonly NamedCell[], cells: ReadonlyMap<string, Cell>, { table, from, to }: TableSpan): NamedCell[] {
+  if (cells.size === 0) return [...found]
+  const first = cellName(table, from)
+  const end = to === undefined ? undefined : cellName(table, to)
+  const merged = new Map(found.map(({ name, cell }) => [name, cell]))
+  for (const [name, cell] of cells) if (cell.table === table && name >= first && (end === undefined || name < end)) merged.set(name, cell)
+  return [...merged].filter(([, cell]) => !isDeleted(cell)).map(([name, cell]) => ({ name, cell })).sort((a, b) => a.name < b.name ? -1 : 1)
+}

@@ -1,0 +1,150 @@
+import { crc32 } from 'node:zlib'
+import {
+  CodecError, concat, decodeStored, machinePrefix, prefixEnd, Reader, readU32, seal, unseal, Writer, writeU32, writeU64
+} from '../../../storage/index.js'
+import { allocateShared } from '../../../base/bytes.js'
+import type { ByteRange } from '../../../storage/index.js'
+import type { KvRow, RecordTable } from '../commands/kv-types.js'
+import type { TallyValue } from './tally.js'
+
+export type { KvRow } from '../commands/kv-types.js'
+
+const ROW = 2
+const RECORD = 3
+const FRAME = 4
+const TIMED_ROW = 5
+const META = 6
+const TALLIED_META = 7
+const HEADER = 37
+const TIMED_HEADER = 45
+
+/**
+ * Encodes a row for the store: format, CRC-32 over the key and the rest, mod revision, create revision, version, lease, mod time (only in
+ * format 5), value.
+ *
+ * Without the checksum, a flipped bit on one member could reach other members through a read or a snapshot.
+ */
+export function encodeRow ({ key, value, createRevision, modRevision, version, lease, modTime }: KvRow): Uint8Array {
+  const header = modTime === undefined ? HEADER : TIMED_HEADER
+  const out = allocateShared(header + value.length)
+  out[0] = modTime === undefined ? ROW : TIMED_ROW
+  writeU64(out, 5, modRevision)
+  writeU64(out, 13, createRevision)
+  writeU64(out, 21, version)
+  writeU64(out, 29, lease)
+  if (modTime !== undefined) writeU64(out, HEADER, modTime)
+  out.set(value, header)
+  writeU32(out, 1, crc32(out.subarray(5), crc32(key)))
+  return out
+}
+
+/** Returns the value that was put, from the bytes that are stored. With encryption at rest, it decrypts them. */
+export type OpenRecord = (stored: Uint8Array) => Uint8Array
+const asStored: OpenRecord = stored => stored
+
+/** @throws StoreCorruptError */
+export function decodeRow (namespace: string, key: Uint8Array, stored: Uint8Array, open = asStored): KvRow {
+  return decodeStored(namespace, 'a row', () => {
+    const sealed = open(stored)
+    const isTimed = sealed[0] === TIMED_ROW
+    const body = new Reader(unseal(isTimed ? TIMED_ROW : ROW, key, sealed))
+    const [modRevision, createRevision, version, lease] = [body.u64(), body.u64(), body.u64(), body.u64()]
+    const modTime = isTimed ? body.u64() : undefined
+    return { key, value: body.raw(body.left), createRevision, modRevision, version, lease, modTime }
+  })
+}
+
+/** Encodes a record of a table other than the rows. `at`: the record's whole key in the store. */
+export const encodeRecord = (at: Uint8Array, value: Uint8Array): Uint8Array => seal(RECORD, at, value)
+
+/** @throws StoreCorruptError */
+export function decodeRecord (namespace: string, at: Uint8Array, stored: Uint8Array, open = asStored): Uint8Array {
+  return decodeStored(namespace, 'a lease or session', () => unseal(RECORD, at, open(stored)))
+}
+
+/** Encodes a frame of history. `at`: its whole key in the store. */
+export const encodeFrame = (at: Uint8Array, body: Uint8Array): Uint8Array => seal(FRAME, at, body)
+
+/** @throws StoreCorruptError */
+export function decodeFrame<T> (namespace: string, at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array) => T, open = asStored): T {
+  return decodeStored(namespace, 'a part of its history', () => read(unseal(FRAME, at, open(stored))))
+}
+
+/** State of the tables in the store. */
+export interface KvMeta {
+  /** The valid generation. */
+  readonly generation: number
+  /** The last log index whose changes are in the tables. */
+  readonly applied: number
+  /** The last revision, and the last one that is compacted. */
+  readonly revision: number
+  readonly compacted: number
+  /** Tally of the rows and records, and revision of the newest change in the history. Absent before format 6, until the first scrub. */
+  readonly contents?: TallyValue & { readonly lastChange: number }
+}
+
+const METADATA = new TextEncoder().encode('kv-meta')
+
+export function encodeMeta ({ generation, applied, revision, compacted, contents }: KvMeta): Uint8Array {
+  const body = new Writer().u64(generation).u64(applied).u64(revision).u64(compacted)
+  if (contents === undefined) return seal(META, METADATA, body.finish())
+  // Damage can make a row appear and then be deleted, which the count has never included. The sum still shows that.
+  return seal(TALLIED_META, METADATA, body.u64(Math.max(0, contents.count)).u32(contents.sum).u64(contents.lastChange).finish())
+}
+
+/** @throws StoreCorruptError */
+export function decodeMeta (namespace: string, stored: Uint8Array, open = asStored): KvMeta {
+  return decodeStored(namespace, 'its applied index', () => {
+    const sealed = open(stored)
+    const isTallied = sealed[0] === TALLIED_META
+    const body = new Reader(unseal(isTallied ? TALLIED_META : META, METADATA, sealed))
+    const meta = { generation: body.u64(), applied: body.u64(), revision: body.u64(), compacted: body.u64() }
+    const contents = isTallied ? { count: body.u64(), sum: body.u32(), lastChange: body.u64() } : undefined
+    body.end()
+    return contents === undefined ? meta : { ...meta, contents }
+  })
+}
+
+/** Tables of a generation: rows, records, and frames of history by their last revision. */
+export type Table = 'row' | RecordTable | 'history'
+
+/** Letters of the tables in the store's keys. They also determine the order of the tables there and in snapshots. */
+const LETTERS: Readonly<Record<Table, number>> = { history: 0x68, row: 0x6b, lease: 0x6c, attached: 0x6d, answer: 0x6e }
+export const RECORD_TABLES: readonly RecordTable[] = ['lease', 'attached', 'answer']
+/** All tables but the history, in their order. */
+export const CELL_TABLES: ReadonlyArray<'row' | RecordTable> = ['row', ...RECORD_TABLES]
+
+/**
+ * The machine's keys under `<namespace>/data/`: one record with the generation and the applied index, and the tables of each generation. A
+ * restore writes a new generation beside the valid one, and then a single record switches to it.
+ */
+export class KvKeys {
+  readonly meta: Uint8Array
+  readonly #generations: Uint8Array
+
+  constructor (namespace: string, slot = 0) {
+    const data = machinePrefix(namespace, slot)
+    this.meta = concat(data, Uint8Array.of(0x6d)) // m
+    this.#generations = concat(data, Uint8Array.of(0x72)) // r
+  }
+
+  /** Range of all tables of all generations. */
+  get all (): ByteRange { return { gte: this.#generations, lt: prefixEnd(this.#generations) } }
+
+  /** Returns the prefix of all keys of a generation. */
+  generation (generation: number): Uint8Array {
+    const prefix = new Uint8Array(this.#generations.length + 4)
+    prefix.set(this.#generations)
+    writeU32(prefix, this.#generations.length, generation)
+    return prefix
+  }
+
+  /** Returns the prefix of all keys of a table. */
+  table (generation: number, table: Table): Uint8Array { return concat(this.generation(generation), Uint8Array.of(LETTERS[table])) }
+
+  /** Returns the generation that a key belongs to. */
+  generationOf (key: Uint8Array): number {
+    if (key.length < this.#generations.length + 4) throw new CodecError('a key has no generation')
+    return readU32(key, this.#generations.length)
+  }
+}

@@ -1,0 +1,44 @@
+import { RareMap } from '../../../base/memory/rare-collections.js'
+import type { LeaseRecord } from './leases.js'
+
+interface Owner { readonly name: string, leases: number }
+
+const NONE: ReadonlyMap<number, number> = new Map()
+
+/** Keeps the time to live and the owner of all leases in memory. It is built from their records, so every member counts the same. */
+export class LeaseTable {
+  #ttls: Map<number, number> | undefined
+  readonly #owners = new RareMap<string, Owner>()
+  readonly #ownerOf = new RareMap<number, Owner>()
+
+  /** Time to live in milliseconds by id, in the order of the ids. */
+  get ttls (): ReadonlyMap<number, number> { return this.#ttls ?? NONE }
+
+  has (id: number): boolean { return this.ttls.has(id) }
+
+  /** Adds a lease that is not in the table yet. */
+  add (id: number, { ttl, owner: name }: LeaseRecord): void {
+    this.#ttls ??= new Map()
+    this.#ttls.set(id, ttl)
+    if (name === undefined) return
+    const owner = this.#owners.get(name) ?? { name, leases: 0 }
+    owner.leases++
+    this.#owners.set(name, owner)
+    this.#ownerOf.set(id, owner)
+  }
+
+  /** Removes a lease. Returns whether it was in the table. */
+  delete (id: number): boolean {
+    const owner = this.#ownerOf.get(id)
+    if (owner !== undefined) {
+      this.#ownerOf.delete(id)
+      if (--owner.leases === 0) this.#owners.delete(owner.name)
+    }
+    return this.#ttls?.delete(id) ?? false
+  }
+
+  ownerOf (id: number): string | undefined { return this.#ownerOf.get(id)?.name }
+
+  /** Returns the number of leases of an owner. */
+  ownedBy (name: string): number { return this.#owners.get(name)?.leases ?? 0 }
+}

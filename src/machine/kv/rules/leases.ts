@@ -1,0 +1,137 @@
+import { concat, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
+import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, OWNER_SHARE, RESERVED_LEASES } from '../commands/kv-types.js'
+import { queueLeaseEnded } from './queues.js'
+import { answerCount, forgetSession } from './sessions.js'
+import type { CommandContext, KvResult, RefusalReason, View } from '../commands/kv-types.js'
+
+/** A lease as it is stored. */
+export interface LeaseRecord {
+  /** Time to live, in milliseconds. */
+  readonly ttl: number
+  /** Number of keys that are attached to the lease. With it, checking their limit needs no scan. */
+  readonly keys: number
+  /** The client that the lease counts for. Undefined for leases of members, and for those that an earlier version granted. */
+  readonly owner?: string
+}
+
+/** Returns the lease's key in the table `lease`. The keys of its records in the table `attached` begin with the same bytes. */
+export const leaseKey = (id: number): Uint8Array => u64(id)
+export const leaseIdOf = (key: Uint8Array): number => new Reader(key).u64()
+export const attachedKey = (lease: number, key: Uint8Array): Uint8Array => concat(leaseKey(lease), key)
+/** Returns the key of the row that an `attached` record stands for. */
+export const keyOfAttached = (key: Uint8Array): Uint8Array => key.subarray(8)
+
+const NOTHING = new Uint8Array(0)
+
+export function encodeLease ({ ttl, keys, owner }: LeaseRecord): Uint8Array {
+  const out = new Writer().u64(ttl).u32(keys)
+  return (owner === undefined ? out : out.text(owner)).finish()
+}
+
+/** @throws CodecError */
+export function decodeLease (value: Uint8Array): LeaseRecord {
+  const input = new Reader(value)
+  const lease = { ttl: input.u64(), keys: input.u32() }
+  if (input.left === 0) return lease
+  const owner = input.text()
+  input.end()
+  return { ...lease, owner }
+}
+
+/** Returns the lease with this id, or undefined if there is none. */
+export function leaseAt (view: View, id: number): LeaseRecord | undefined {
+  const value = view.record('lease', leaseKey(id))
+  return value === undefined ? undefined : decodeLease(value)
+}
+
+/** Returns why a lease cannot be granted now, or undefined if it can. */
+function grantRefusal (view: View, ttl: number, owner: string | undefined): RefusalReason | undefined {
+  if (ttl < MIN_LEASE_TTL || ttl > MAX_LEASE_TTL) return 'malformed'
+  const free = MAX_LEASES - view.leases
+  if (free <= 0) return 'too-many-leases'
+  // The limit depends on the number of free leases. With a fixed limit, a few owners together could take all of them.
+  return owner !== undefined && OWNER_SHARE * view.leasesOf(owner) >= free - RESERVED_LEASES ? 'too-many-own-leases' : undefined
+}
+
+/**
+ * Grants a lease. Its id is the revision, which no other command has. So a command can grant only one lease. Returns the reason if it is
+ * refused.
+ */
+export function grant (view: View, ttl: number, { revision, owner }: CommandContext): RefusalReason | undefined {
+  const refusal = grantRefusal(view, ttl, owner)
+  if (refusal === undefined) putLease(view, revision, { ttl, keys: 0, owner })
+  return refusal
+}
+
+/** Attaches a key that is not attached yet to a lease. Returns the reason if it is refused; nothing is changed then. */
+export function attach (view: View, id: number, key: Uint8Array): RefusalReason | undefined {
+  const lease = leaseAt(view, id)
+  if (lease === undefined) return 'no-such-lease'
+  if (lease.keys >= MAX_LEASE_KEYS) return 'lease-full'
+  putLease(view, id, { ...lease, keys: lease.keys + 1 })
+  view.putRecord('attached', attachedKey(id, key), NOTHING)
+  return undefined
+}
+
+/** Detaches a key from its lease. Does nothing if the lease has ended meanwhile. */
+export function detach (view: View, id: number, key: Uint8Array): void {
+  const lease = leaseAt(view, id)
+  if (lease === undefined) return
+  putLease(view, id, { ...lease, keys: lease.keys - 1 })
+  view.deleteRecord('attached', attachedKey(id, key))
+}
+
+/** Ends a lease, with its keys and the results of its session. Returns whether the lease existed. */
+export function endLease (view: View, id: number, context: CommandContext): boolean {
+  const lease = leaseAt(view, id)
+  if (lease === undefined) return false
+  const held = attachedRecords(view, id, lease)
+  // The lease goes first, so that nothing that happens with its keys finds them attached to a half-deleted lease.
+  view.deleteRecord('lease', leaseKey(id))
+  forgetSession(view, id)
+  for (const { key: at } of held) {
+    view.deleteRecord('attached', at)
+    const row = view.row(keyOfAttached(at))
+    if (row !== undefined && !queueLeaseEnded(view, row, context)) view.deleteRow(row.key)
+  }
+  return true
+}
+
+function attachedRecords (view: View, id: number, { keys }: LeaseRecord): Array<{ key: Uint8Array }> {
+  return keys === 0 ? [] : view.records('attached', { from: leaseKey(id), to: prefixEnd(leaseKey(id)), limit: MAX_LEASE_KEYS })
+}
+
+/**
+ * Loads the keys of all leases before the command does anything. Each range that is not in memory makes the command start again, so a
+ * hundred leases could cost a hundred times their work.
+ */
+function loadAttachedRecords (view: View, ids: readonly number[]): void {
+  let keys = 0
+  for (const id of ids) {
+    const lease = leaseAt(view, id)
+    if (lease === undefined) continue
+    keys += lease.keys
+    if (keys > MAX_LEASE_KEYS) return
+    attachedRecords(view, id, lease)
+  }
+}
+
+/**
+ * Ends leases in the given order, until they have more than {@link MAX_LEASE_KEYS} keys and results together, but at least one. The rest is
+ * left for another command: one command must not stop the group for as long as a million deletions take.
+ */
+export function revoke (view: View, ids: readonly number[], context: CommandContext): KvResult {
+  if (ids.length > 1) loadAttachedRecords(view, ids)
+  let held = 0
+  let count = 0
+  for (const id of ids) {
+    held += (leaseAt(view, id)?.keys ?? 0) + answerCount(view, id)
+    if (held > MAX_LEASE_KEYS && count > 0) break
+    if (endLease(view, id, context)) count++
+  }
+  return { ok: true, type: 'counted', revision: context.revision, count }
+}
+
+function putLease (view: View, id: number, lease: LeaseRecord): void {
+  view.putRecord('lease', leaseKey(id), encodeLease(lease))
+}

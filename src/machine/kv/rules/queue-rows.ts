@@ -1,0 +1,177 @@
+import { CodecError, concat, equalBytes, Reader, u64, Writer } from '../../../storage/index.js'
+
+/**
+ * The rows of a queue, under `\0queue/<name>/\0`. A name has no zero byte, so the second one separates the rows of `a` from those of `a/b`.
+ *
+ *   c             counters
+ *   s             settings; if missing, the defaults apply
+ *   r<sequence>   an item that is ready
+ *   t<sequence>   an item that is taken, attached to the lease of its taker
+ *   d<sequence>   a dead item
+ *   i<id>         the sequence of the item that was pushed with this id
+ *   o<sequence>   the item's id, so that ids can be forgotten in the order of their pushes
+ *
+ * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
+ * the group.
+ */
+export interface QueueKeys {
+  readonly prefix: Uint8Array
+  readonly counters: Uint8Array
+  readonly settings: Uint8Array
+  /** Returns the prefix of the keys of a table's items. */
+  readonly items: (table: ItemTable) => Uint8Array
+  readonly item: (table: ItemTable, sequence: number) => Uint8Array
+  readonly id: (id: Uint8Array) => Uint8Array
+  readonly order: (sequence: number) => Uint8Array
+}
+
+export type ItemTable = 'ready' | 'taken' | 'dead'
+
+export interface QueueCounters {
+  /** Sequence of the next push. */
+  readonly next: number
+  /**
+   * No item with a lower sequence is ready. A scan from the very start would have to skip every item that was ever taken and is still in
+   * LevelDB's files.
+   */
+  readonly head: number
+  readonly ready: number
+  readonly taken: number
+  readonly dead: number
+  /** Number of ids that are kept to detect duplicates. */
+  readonly ids: number
+  /** No item with a lower sequence has an id that is kept. */
+  readonly firstId: number
+}
+
+export interface QueueSettings {
+  /** How often an item may be taken before it is dead. 0: without limit. */
+  readonly maxAttempts: number
+  /** Maximum number of items: ready, taken and dead together. */
+  readonly maxLength: number
+  /** Number of ids to keep, to detect duplicates. The oldest are forgotten first. */
+  readonly dedupe: number
+}
+
+/** An item as its row has it. `attempts`: how often it was taken. */
+export interface StoredItem { readonly attempts: number, readonly id?: Uint8Array, readonly value: Uint8Array }
+
+/** Constants of the machine. They must be the same on all members, or their states would differ. */
+export const DEFAULT_QUEUE_SETTINGS: QueueSettings = { maxAttempts: 5, maxLength: 1_000_000, dedupe: 10_000 }
+export const MAX_QUEUE_NAME = 255
+export const MAX_QUEUE_ID = 255
+/** Maximum number of items that one command takes, acks, releases, redrives or discards. */
+export const MAX_QUEUE_ITEMS = 100
+/** A take or redrive ends when its values exceed this size. */
+export const MAX_TAKE_BYTES = 1024 * 1024
+export const MAX_QUEUE_ATTEMPTS = 1_000_000
+export const MAX_QUEUE_DEDUPE = 1_000_000
+
+const ROOT = new TextEncoder().encode('\0queue/')
+const SLASH = 0x2f
+const tags = { counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f } as const
+
+/** Returns the keys of the queue with this name. */
+export function queueKeys (name: string): QueueKeys {
+  return keysUnder(concat(ROOT, new TextEncoder().encode(name), Uint8Array.of(SLASH, 0)))
+}
+
+/** Returns the queue and sequence that the key of a taken item belongs to, or undefined for any other key. */
+export function takenItem (key: Uint8Array): { keys: QueueKeys, sequence: number } | undefined {
+  const zero = key.indexOf(0, ROOT.length)
+  if (zero < ROOT.length + 2 || !equalBytes(key.subarray(0, ROOT.length), ROOT)) return undefined
+  if (key[zero - 1] !== SLASH || key[zero + 1] !== tags.taken || key.length !== zero + 10) return undefined
+  const sequence = sequenceOf(key)
+  return sequence === undefined ? undefined : { keys: keysUnder(key.slice(0, zero + 1)), sequence }
+}
+
+/** Returns the sequence at the end of an item's key. */
+export function sequenceOf (key: Uint8Array): number | undefined {
+  return decodeExactly(key.subarray(-8), input => input.u64())
+}
+
+function keysUnder (prefix: Uint8Array): QueueKeys {
+  const under = (tag: number, rest: Uint8Array): Uint8Array => concat(prefix, Uint8Array.of(tag), rest)
+  const nothing = new Uint8Array(0)
+  return {
+    prefix,
+    counters: under(tags.counters, nothing),
+    settings: under(tags.settings, nothing),
+    items: table => under(tags[table], nothing),
+    item: (table, sequence) => under(tags[table], u64(sequence)),
+    id: id => under(tags.id, id),
+    order: sequence => under(tags.order, u64(sequence))
+  }
+}
+
+export function encodeCounters ({ next, head, ready, taken, dead, ids, firstId }: QueueCounters): Uint8Array {
+  return new Writer().u64(next).u64(head).u64(ready).u64(taken).u64(dead).u64(ids).u64(firstId).finish()
+}
+
+/**
+ * No real counter reaches this. A program could write such a counter directly, and it would later overflow into a number that cannot be
+ * encoded.
+ */
+const MAX_COUNT = 2 ** 52
+
+function readCount (input: Reader): number {
+  const count = input.u64()
+  if (count > MAX_COUNT) throw new CodecError(`a counter of a queue is ${count}`)
+  return count
+}
+
+export function decodeCounters (value: Uint8Array | undefined): QueueCounters {
+  const read = (input: Reader): QueueCounters => ({
+    next: readCount(input),
+    head: readCount(input),
+    ready: readCount(input),
+    taken: readCount(input),
+    dead: readCount(input),
+    ids: readCount(input),
+    firstId: readCount(input)
+  })
+  return (value === undefined ? undefined : decodeExactly(value, read)) ?? {
+    next: 1, head: 1, ready: 0, taken: 0, dead: 0, ids: 0, firstId: 1
+  }
+}
+
+export function encodeSettings ({ maxAttempts, maxLength, dedupe }: QueueSettings): Uint8Array {
+  return new Writer().u64(maxAttempts).u64(maxLength).u64(dedupe).finish()
+}
+
+export function decodeSettings (value: Uint8Array | undefined): QueueSettings {
+  const read = (input: Reader): QueueSettings => ({ maxAttempts: input.u64(), maxLength: input.u64(), dedupe: input.u64() })
+  return (value === undefined ? undefined : decodeExactly(value, read)) ?? DEFAULT_QUEUE_SETTINGS
+}
+
+/** Encodes an item. An empty id means no id, because no item may have an empty one. */
+export function encodeItem ({ attempts, id, value }: StoredItem): Uint8Array {
+  return new Writer().u32(attempts).bytes(id ?? new Uint8Array(0)).raw(value).finish()
+}
+
+/** Decodes an item. A value that cannot be decoded becomes an item with that value. */
+export function decodeItem (stored: Uint8Array): StoredItem {
+  const item = decodeExactly(stored, (input): StoredItem => {
+    const attempts = input.u32()
+    const id = input.bytes()
+    const value = input.raw(input.left)
+    return id.length === 0 ? { attempts, value } : { attempts, id, value }
+  })
+  return item ?? { attempts: 0, value: stored }
+}
+
+export function decodeSequence (value: Uint8Array): number | undefined {
+  return decodeExactly(value, input => input.u64())
+}
+
+function decodeExactly<T> (source: Uint8Array, read: (input: Reader) => T): T | undefined {
+  const input = new Reader(source)
+  try {
+    const value = read(input)
+    input.end()
+    return value
+  } catch (error) {
+    if (error instanceof CodecError) return undefined
+    throw error
+  }
+}

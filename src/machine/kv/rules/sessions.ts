@@ -1,0 +1,100 @@
+import { CodecError, concat, Reader, u64, Writer } from '../../../storage/index.js'
+import { KeptResults } from './kept-results.js'
+import { MAX_SESSION_ANSWERS, MAX_SESSION_BYTES } from '../commands/kv-types.js'
+import { encodeKvRefused } from '../commands/kv-result.js'
+import type { KvCommand, View } from '../commands/kv-types.js'
+
+/** The stored state of a session, without its results. */
+export interface SessionRecord {
+  /** No command below this sequence is ever run again, because results below it may be forgotten. */
+  readonly floor: number
+  /** The secret of the session's first command. */
+  readonly secret: Uint8Array
+  /** The results that are kept. It saves a scan of them. */
+  readonly kept: KeptResults
+}
+
+/** Keys in the table `answer`: one for the session's record, and one for each result. */
+export const sessionKey = (lease: number): Uint8Array => u64(lease)
+export const answerKey = (lease: number, sequence: number): Uint8Array => concat(u64(lease), u64(sequence))
+
+const NO_SECRET = new Uint8Array(0)
+
+export function encodeSession ({ floor, secret, kept }: SessionRecord): Uint8Array {
+  return new Writer().u64(floor).bytes(secret).u32(kept.count).raw(kept.list).finish()
+}
+
+/** @throws CodecError */
+export function decodeSession (value: Uint8Array): SessionRecord {
+  const input = new Reader(value)
+  const floor = input.u64()
+  const secret = input.bytes()
+  const count = input.u32()
+  const kept = new KeptResults(input.raw(input.left))
+  if (count !== kept.count) throw new CodecError(`a session has ${count} results, and ${kept.count} are listed`)
+  return { floor, secret, kept }
+}
+
+/**
+ * Runs a command of a session only once, however often it is sent. Its result is kept, also if it is refused, until the session confirms
+ * that the result has arrived, or ends. A refusal because of the session itself (`no-such-session`, `answer-forgotten`, `session-full`)
+ * changes nothing and is not kept.
+ *
+ * The first command of a session sets its secret. Later commands need the same secret, or they are refused as if there was no such session.
+ * Leases are numbered and belong to nobody. So without a secret, anybody could send a session's next command before its owner does, and the
+ * owner would get that result for a write that was never done. Or anybody could confirm a command that is not sent yet, and it would be
+ * refused as forgotten.
+ *
+ * The secret is hidden from clients that may write, but not from members, because they have the log. Somebody else may use a new session
+ * first and so take it over. Its owner is then told that there is no such session, and is not deceived.
+ *
+ * @param run - runs the command and returns its result; it must change nothing if it refuses the command
+ */
+export function runSession (
+  view: View, { lease, sequence, acknowledged, secret = NO_SECRET, command }: Extract<KvCommand, { type: 'session' }>,
+  run: (command: Uint8Array) => Uint8Array
+): Uint8Array {
+  if (!leaseExists(view, lease)) return encodeKvRefused('no-such-session')
+  const stored = view.record('answer', sessionKey(lease))
+  const before: SessionRecord = stored === undefined ? { floor: 0, secret, kept: new KeptResults() } : decodeSession(stored)
+  if (Buffer.compare(before.secret, secret) !== 0) return encodeKvRefused('no-such-session')
+  // A late copy of a command whose result has long arrived. It must not be run again.
+  if (sequence < before.floor) return encodeKvRefused('answer-forgotten')
+  const after: SessionRecord = { floor: Math.max(before.floor, acknowledged), secret, kept: before.kept.from(acknowledged) }
+  const known = before.kept.has(sequence) ? answerOf(view, lease, sequence) : undefined
+  // The oldest unconfirmed command is always accepted. Only after its result can the later ones be confirmed and forgotten.
+  if (known === undefined && sequence > after.floor && isFull(after)) return encodeKvRefused('session-full')
+  const answer = known ?? run(command)
+  // The command may have ended its own session, and then nothing of the session may remain.
+  if (!leaseExists(view, lease)) return answer
+  for (const old of before.kept.before(acknowledged).sequences()) view.deleteRecord('answer', answerKey(lease, old))
+  if (known === undefined) view.putRecord('answer', answerKey(lease, sequence), answer)
+  const kept = known !== undefined ? after.kept : after.kept.with(sequence, answer.length)
+  view.putRecord('answer', sessionKey(lease), encodeSession({ ...after, kept }))
+  return answer
+}
+
+/** Returns the number of results that are kept for a session. */
+export function answerCount (view: View, lease: number): number {
+  const stored = view.record('answer', sessionKey(lease))
+  return stored === undefined ? 0 : decodeSession(stored).kept.count
+}
+
+/** Deletes a session with all its results, because its lease ends. */
+export function forgetSession (view: View, lease: number): void {
+  const stored = view.record('answer', sessionKey(lease))
+  if (stored === undefined) return
+  for (const sequence of decodeSession(stored).kept.sequences()) view.deleteRecord('answer', answerKey(lease, sequence))
+  view.deleteRecord('answer', sessionKey(lease))
+}
+
+/** Returns a result that the session's record lists. If it is missing, this must fail: otherwise the command would be run again. */
+function answerOf (view: View, lease: number, sequence: number): Uint8Array {
+  const answer = view.record('answer', answerKey(lease, sequence))
+  if (answer === undefined) throw new CodecError(`result ${sequence} of session ${lease} is missing`)
+  return answer
+}
+
+const leaseExists = (view: View, lease: number): boolean => view.record('lease', u64(lease)) !== undefined
+
+const isFull = ({ kept }: SessionRecord): boolean => kept.count >= MAX_SESSION_ANSWERS || kept.bytes >= MAX_SESSION_BYTES

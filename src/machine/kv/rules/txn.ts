@@ -1,0 +1,110 @@
+import { concat, equalBytes, u64 } from '../../../storage/index.js'
+import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
+import { deleteKey, dropRow, putKey } from './write-row.js'
+import type { CommandContext, Compare, KvOp, KvResult, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View } from '../commands/kv-types.js'
+
+/**
+ * Runs operations in order. Each sees the changes of those before it. If one is refused, all are: the caller then undoes the changes (see
+ * {@link View.attempt}).
+ */
+export function runBatch (view: View, ops: readonly KvOp[], context: CommandContext): KvResult {
+  for (const op of ops) {
+    if (op.type === 'delete') deleteKey(view, op.key)
+    else {
+      const reason = putKey(view, op, context)
+      if (reason !== undefined) return { ok: false, reason }
+    }
+  }
+  return { ok: true, type: 'written', revision: context.revision }
+}
+
+/** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link runBatch}. */
+export function runTxn (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext): KvResult {
+  loadRanges(view, then)
+  loadRanges(view, otherwise)
+  const succeeded = compare.every(one => matches(view, one))
+  const run = new TxnRun(view, context)
+  const results: TxnOpResult[] = []
+  for (const op of succeeded ? then : otherwise) {
+    const result = run.next(op)
+    if (typeof result === 'string') return { ok: false, reason: result }
+    results.push(result)
+  }
+  return { ok: true, type: 'txn', revision: context.revision, succeeded, results }
+}
+
+/**
+ * Loads all ranges before the command does anything. Each range that is not in memory makes the command start again, so 32 ranges could
+ * cost 32 times its work. Ranges beyond the number of keys that a command may delete are not loaded.
+ */
+function loadRanges (view: View, ops: readonly TxnOp[]): void {
+  const ranges = ops.filter(op => op.type === 'delete-range').slice(0, MAX_TXN_RANGES)
+  // A single range can be loaded where it is needed.
+  if (ranges.length < 2) return
+  let found = 0
+  for (const { from, to, limit = Infinity } of ranges) {
+    if (found > MAX_RANGE_DELETE) return
+    found += view.rows({ from, to, limit: Math.min(limit, MAX_RANGE_DELETE + 1), withoutValues: true }).length
+  }
+}
+
+function matches (view: View, compare: Compare): boolean {
+  const row = view.row(compare.key)
+  if (compare.target === 'value') return row !== undefined && equalBytes(row.value, compare.operand)
+  const numbers = { version: row?.version ?? 0, create: row?.createRevision ?? 0, mod: row?.modRevision ?? 0, lease: row?.lease ?? 0 }
+  const number = numbers[compare.target]
+  switch (compare.relation) {
+    case '=': return number === compare.operand
+    case '!=': return number !== compare.operand
+    case '<': return number < compare.operand
+    case '>': return number > compare.operand
+  }
+}
+
+const NO_VALUE = new Uint8Array(0)
+
+class TxnRun {
+  #place = 0
+  #ranges = 0
+  #deleted = 0
+  #read = 0
+
+  constructor (readonly view: View, readonly context: CommandContext) {}
+
+  next (op: TxnOp): TxnOpResult | RefusalReason {
+    const place = this.#place++
+    switch (op.type) {
+      case 'put': return putKey(this.view, op, this.context) ?? { type: 'put' }
+      case 'delete': return { type: 'delete', deleted: deleteKey(this.view, op.key) ? 1 : 0 }
+      case 'get': return this.#get(op)
+      case 'delete-range': return this.#deleteRange(op)
+      case 'append': {
+        const key = concat(op.prefix, u64(this.context.revision), Uint8Array.of(place >>> 8, place & 0xff))
+        return putKey(this.view, { key, value: op.value, lease: op.lease }, this.context) ?? { type: 'append', key }
+      }
+    }
+  }
+
+  /**
+   * Limits the bytes that a transaction reads. Every member keeps the result in memory, so reading one large value ten thousand times would
+   * stop them all, and again at each replay.
+   */
+  #get ({ key, withoutValue }: Extract<TxnOp, { type: 'get' }>): TxnOpResult | RefusalReason {
+    const found = this.view.row(key)
+    const row = found !== undefined && withoutValue === true ? { ...found, value: NO_VALUE } : found
+    const first = this.#read === 0
+    if (row !== undefined) this.#read += row.key.length + row.value.length
+    return this.#read > MAX_TXN_READ && !first ? 'too-large' : { type: 'get', row }
+  }
+
+  /** The limits apply to all ranges of a command together. */
+  #deleteRange ({ from, to, limit = Infinity }: Extract<TxnOp, { type: 'delete-range' }>): TxnOpResult | RefusalReason {
+    if (++this.#ranges > MAX_TXN_RANGES) return 'too-many-ranges'
+    const left = MAX_RANGE_DELETE - this.#deleted
+    const rows = this.view.rows({ from, to, limit: Math.min(limit, left + 1), withoutValues: true })
+    if (rows.length > left) return 'too-many-keys'
+    for (const { key, lease } of rows) dropRow(this.view, key, lease)
+    this.#deleted += rows.length
+    return { type: 'delete', deleted: rows.length }
+  }
+}

@@ -1,0 +1,33 @@
+import { WrittenRow } from '../commands/applied-change.js'
+import { attach, detach } from './leases.js'
+import type { CommandContext, KvOp, RefusalReason, View } from '../commands/kv-types.js'
+
+/** Writes a key. Returns the reason if it is refused; nothing is changed then. */
+export function putKey (
+  view: View, { key, value, lease = 0 }: Omit<Extract<KvOp, { type: 'put' }>, 'type'>, { revision, time }: CommandContext
+): RefusalReason | undefined {
+  const before = view.row(key)
+  const held = before?.lease ?? 0
+  if (lease !== held) {
+    const refusal = lease === 0 ? undefined : attach(view, lease, key)
+    if (refusal !== undefined) return refusal
+    if (held !== 0) detach(view, held, key)
+  }
+  const { createRevision, version } = before ?? { createRevision: revision, version: 0 }
+  view.putRow(new WrittenRow(key, value, createRevision, revision, version + 1, lease, time))
+  return undefined
+}
+
+/** Deletes a key. Returns whether it existed. */
+export function deleteKey (view: View, key: Uint8Array): boolean {
+  const row = view.row(key)
+  if (row === undefined) return false
+  dropRow(view, key, row.lease)
+  return true
+}
+
+/** Deletes a row that exists, and detaches it from its lease (0: none). */
+export function dropRow (view: View, key: Uint8Array, lease: number): void {
+  if (lease !== 0) detach(view, lease, key)
+  view.deleteRow(key)
+}

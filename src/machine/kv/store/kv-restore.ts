@@ -1,0 +1,86 @@
+import { changeBytes } from '../history/kv-change.js'
+import { LeaseTable } from '../rules/lease-table.js'
+import { decodeLease, leaseIdOf } from '../rules/leases.js'
+import { Tally } from '../rows/tally.js'
+import type { Frame } from '../history/history.js'
+import type { KvTables } from './kv-tables.js'
+import type { KvItem } from './kv-snapshot.js'
+import type { KvChange } from '../commands/kv-types.js'
+import type { Cell } from '../rows/overlay.js'
+import type { OrderedStore, StoreOp } from '../../../storage/index.js'
+
+/** Limits of one batch that is written. */
+const BATCH_ITEMS = 1000
+const BATCH_BYTES = 1024 * 1024
+/** Bytes of changes that are gathered into frames. */
+const GATHERED_BYTES = 256 * 1024
+
+/** The facts about a restored generation that the machine needs. */
+export interface Restored {
+  readonly compacted: number
+  readonly revision: number
+  readonly frames: Frame[]
+  readonly leases: LeaseTable
+  readonly tally: Tally
+}
+
+/** Writes the items of a snapshot to the store as a new generation, beside the valid one. */
+export async function restoreInto (
+  tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly KvItem[]>, signal: AbortSignal
+): Promise<Restored> {
+  const frames: Frame[] = []
+  const leases = new LeaseTable()
+  const tally = new Tally()
+  let [compacted, revision] = [0, 0]
+  let ops: StoreOp[] = []
+  let bytes = 0
+  let changes: KvChange[] = []
+  let changed = 0
+  const endFrame = (): void => {
+    if (changes.length === 0) return
+    const put = tables.putChanges(changes, frames.at(-1)?.last ?? 0)
+    ops.push(...put.ops)
+    frames.push(...put.frames)
+    bytes += changed
+    changes = []
+    changed = 0
+  }
+  const putCell = (cell: Cell): void => {
+    ops.push(tables.put(cell))
+    tally.add(cell)
+  }
+  const restore = (item: KvItem): void => {
+    switch (item.type) {
+      case 'head':
+        compacted = item.compacted
+        revision = item.revision
+        break
+      case 'row':
+        putCell({ table: 'row', key: item.row.key, row: item.row })
+        bytes += item.row.key.length + item.row.value.length
+        break
+      case 'record':
+        putCell({ table: item.table, key: item.key, value: item.value })
+        bytes += item.key.length + item.value.length
+        if (item.table === 'lease') leases.add(leaseIdOf(item.key), decodeLease(item.value))
+        break
+      case 'change':
+        changes.push(item.change)
+        changed += changeBytes(item.change)
+        if (changed >= GATHERED_BYTES) endFrame()
+    }
+  }
+  for await (const items of lists) {
+    signal.throwIfAborted()
+    for (const item of items) {
+      restore(item)
+      if (ops.length < BATCH_ITEMS && bytes < BATCH_BYTES) continue
+      await store.batch(ops, { sync: true })
+      ops = []
+      bytes = 0
+    }
+  }
+  endFrame()
+  await store.batch(ops, { sync: true })
+  return { compacted, revision, frames, leases, tally }
+}

@@ -1,0 +1,59 @@
+import { CELL_TABLES } from '../rows/kv-rows.js'
+import type { EncodedFrame } from '../history/frame-builder.js'
+import type { KvTables, TableSnapshot } from './kv-tables.js'
+import type { NamedCell } from '../rows/overlay.js'
+import type { StateCheck } from '../rows/state-check.js'
+import type { StateDigest } from '../rows/state-digest.js'
+
+/** Called after each part that a scrub has read. It may wait, to limit the rate. The scrub is given up if it returns false. */
+export type ScrubPace = (bytes: number, rows: number) => boolean | Promise<boolean>
+
+export interface ScrubOptions {
+  readonly pace: ScrubPace
+  /** Whether to look each row up by its key, too. */
+  readonly probe?: boolean
+  /** Gets all rows and records. */
+  readonly digest?: StateDigest
+}
+
+/** The whole state at one moment, which later commands do not change. */
+export interface StateView extends TableSnapshot {
+  readonly tables: KvTables
+  /** Frames of the history that may not be in the store yet. */
+  readonly recent: readonly EncodedFrame[]
+  readonly check: StateCheck
+}
+
+/** Size of a stored row besides its key and value. */
+export const ROW_OVERHEAD_BYTES = 48
+
+const FIRST_KEY = new Uint8Array(0)
+
+/**
+ * Reads and checks all rows, records and history of a state. Returns false if `pace` has ended the scrub.
+ *
+ * @throws StoreCorruptError
+ */
+export async function scrubState (view: StateView, { pace, probe, digest }: ScrubOptions): Promise<boolean> {
+  const { tables, check, recent } = view
+  for (const table of CELL_TABLES) {
+    for await (const cells of tables.pages(view, { table, from: FIRST_KEY, probe })) {
+      check.cells(cells)
+      digest?.add(cells)
+      if (cells.length > 0 && !await pace(sizeOf(cells), cells.length)) return false
+    }
+  }
+  let covered = check.expected.compacted
+  for await (const { frames, bytes } of tables.checkedFrames(covered + 1, view)) {
+    for (const frame of frames) check.frame(frame)
+    covered = frames.at(-1)?.last ?? covered
+    if (!await pace(bytes, frames.length)) return false
+  }
+  for (const { frame } of recent) if (frame.last > covered) check.frame(frame)
+  check.end()
+  return true
+}
+
+function sizeOf (cells: readonly NamedCell[]): number {
+  return cells.reduce((sum, { cell: { key, row, value } }) => sum + ROW_OVERHEAD_BYTES + key.length + (row?.value ?? value ?? []).length, 0)
+}

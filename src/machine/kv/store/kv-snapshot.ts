@@ -1,0 +1,290 @@
+import { MalformedFrameError } from '../../../errors.js'
+import { MAX_BATCH_OPERATIONS } from '../../../base/size-limits.js'
+import { byteString, CodecError, Reader, readU32, Writer, writeU32, writeU64 } from '../../../storage/index.js'
+import { changeSize, readChange, readEvent, storedEventSize, writeChange } from '../history/kv-change.js'
+import { RECORD_TABLES } from '../rows/kv-rows.js'
+import { MAX_LEASES } from '../commands/kv-types.js'
+import { StreamReader } from '../../stream-reader.js'
+import type { KvChange, KvEvent, KvRow, RecordTable } from '../commands/kv-types.js'
+
+/**
+ * An item of a KV snapshot. The items come in this order: the revisions, rows by key, records by table and key, and the remaining history.
+ * A snapshot begins with `RMKV` and the version. Then come the items:
+ *
+ *   head    4, last compacted revision (8 bytes), last revision (8)
+ *   row     1, key length (4), value length (4), mod revision (8), create revision (8), version (8), lease (8), key, value
+ *   row     5, like 1, with the mod time (8 bytes) before the key
+ *   record  2, table (1), key length (4), value length (4), key, value
+ *   change  3, length (4), revision, events
+ *   end     0, number of items (8)
+ */
+export type KvItem =
+  | { readonly type: 'head', readonly compacted: number, readonly revision: number }
+  | { readonly type: 'row', readonly row: KvRow }
+  | { readonly type: 'record', readonly table: RecordTable, readonly key: Uint8Array, readonly value: Uint8Array }
+  | { readonly type: 'change', readonly change: KvChange }
+
+const MAGIC = Uint8Array.of(0x52, 0x4d, 0x4b, 0x56)
+const VERSION = 3
+const END = 0
+const ROW = 1
+const RECORD = 2
+const CHANGE = 3
+const HEAD = 4
+const TIMED_ROW = 5
+/** Size of each kind of item without its key, value or events. */
+const HEAD_BYTES = 17
+const ROW_BYTES = 41
+const TIMED_ROW_BYTES = 49
+const RECORD_BYTES = 10
+const CHANGE_BYTES = 5
+/** The same, by tag. */
+const HEADERS: ReadonlyArray<number | undefined> = [undefined, ROW_BYTES, RECORD_BYTES, CHANGE_BYTES, HEAD_BYTES, TIMED_ROW_BYTES]
+/**
+ * Maximum bytes of a row, a record or an event. The largest is the result of a transaction that a session keeps: it can have one value of
+ * the largest size, and the keys of a whole command.
+ */
+export const MAX_ROW_BYTES = 32 * 1024 * 1024
+/** Maximum bytes of a change. It can be far larger than its command, because the end of a lease writes its queue items again. */
+export const MAX_CHANGE_BYTES = 256 * 1024 * 1024
+/** Maximum number of events in a change. A batch has the most. */
+export const MAX_CHANGE_EVENTS = MAX_BATCH_OPERATIONS
+/** Bytes of a change before its first event. */
+const EVENTS_OFFSET = CHANGE_BYTES + 12
+/** Items are gathered into pieces of this size. A larger item is a piece of its own. */
+const PIECE_BYTES = 64 * 1024
+
+/**
+ * Encodes a snapshot. The items must be in the order that {@link KvItem} describes. They come in lists, because a step of an asynchronous
+ * iteration takes longer than to encode a row.
+ */
+export async function * encodeKvSnapshot (lists: AsyncIterable<readonly KvItem[]>): AsyncGenerator<Uint8Array> {
+  yield Uint8Array.of(...MAGIC, VERSION)
+  let piece = new Uint8Array(PIECE_BYTES)
+  let used = 0
+  let count = 0
+  for await (const items of lists) {
+    for (const item of items) {
+      const size = encodedSize(item)
+      if (used + size > piece.length) {
+        if (used > 0) yield piece.subarray(0, used)
+        piece = new Uint8Array(Math.max(PIECE_BYTES, size))
+        used = 0
+      }
+      used = writeItem(piece, used, item)
+      count++
+    }
+  }
+  if (used > 0) yield piece.subarray(0, used)
+  yield new Writer().u8(END).u64(count).finish()
+}
+
+/** Returns the number of bytes that {@link writeItem} writes. */
+function encodedSize (item: KvItem): number {
+  switch (item.type) {
+    case 'head': return HEAD_BYTES
+    case 'row': return (item.row.modTime === undefined ? ROW_BYTES : TIMED_ROW_BYTES) + item.row.key.length + item.row.value.length
+    case 'record': return RECORD_BYTES + item.key.length + item.value.length
+    case 'change': return CHANGE_BYTES + changeSize(item.change)
+  }
+}
+
+/** Returns the offset after the item. Not with a `Writer`, because this runs for every row of the state. */
+function writeItem (out: Uint8Array, offset: number, item: KvItem): number {
+  switch (item.type) {
+    case 'head':
+      out[offset] = HEAD
+      writeU64(out, offset + 1, item.compacted)
+      writeU64(out, offset + 9, item.revision)
+      return offset + HEAD_BYTES
+    case 'row': {
+      const { key, value, modRevision, createRevision, version, lease, modTime } = item.row
+      out[offset] = modTime === undefined ? ROW : TIMED_ROW
+      writeU32(out, offset + 1, key.length)
+      writeU32(out, offset + 5, value.length)
+      writeU64(out, offset + 9, modRevision)
+      writeU64(out, offset + 17, createRevision)
+      writeU64(out, offset + 25, version)
+      writeU64(out, offset + 33, lease)
+      if (modTime !== undefined) writeU64(out, offset + ROW_BYTES, modTime)
+      return writePair(out, offset + (modTime === undefined ? ROW_BYTES : TIMED_ROW_BYTES), key, value)
+    }
+    case 'record':
+      out[offset] = RECORD
+      out[offset + 1] = RECORD_TABLES.indexOf(item.table)
+      writeU32(out, offset + 2, item.key.length)
+      writeU32(out, offset + 6, item.value.length)
+      return writePair(out, offset + RECORD_BYTES, item.key, item.value)
+    case 'change': {
+      const end = writeChange(out, offset + CHANGE_BYTES, item.change)
+      out[offset] = CHANGE
+      writeU32(out, offset + 1, end - offset - CHANGE_BYTES)
+      return end
+    }
+  }
+}
+
+function writePair (out: Uint8Array, offset: number, key: Uint8Array, value: Uint8Array): number {
+  out.set(key, offset)
+  out.set(value, offset + key.length)
+  return offset + key.length + value.length
+}
+
+/**
+ * Decodes a snapshot from {@link encodeKvSnapshot}. Returns its items in lists of any length.
+ *
+ * @throws MalformedFrameError if the snapshot is damaged, incomplete or out of order
+ */
+export async function * decodeKvSnapshot (source: AsyncIterable<Uint8Array>): AsyncGenerator<KvItem[]> {
+  const input = new StreamReader(source, () => malformed('it ends early'))
+  try {
+    yield * readItems(input)
+  } catch (error) {
+    throw error instanceof CodecError ? malformed(error.message) : error
+  } finally {
+    await input.close()
+  }
+}
+
+async function * readItems (input: StreamReader): AsyncGenerator<KvItem[]> {
+  if (byteString(await input.take(4)) !== byteString(MAGIC)) throw malformed('it does not begin with RMKV')
+  const version = (await input.take(1))[0]
+  if (version !== VERSION) {
+    throw malformed(`it has version ${version}, and this node reads version ${VERSION}. Run the raftmesh version that made it`)
+  }
+  const order = new ItemOrder()
+  while (true) {
+    const { items, used, needed } = readArrived(input.arrived, order)
+    input.skip(used)
+    if (items.length > 0) yield items
+    if (needed === 0) break
+    if (needed > PIECE_BYTES && input.arrived[0] === CHANGE) {
+      const item = await readLongChange(input, needed, order.count)
+      order.add(item)
+      yield [item]
+    } else await input.gather(needed)
+  }
+  const items = new Reader((await input.take(9)).subarray(1)).u64()
+  if (items !== order.count || items === 0) throw malformed(`it has ${order.count} items, but its end says ${items}`)
+  if (!await input.ended()) throw malformed('bytes follow its end')
+}
+
+/** Reads a change of `size` bytes event by event, so that an invalid one is refused before the rest has arrived. */
+async function readLongChange (input: StreamReader, size: number, position: number): Promise<KvItem> {
+  const header = new Reader((await input.take(EVENTS_OFFSET)).subarray(CHANGE_BYTES))
+  const [revision, count] = [header.u64(), header.u32()]
+  const events: KvEvent[] = []
+  let left = size - EVENTS_OFFSET
+  while (events.length < count) {
+    const { arrived } = input
+    const needed = storedEventSize(arrived, 0)
+    if (needed > MAX_ROW_BYTES) throw tooLarge(`an event of item ${position}`, needed, 'bytes', MAX_ROW_BYTES)
+    if (needed > left) throw malformed(`the events of item ${position} are longer than the item`)
+    if (needed > arrived.length) {
+      await input.gather(needed)
+      continue
+    }
+    events.push(readEvent(new Reader(arrived), revision))
+    input.skip(needed)
+    left -= needed
+  }
+  if (left > 0) throw malformed(`${left} bytes follow the events of item ${position}`)
+  return { type: 'change', change: { revision, events } }
+}
+
+/** Checks the order of items, and counts them. */
+class ItemOrder {
+  count = 0
+  #leases = 0
+  #last: string | undefined
+
+  add (item: KvItem): void {
+    const place = placeOf(item)
+    if (this.#last !== undefined && place <= this.#last) throw malformed(`item ${this.count} is out of order`)
+    if ((this.#last === undefined) !== (item.type === 'head')) throw malformed('its head is missing, or not the first item')
+    // A node keeps all leases in memory.
+    if (item.type === 'record' && item.table === 'lease' && ++this.#leases > MAX_LEASES) {
+      throw malformed(`it has more than ${MAX_LEASES} leases`)
+    }
+    this.#last = place
+    this.count++
+  }
+}
+
+/** Reads all items that have arrived completely. `needed`: bytes that must arrive before the next one can be read, or 0 at the end. */
+function readArrived (arrived: Uint8Array, order: ItemOrder): { items: KvItem[], used: number, needed: number } {
+  const items: KvItem[] = []
+  let used = 0
+  while (true) {
+    if (used === arrived.length) return { items, used, needed: 1 }
+    if (arrived[used] === END) return { items, used, needed: 0 }
+    const size = storedSize(arrived, used, order.count)
+    if (used + size > arrived.length) return { items, used, needed: size }
+    const item = readItem(new Reader(arrived.subarray(used, used + size)))
+    order.add(item)
+    items.push(item)
+    used += size
+  }
+}
+
+/** Returns the size of the item that begins at `offset`. If too few bytes have arrived to know it, returns the number that is needed. */
+function storedSize (bytes: Uint8Array, offset: number, count: number): number {
+  const tag = bytes[offset]
+  const header = HEADERS[tag]
+  if (header === undefined) throw malformed(`item ${count} has the unknown type ${tag}`)
+  if (tag === HEAD || offset + header > bytes.length) return header
+  const at = offset + (tag === RECORD ? 2 : 1)
+  const size = header + readU32(bytes, at) + (tag === CHANGE ? 0 : readU32(bytes, at + 4))
+  const most = tag === CHANGE ? MAX_CHANGE_BYTES : MAX_ROW_BYTES
+  if (size > most) throw tooLarge(`item ${count}`, size, 'bytes', most)
+  if (tag !== CHANGE || size < EVENTS_OFFSET) return size
+  if (offset + EVENTS_OFFSET > bytes.length) return EVENTS_OFFSET
+  const events = readU32(bytes, offset + EVENTS_OFFSET - 4)
+  if (events > MAX_CHANGE_EVENTS) throw tooLarge(`item ${count}`, events, 'events', MAX_CHANGE_EVENTS)
+  return size
+}
+
+/** Reads an item from exactly its bytes. */
+function readItem (input: Reader): KvItem {
+  const tag = input.u8()
+  switch (tag) {
+    case HEAD: return { type: 'head', compacted: input.u64(), revision: input.u64() }
+    case RECORD: {
+      const table = RECORD_TABLES[input.u8()] as RecordTable | undefined
+      if (table === undefined) throw malformed('a record belongs to an unknown table')
+      const keyLength = input.u32()
+      input.u32()
+      return { type: 'record', table, key: input.raw(keyLength), value: input.raw(input.left) }
+    }
+    case CHANGE: {
+      input.u32()
+      const change = readChange(input)
+      input.end()
+      return { type: 'change', change }
+    }
+    default: {
+      const keyLength = input.u32()
+      input.u32()
+      const [modRevision, createRevision, version, lease] = [input.u64(), input.u64(), input.u64(), input.u64()]
+      const modTime = tag === TIMED_ROW ? input.u64() : undefined
+      const key = input.raw(keyLength)
+      return { type: 'row', row: { key, value: input.raw(input.left), createRevision, modRevision, version, lease, modTime } }
+    }
+  }
+}
+
+/** Returns a string that orders items as they must be in a snapshot. */
+function placeOf (item: KvItem): string {
+  switch (item.type) {
+    case 'head': return '0'
+    case 'row': return `1${byteString(item.row.key)}`
+    case 'record': return `2${RECORD_TABLES.indexOf(item.table)}${byteString(item.key)}`
+    case 'change': return `3${String(item.change.revision).padStart(16, '0')}`
+  }
+}
+
+const tooLarge = (what: string, found: number, unit: string, most: number): MalformedFrameError =>
+  malformed(`${what} has ${found} ${unit}, and at most ${most} are possible`)
+
+const malformed = (what: string): MalformedFrameError =>
+  new MalformedFrameError(`The snapshot of a key-value namespace is not valid: ${what}`)

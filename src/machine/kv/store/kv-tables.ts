@@ -1,0 +1,320 @@
+import { allocateShared, equalBytes } from '../../../base/bytes.js'
+import { corruptError, decodeStored } from '../../../storage/damage.js'
+import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
+import { changeSize, decodeChanges } from '../history/kv-change.js'
+import { CELL_TABLES, decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys } from '../rows/kv-rows.js'
+import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
+import { RareMap } from '../../../base/memory/rare-collections.js'
+import { ChangeList } from '../history/change-list.js'
+import { FRAME_BYTES, FrameBuilder } from '../history/frame-builder.js'
+import { loadValues } from '../history/logged-values.js'
+import { handOver } from '../../../base/memory/free.js'
+import type { EncodedFrame } from '../history/frame-builder.js'
+import type { ReadValue } from '../history/kv-change.js'
+import type { Frame } from '../history/history.js'
+import type { ReadableLog } from '../history/logged-values.js'
+import type { KvMeta, Table } from '../rows/kv-rows.js'
+import type { KvItem } from './kv-snapshot.js'
+import type { KvChange, KvRow } from '../commands/kv-types.js'
+import type { Cell, NamedCell, Overlay, SpanRead } from '../rows/overlay.js'
+import type { StateCheck } from '../rows/state-check.js'
+import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../../../storage/index.js'
+
+interface ScanOptions extends SpanRead {
+  readonly keysOnly?: boolean
+  readonly withoutValues?: boolean
+  /** Whether to look each cell up by its key, too. LevelDB uses other parts of its files for that than for a scan. */
+  readonly probe?: boolean
+}
+
+/** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
+export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: readonly Overlay[] }
+
+/** Parts that all generations of the tables share. Without `log`, the history must not refer to log entries. */
+export interface KvTablesParts {
+  readonly namespace: string
+  readonly store: OrderedStore
+  readonly vault: Vault
+  readonly slot: number
+  readonly log?: ReadableLog | undefined
+}
+
+/** The machine's tables in the store, for one generation. This class knows the key and the encoding of each thing. */
+export class KvTables {
+  readonly #parts: KvTablesParts
+  readonly #namespace: string
+  readonly #store: OrderedStore
+  readonly #vault: Vault
+  /** Made when they are needed. */
+  #keys: KvKeys | undefined
+  readonly #prefixes = new RareMap<Table, Uint8Array>()
+
+  constructor (parts: KvTablesParts, readonly generation: number) {
+    this.#parts = parts
+    this.#namespace = parts.namespace
+    this.#store = parts.store
+    this.#vault = parts.vault
+  }
+
+  get keys (): KvKeys { return this.#keys ??= new KvKeys(this.#namespace, this.#parts.slot) }
+
+  get isEncrypted (): boolean { return this.#vault !== plainVault }
+
+  dropCache (): void {
+    this.#keys = undefined
+    this.#prefixes.clear()
+  }
+
+  /** Returns the tables of another generation. */
+  of (generation: number): KvTables { return new KvTables(this.#parts, generation) }
+
+  /** Returns the key in the store of a table's key. */
+  storeKey ({ table, key }: Pick<Cell, 'table' | 'key'>): Uint8Array {
+    const prefix = this.#prefix(table)
+    const at = allocateShared(prefix.length + key.length)
+    at.set(prefix)
+    at.set(key, prefix.length)
+    return at
+  }
+
+  /** Returns the operation that writes a cell, or deletes it. */
+  put (cell: Cell): StoreOp {
+    const at = this.storeKey(cell)
+    if (isDeleted(cell)) return { type: 'del', key: at }
+    return this.#vault.put(at, cell.row !== undefined ? handOver(encodeRow(cell.row)) : encodeRecord(at, cell.value as Uint8Array))
+  }
+
+  putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {
+    return this.#vault.put(this.keys.meta, encodeMeta({ generation: this.generation, ...meta }))
+  }
+
+  /** Returns the operations that write changes as frames that have all values themselves, and these frames. `after`: see {@link Frame}. */
+  putChanges (changes: readonly KvChange[], after: number | undefined): { ops: StoreOp[], frames: Frame[] } {
+    const builder = new FrameBuilder()
+    for (const list of completeLists(changes)) builder.add(list, after)
+    const all = [...builder.frames()]
+    return { ops: all.map(encoded => this.putFrame(encoded)), frames: all.map(({ frame }) => frame) }
+  }
+
+  putFrame ({ frame, body }: EncodedFrame): StoreOp {
+    const at = this.#frameAt(frame)
+    return this.#vault.put(at, handOver(encodeFrame(at, body)))
+  }
+
+  /** Deletes frames from the store. It uses several batches if there are many frames, so it is not atomic. */
+  async deleteFrames (frames: readonly Frame[], options: { sync: boolean }): Promise<void> {
+    for (let from = 0; from < frames.length; from += KEYS_PER_BATCH) {
+      const part = frames.slice(from, from + KEYS_PER_BATCH)
+      await this.#store.batch(part.map(frame => ({ type: 'del', key: this.#frameAt(frame) })), options)
+    }
+  }
+
+  /** Returns the start of the key of the frame that ends with `revision`. */
+  #frameKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
+
+  /** Returns the key of a frame. It has all that {@link Frame} tells, so that a list of the keys is enough to know the history. */
+  #frameAt ({ last, bytes, logged, after }: Frame): Uint8Array {
+    const rest = new Writer().u32(bytes)
+    if (logged !== undefined) rest.u64(logged.first).u64(logged.last)
+    if (after !== undefined) rest.u64(after)
+    return concat(this.#frameKey(last), rest.finish())
+  }
+
+  #frameOf (at: Uint8Array): Frame {
+    return decodeStored(this.#namespace, 'the key of a part of its history', () => {
+      const key = new Reader(at.subarray(this.#prefix('history').length))
+      const frame = { last: key.u64(), bytes: key.u32() }
+      const logged = key.left >= 16 ? { logged: { first: key.u64(), last: key.u64() } } : {}
+      return { ...frame, ...logged, after: key.left === 0 ? undefined : key.u64() }
+    })
+  }
+
+  /** Returns the stored frames that end at or after `revision`, in pages. */
+  #framePages (revision: number, snapshot?: StoreSnapshot): AsyncIterable<Array<[Uint8Array, Uint8Array]>> {
+    return this.#store.range({ gte: this.#frameKey(revision), lt: prefixEnd(this.#prefix('history')), snapshot })
+  }
+
+  /** Returns the changes of each frame that ends at or after `revision`. */
+  async * frames (revision: number): AsyncGenerator<KvChange[]> {
+    for await (const page of this.#framePages(revision)) {
+      for (const [at, stored] of page) yield await this.#readFrame(at, stored)
+    }
+  }
+
+  /** Checks the checksum of each frame that ends at or after `revision`. Returns the frames in lists, with the bytes that were read. */
+  async * checkedFrames (revision: number, { snapshot }: TableSnapshot): AsyncGenerator<{ frames: Frame[], bytes: number }> {
+    for await (const page of this.#framePages(revision, snapshot)) {
+      let bytes = 0
+      for (const [at, stored] of page) {
+        bytes += decodeFrame(this.#namespace, at, stored, body => body.length, sealed => this.#vault.open(at, sealed))
+      }
+      yield { frames: page.map(([at]) => this.#frameOf(at)), bytes }
+    }
+  }
+
+  /** Returns the changes of a frame that is not in the store yet. */
+  async decodePending ({ frame, body }: EncodedFrame): Promise<KvChange[]> { return decodeChanges(body, await this.#valuesOf(frame)) }
+
+  /** Loads the log entries that a frame refers to, if there are any. */
+  async #valuesOf ({ logged }: Frame): Promise<ReadValue | undefined> {
+    const { log } = this.#parts
+    return logged === undefined || log === undefined ? undefined : await loadValues(log, this.#namespace, logged)
+  }
+
+  async #readFrame (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
+    // The checksum first, because a damaged key may name any entries of the log.
+    const body = decodeFrame(this.#namespace, at, stored, checked => checked, bytes => this.#vault.open(at, bytes))
+    const readValue = await this.#valuesOf(this.#frameOf(at))
+    return decodeStored(this.#namespace, 'a part of its history', () => decodeChanges(body, readValue))
+  }
+
+  /**
+   * Returns the operations that replace a frame by some that have all values themselves, and these frames. Undefined if the store does not
+   * have the frame any more.
+   */
+  async completeFrame (frame: Frame): Promise<{ ops: StoreOp[], frames: Frame[] } | undefined> {
+    const at = this.#frameAt(frame)
+    const stored = await this.#store.get(at)
+    if (stored === undefined) return undefined
+    const { ops, frames } = this.putChanges(await this.#readFrame(at, stored), frame.after)
+    return { ops: [{ type: 'del', key: at }, ...ops], frames }
+  }
+
+  /** Returns all frames, oldest first, without reading their changes. */
+  async frameList (): Promise<Frame[]> {
+    const prefix = this.#prefix('history')
+    const found: Frame[] = []
+    for await (const page of this.#store.range({ gte: prefix, lt: prefixEnd(prefix), keysOnly: true })) {
+      for (const [key] of page) found.push(this.#frameOf(key))
+    }
+    return found
+  }
+
+  decode (table: Cell['table'], key: Uint8Array, at: Uint8Array, stored: Uint8Array): Cell {
+    const open = (bytes: Uint8Array): Uint8Array => this.#vault.open(at, bytes)
+    if (table === 'row') return { table, key, row: decodeRow(this.#namespace, key, stored, open) }
+    return { table, key, value: decodeRecord(this.#namespace, at, stored, open) }
+  }
+
+  /**
+   * Returns the cells of a span in key order. Newer cells that are not in the store yet replace the stored ones. The snapshot and the
+   * layers must belong together, so that no write is missing.
+   */
+  async * scan (moment: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell> {
+    for await (const cells of this.pages(moment, options)) yield * cells
+  }
+
+  /** Like {@link scan}, with the cells in lists. Use it for large parts, because each step of an asynchronous iteration takes time. */
+  async * pages ({ snapshot, layers }: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell[]> {
+    const { table, from, to, reverse, limit, keysOnly, withoutValues, probe } = options
+    const pending = pendingCells(layers, options)
+    const prefix = this.#prefix(table)
+    const range = { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
+    if (Buffer.compare(range.gte, range.lt) >= 0) return
+    const before = reverse === true ? (a: string, b: string) => a > b : (a: string, b: string) => a < b
+    let next = 0
+    // Every pending cell may replace a stored one.
+    const most = limit === undefined ? undefined : limit + pending.length
+    for await (const page of this.#store.range({ ...range, snapshot, reverse, keysOnly, limit: most })) {
+      const cells: NamedCell[] = []
+      for (const [at, stored] of page) {
+        const key = at.subarray(prefix.length)
+        // The name is needed even if nothing is pending: a running command combines these cells with its own by name.
+        const name = cellName(table, key)
+        while (next < pending.length && before(pending[next].name, name)) addUnlessDeleted(cells, pending[next++])
+        if (next < pending.length && pending[next].name === name) addUnlessDeleted(cells, pending[next++])
+        else if (keysOnly === true) cells.push({ name, cell: keyOnlyCell(table, key) })
+        else {
+          const cell = this.decode(table, key, at, stored)
+          if (probe === true) this.#checkFound(at, stored, await this.#store.get(at, { snapshot }))
+          cells.push({ name, cell: withoutValues === true ? cellWithoutValue(cell) : cell })
+        }
+      }
+      yield cells
+    }
+    yield pending.slice(next).filter(({ cell }) => !isDeleted(cell))
+  }
+
+  #checkFound (at: Uint8Array, scanned: Uint8Array, found: Uint8Array | undefined): void {
+    const open = (stored: Uint8Array): Uint8Array => decodeStored(this.#namespace, 'a row', () => this.#vault.open(at, stored))
+    // Without a snapshot, the row may have been encrypted with a new key in between.
+    if (found !== undefined && (equalBytes(found, scanned) || equalBytes(open(found), open(scanned)))) return
+    throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
+  }
+
+  /**
+   * Returns the whole state as items of a KV snapshot, in lists. `recent`: changes that may not be in the store yet.
+   *
+   * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
+   */
+  async * items (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedFrame[]): AsyncGenerator<KvItem[]> {
+    const { compacted, revision } = check.expected
+    yield [{ type: 'head', compacted, revision }]
+    for (const table of CELL_TABLES) {
+      for await (const cells of this.pages(moment, { table, from: NOTHING })) {
+        check.cells(cells)
+        yield cells.map(({ cell }) => itemOf(cell))
+      }
+    }
+    let last = compacted
+    const itemsOf = (frame: Frame, changes: readonly KvChange[]): KvItem[] => {
+      check.frame(frame)
+      const fresh = changes.filter(({ revision }) => revision > last)
+      last = frame.last
+      return fresh.map(change => ({ type: 'change', change }))
+    }
+    for await (const page of this.#framePages(compacted + 1, moment.snapshot)) {
+      for (const [at, stored] of page) yield itemsOf(this.#frameOf(at), await this.#readFrame(at, stored))
+    }
+    // The snapshot of the store may already have some of the recent changes.
+    for (const encoded of recent) if (encoded.frame.last > last) yield itemsOf(encoded.frame, await this.decodePending(encoded))
+    check.end()
+  }
+
+  #prefix (table: Table): Uint8Array {
+    const known = this.#prefixes.get(table)
+    if (known !== undefined) return known
+    const prefix = this.keys.table(this.generation, table)
+    this.#prefixes.set(table, prefix)
+    return prefix
+  }
+}
+
+/** Returns a cell that is not deleted as an item of a snapshot. */
+function itemOf ({ table, key, row, value }: Cell): KvItem {
+  return table === 'row' ? { type: 'row', row: row as KvRow } : { type: 'record', table, key, value: value as Uint8Array }
+}
+
+/** Returns the changes as lists that have all values themselves, of about the size of a frame. */
+function completeLists (changes: readonly KvChange[]): ChangeList[] {
+  const lists: ChangeList[] = []
+  let from = 0
+  let bytes = 0
+  for (const [i, change] of changes.entries()) {
+    bytes += changeSize(change)
+    if (bytes < FRAME_BYTES && i < changes.length - 1) continue
+    lists.push(new ChangeList(changes.slice(from, i + 1)))
+    from = i + 1
+    bytes = 0
+  }
+  return lists
+}
+
+const NOTHING = new Uint8Array(0)
+
+/** Returns a cell with nothing but its key. The other fields have no meaning. */
+function keyOnlyCell (table: Cell['table'], key: Uint8Array): Cell {
+  if (table !== 'row') return { table, key, value: NOTHING }
+  return { table, key, row: { key, value: NOTHING, createRevision: 0, modRevision: 0, version: 0, lease: 0 } }
+}
+
+/** Returns a row without its value. The key is copied, because a view of the page that was read would keep all its values in memory. */
+export function rowWithoutValue (row: KvRow): KvRow { return { ...row, key: row.key.slice(), value: NOTHING } }
+
+function cellWithoutValue (cell: Cell): Cell {
+  if (cell.row === undefined) return { ...cell, key: cell.key.slice() }
+  const row = rowWithoutValue(cell.row)
+  return { ...cell, key: row.key, row }
+}
+
+function addUnlessDeleted (cells: NamedCell[], named: NamedCell): void { if (!isDeleted(named.cell)) cells.push(named) }

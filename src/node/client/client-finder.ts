@@ -1,0 +1,192 @@
+import { isMultiaddr } from '@multiformats/multiaddr'
+import { BusyError, EncryptionKeyError, ForeignClusterError, NotAuthorizedError, UnknownNamespaceError } from '../../errors.js'
+import { hex } from '../../base/bytes.js'
+import { rendezvousCids } from '../../formation/index.js'
+import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../../wire/index.js'
+import { peerIdOrNone } from '../peers/addresses.js'
+import { MAX_PEERS_EXCHANGED } from '../peers/peer-exchange.js'
+import { SearchSteps } from './search-steps.js'
+import { pause, timeLimit } from '../../base/async/signals.js'
+import type { ClientGroup } from './client-group.js'
+import type { ClientRouting } from './client-routing.js'
+import type { PeerFinder } from './client-requests.js'
+import type { NodeContext } from '../peers/node-context.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { Logger, PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/**
+ * Longest dial, and longest wait for a peer's response, in ms. It can be as long as a request, because other peers are tried at the same
+ * time.
+ */
+const STEP_MS = 10_000
+/** How long the connected peers have to respond before the DHT is asked, whose queries cost several nodes some ms of CPU time each. */
+const HEAD_START_MS = 250
+/** Longest query of the DHT, in ms. A query that starts while the DHT knows no peers hangs, and must be repeated. */
+const QUERY_MS = 5_000
+/** Longest request for the members to a peer that works, in ms. */
+const EXCHANGE_MS = 2_000
+/** Shortest time between two requests for the members, in ms. */
+const REFRESH_MS = 10_000
+
+/**
+ * Finds peers that serve a namespace, among those that are connected, those in the client's options and those that the DHT names. It tries
+ * all of them at the same time, and adds the ones that respond to the client's routing.
+ */
+export class ClientFinder implements PeerFinder {
+  readonly #closing = new AbortController()
+  readonly #steps: SearchSteps
+  readonly #topologies: Promise<string[]>
+  readonly #log: Logger
+  #refreshedAt = -Infinity
+  readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
+
+  constructor (
+    private readonly namespace: string,
+    /** Peers in the client's options. */
+    private readonly named: ReadonlyArray<PeerId | Multiaddr>,
+    private readonly node: Pick<NodeContext, 'components' | 'addresses' | 'port' | 'self' | 'logger' | 'clock'>,
+    private readonly routing: ClientRouting,
+    private readonly group: ClientGroup,
+    private readonly keys: () => KeyRing | undefined,
+    /** Whether this node hosts the namespace itself and may serve the client. */
+    private readonly hostsIt: () => boolean
+  ) {
+    this.#log = node.logger.forComponent('raft:client')
+    this.#steps = new SearchSteps(node.clock)
+    this.#addSelf()
+    const { registrar, events } = node.components
+    // The topologies below report only peers whose identify succeeds from now on. It can fail, or take seconds if a peer is busy.
+    events.addEventListener('peer:connect', this.#onConnect)
+    this.#topologies = Promise.all([
+      registrar.register(COMMAND_PROTOCOL, { onConnect: peer => { this.#met(peer) } }),
+      ...canAdvertise(namespace)
+        ? [registrar.register(namespaceProtocol(namespace), { onConnect: peer => { if (!peer.equals(node.self)) routing.hosts(peer) } })]
+        : []
+    ])
+    this.#topologies.catch((error: Error) => { this.#log.error('cannot watch for peers: %s', error.message) })
+  }
+
+  search (wanted?: PeerId | Multiaddr): void {
+    this.#addSelf()
+    for (const { remotePeer } of this.node.components.connectionManager.getConnections()) this.#tryPeer(remotePeer)
+    for (const target of wanted === undefined ? this.named : [wanted, ...this.named]) {
+      if (isMultiaddr(target)) this.#dial(target)
+      else this.#tryPeer(target)
+    }
+    this.#steps.start('the DHT', async () => { await this.#lookUp() })
+  }
+
+  report (): string { return this.#steps.report() }
+
+  async reach (peer: PeerId, via: PeerId): Promise<boolean> {
+    const { connectionManager } = this.node.components
+    if (peer.equals(this.node.self)) return this.hostsIt()
+    const isTrusted = this.group.trusts(peer)
+    if (isTrusted && connectionManager.getConnections(peer).length > 0) return true
+    const signal = this.#limit(QUERY_MS)
+    await this.#exchange(via, EXCHANGE_MS, signal)
+    if (!isTrusted && !this.group.trusts(peer)) return false
+    await connectionManager.openConnection(peer, { signal })
+    return true
+  }
+
+  refresh (via: PeerId): void {
+    const now = this.node.clock.now()
+    if (now - this.#refreshedAt < REFRESH_MS) return
+    this.#refreshedAt = now
+    this.#exchange(via, EXCHANGE_MS, this.#closing.signal).catch((error: Error) => {
+      this.#log('%p did not name the members: %s', via, error.message)
+    })
+  }
+
+  close (): void {
+    this.#closing.abort()
+    this.node.components.events.removeEventListener('peer:connect', this.#onConnect)
+    this.#topologies.then(ids => { for (const id of ids) this.node.components.registrar.unregister(id) }, () => { /* logged above */ })
+  }
+
+  #addSelf (): void {
+    if (this.hostsIt()) this.routing.add(this.node.self)
+  }
+
+  /** A peer connected or was identified. It is tried only while the client has no other peer to use. */
+  #met (peer: PeerId): void {
+    if (this.routing.knows(peer)) this.routing.seen(peer)
+    else if (this.routing.pick() === undefined) this.#tryPeer(peer, true)
+  }
+
+  #tryPeer (peer: PeerId, again = false): void {
+    if (peer.equals(this.node.self) || !this.group.trusts(peer)) return
+    this.#steps.start(`peer ${peer.toString()}`, async () => {
+      try {
+        await this.#exchange(peer, STEP_MS, this.#closing.signal)
+      } catch (error) {
+        // The peer serves the namespace, but not this client or not now. The client's own request will fail with the reason.
+        if (error instanceof EncryptionKeyError || error instanceof NotAuthorizedError || error instanceof BusyError) this.routing.add(peer)
+        else if (error instanceof ForeignClusterError) throw error
+        else if (error instanceof UnknownNamespaceError) throw new Error(`does not serve ${this.namespace}`)
+        else throw new Error(`did not respond: ${reason(error)}`)
+      }
+    }, again)
+  }
+
+  #dial (address: Multiaddr): void {
+    this.#steps.start(address.toString(), async () => {
+      try {
+        this.#tryPeer((await this.node.components.connectionManager.openConnection(address, { signal: this.#limit(STEP_MS) })).remotePeer)
+      } catch (error) {
+        throw new Error(`could not be dialled: ${reason(error)}`)
+      }
+    })
+  }
+
+  /** Asks a peer which others it knows. Only peers that host the namespace respond. */
+  async #exchange (peer: PeerId, timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const { peerList } = await this.node.port.request(peer, {
+      namespace: this.namespace, forwarded: false, timeoutMs, exchangePeers: {}
+    }, { timeoutMs, signal, keys: this.keys() })
+    if (peerList !== undefined && !this.group.met(peerList, peer)) {
+      if (!await this.group.follow(peer, { timeoutMs, signal, keys: this.keys() })) {
+        throw new ForeignClusterError(`is in another group that is named ${this.namespace}, cluster ${hex(peerList.clusterId)}`)
+      }
+      this.group.met(peerList, peer)
+    }
+    this.routing.hosts(peer)
+    for (const { peer: name, record } of (peerList?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED)) {
+      const other = peerIdOrNone(name)
+      if (other === undefined || other.equals(this.node.self) || !this.group.trusts(other)) continue
+      await this.node.addresses.learn(other, record)
+      this.routing.add(other)
+    }
+  }
+
+  async #lookUp (): Promise<void> {
+    await pause(this.node.clock, HEAD_START_MS, this.#closing.signal)
+    if (this.routing.pick() !== undefined) return
+    const signal = this.#limit(QUERY_MS)
+    let found = 0
+    await Promise.all(rendezvousCids(this.namespace, this.keys()).map(async cid => {
+      try {
+        // libp2p puts their addresses into the peer store.
+        for await (const { id } of this.node.components.contentRouting.findProviders(cid, { signal })) {
+          if (id.equals(this.node.self)) continue
+          this.#tryPeer(id)
+          found++
+        }
+      } catch (error) {
+        // Expected in a new mesh: there is no content routing, the DHT knows no peers yet, or the query took too long.
+        this.#log('the search for providers of %s ended: %s', this.namespace, (error as Error).message)
+      }
+    }))
+    if (found === 0) throw new Error('found no peer')
+  }
+
+  #limit (ms: number): AbortSignal { return AbortSignal.any([this.#closing.signal, timeLimit(this.node.clock, ms)]) }
+}
+
+/** Returns the message of the error's cause, or else its own. */
+function reason (error: unknown): string {
+  const { message, cause } = error as Error
+  return cause instanceof Error ? cause.message : message
+}

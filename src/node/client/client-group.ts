@@ -1,0 +1,119 @@
+import { NoLeaderError } from '../../errors.js'
+import { hex } from '../../base/bytes.js'
+import { RequestLostError } from '../../wire/index.js'
+import { peerOfAddress } from '../peers/addresses.js'
+import { part } from '../protocol/requests.js'
+import type { ResolvedClientOptions } from '../../api/options.js'
+import type { CommandPort, SendOptions } from '../protocol/requests.js'
+import type { PeerList } from '../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+export interface ClientGroupInit {
+  readonly namespace: string
+  readonly port: CommandPort
+  /** Cluster id of the group. Default: that of the first trusted peer that answers. */
+  readonly clusterId?: Uint8Array
+  /** Peers that the client trusts from the beginning. Default: all. */
+  readonly trusts?: (peer: string) => boolean
+  /** Called when a trusted peer has named the members. Peers that were members before may not be trusted any more. */
+  readonly onChange?: () => void
+}
+
+/** The peer hosts the namespace, but its group is still forming. */
+export class NotFormedError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
+/** Returns a function that tells which peers a client trusts according to its options. Undefined: all peers. */
+export function trustedPeers ({ peers, trust }: Pick<ResolvedClientOptions, 'peers' | 'trust'>): ClientGroupInit['trusts'] {
+  if (trust === 'any') return undefined
+  const named = new Set(peers.map(peer => peerOfAddress(peer).toString()))
+  return peer => named.has(peer)
+}
+
+/**
+ * The group that a client belongs to: the first one that it meets. The client stays with it, because another group under the same name does
+ * not have the client's writes. It changes to another group only if that one has taken over the state.
+ *
+ * A cluster id proves nothing, because any peer can name it. So a client that trusts only certain peers believes those, and the members
+ * that they name.
+ */
+export class ClientGroup {
+  readonly #init: ClientGroupInit
+  #id: Uint8Array | undefined
+  /** Peer ids of the members, from the newest committed configuration that a trusted peer has sent. */
+  #members: ReadonlySet<string> = new Set()
+  #configurationIndex = -1
+
+  constructor (init: ClientGroupInit) {
+    this.#init = init
+    this.#id = init.clusterId
+  }
+
+  /** Cluster id, 32 bytes. Undefined until a peer has named it. */
+  get id (): Uint8Array | undefined { return this.#id }
+
+  /** Whether only certain peers are trusted. */
+  get isPinned (): boolean { return this.#init.trusts !== undefined }
+
+  /** Returns whether the client may send requests to this peer and believe its responses. */
+  trusts (peer: PeerId | string): boolean {
+    const { trusts } = this.#init
+    if (trusts === undefined) return true
+    const name = peer.toString()
+    return this.#members.has(name) || trusts(name)
+  }
+
+  /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */
+  met ({ clusterId, configurationIndex, peers }: PeerList, from: PeerId): boolean {
+    if (clusterId.byteLength === 0) return true
+    this.#id ??= clusterId
+    if (Buffer.compare(this.#id, clusterId) !== 0) return false
+    // An older list may contain a member that has been removed since. That member may even be the one that sent it.
+    if (!this.isPinned || configurationIndex < this.#configurationIndex || !this.trusts(from)) return true
+    const members = new Set(peers.filter(({ member }) => member).map(({ peer }) => peer))
+    // A node that is still joining does not know the members yet.
+    if (members.size === 0) return true
+    this.#configurationIndex = configurationIndex
+    this.#members = members
+    this.#init.onChange?.()
+    return true
+  }
+
+  /** Asks a peer which group it is in. This happens before any other request, so that concurrent requests cannot end up in two groups. */
+  async learn (peer: PeerId, options: SendOptions): Promise<void> {
+    const peerList = part((await this.#ask(peer, options)).peerList, 'its group', peer)
+    if (peerList.clusterId.byteLength === 0) {
+      throw new NotFormedError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
+        'it looks for other nodes of the namespace')
+    }
+    this.met(peerList, peer)
+  }
+
+  /**
+   * Called when a peer is in another group. Returns true if that group has taken over the state of this client's group. The client then
+   * belongs to it.
+   */
+  async follow (peer: PeerId, options: SendOptions): Promise<boolean> {
+    const { namespace, port } = this.#init
+    const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, readGroupFacts: {} }
+    const { groupFacts } = await port.request(peer, request, options)
+    if (groupFacts === undefined || this.#id === undefined) return false
+    // Another request of this client may have followed meanwhile.
+    if (Buffer.compare(this.#id, groupFacts.clusterId) === 0) return true
+    if (!groupFacts.absorbed.includes(hex(this.#id))) return false
+    this.#id = groupFacts.clusterId
+    // Indexes of the old group's log mean nothing in the new one.
+    this.#configurationIndex = -1
+    return true
+  }
+
+  async #ask (peer: PeerId, options: SendOptions): ReturnType<CommandPort['request']> {
+    const { namespace, port } = this.#init
+    try {
+      const exchangePeers = { peers: [], serving: false }
+      return await port.request(peer, { namespace, forwarded: false, timeoutMs: options.timeoutMs, exchangePeers }, options)
+    } catch (error) {
+      // `false`: the caller's own request has not been sent yet, so it may be tried again.
+      throw error instanceof RequestLostError ? new RequestLostError(error.message, false, { cause: error }) : error
+    }
+  }
+}

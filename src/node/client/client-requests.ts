@@ -1,0 +1,328 @@
+import { setMaxListeners } from 'node:events'
+import {
+  asError, BusyError, EncryptionKeyError, ForeignClusterError, NoLeaderError, NotLeaderError, RaftMeshError, UnavailableError,
+  UnknownNamespaceError
+} from '../../errors.js'
+import { peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
+import { pause } from '../../base/async/signals.js'
+import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
+import { ClientRouting } from './client-routing.js'
+import { peerTimeout } from '../protocol/requests.js'
+import { HandleClosedError, NoPeerError, retry } from '../protocol/retry.js'
+import { RequestLostError } from '../../wire/index.js'
+import type { ResolvedClientOptions } from '../../api/options.js'
+import type { FormingNotice } from '../peers/forming-notice.js'
+import type { CurrentGroup } from '../peers/own-join.js'
+import type { CommandPort, SendOptions } from '../protocol/requests.js'
+import type { Attempt } from '../protocol/retry.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { Join, RequestBody, Response } from '../../wire/index.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/** Finds peers that may serve a client's namespace, and adds them to the client's routing. */
+export interface PeerFinder {
+  /** Connects to a peer that `via` named, and asks `via` for its address if there is no connection. Resolves with false if that fails. */
+  reach: (peer: PeerId, via: PeerId) => Promise<boolean>
+  /** Asks a peer for the present members, unless that was done a moment ago. */
+  refresh: (via: PeerId) => void
+  /** Starts every step of the search that is not running, and tries `wanted`. Called repeatedly while the client has no peer to use. */
+  search: (wanted?: PeerId | Multiaddr) => void
+  /** Describes how the steps ended, for the error of a search that found no peer. */
+  report: () => string
+  close: () => void
+}
+
+export interface ClientInit {
+  readonly namespace: string
+  readonly options: ResolvedClientOptions
+  readonly port: CommandPort
+  /** Peer id of this node. */
+  readonly self?: string
+  /** True: `port` reaches only this node, whichever peer a request is for. */
+  readonly isLocal?: boolean
+  readonly clock: Clock
+  readonly random: () => number
+  /** Returns 16 random hex digits, which nobody can guess. */
+  readonly newId: () => string
+  readonly finder: (routing: ClientRouting, group: ClientGroup) => PeerFinder
+  /** Cluster id of the group that this client belongs to. Default: that of the first group that it meets. */
+  readonly clusterId?: Uint8Array
+  /** Returns whether a peer is trusted from the beginning. Default: by the client's options. */
+  readonly trusts?: (peer: string) => boolean
+  /** Signs this node's own request to join, for `joinVoter`. */
+  readonly signJoin: (group: CurrentGroup, incarnation: string | undefined) => Promise<Join>
+  readonly log: (format: string, ...args: unknown[]) => void
+  readonly onClose?: () => void
+  /** Makes requests wait for a group that is still forming, and reports that wait. Default: the wait counts towards their timeout. */
+  readonly formingNotice?: FormingNotice | undefined
+}
+
+/** Pause before a peer whose group is forming is asked again, in ms. */
+const FORMING_POLL_MS = 250
+/** How long to wait before the client tries again to connect to the same leader, in ms. */
+const FOLLOW_AGAIN_MS = 5_000
+
+/** The part of a request that says what to do. */
+export type Action = Partial<Omit<RequestBody, 'namespace' | 'forwarded' | 'timeoutMs'>>
+export type Read<T> = (response: Response, peer: PeerId) => T
+
+export interface ClientRequestOptions extends AbortOptions {
+  /** True: never sent again once its outcome is unknown, because it could happen twice. */
+  readonly write?: boolean
+  /** How long the peer may wait for an event before it responds, in ms. It is added to the timeout. */
+  readonly waitMs?: number
+  /** Whether any member can serve the request as well as the leader. */
+  readonly anyone?: boolean
+  /** Default: the timeout of the client's options. */
+  readonly timeoutMs?: number
+  /** Sends the request only to this peer. */
+  readonly at?: PeerId | Multiaddr
+  /** Called with the error of each attempt that fails. */
+  readonly onFailedAttempt?: (error: Error) => void
+}
+
+type AttemptOptions = AbortOptions & Required<Pick<ClientRequestOptions, 'write' | 'waitMs' | 'anyone'>> & Pick<ClientRequestOptions, 'at'>
+
+/** Sends a client's requests: finds the peers, chooses one for each request, and tries again until one of them has served it. */
+export class ClientRequests {
+  readonly routing: ClientRouting
+  readonly #finder: PeerFinder
+  readonly #group: ClientGroup
+  readonly #closing = new AbortController()
+  /** The leader that the client is connecting to. It tries no more often than every {@link FOLLOW_AGAIN_MS}. */
+  #following: { name: string, until: number } | undefined
+
+  constructor (private readonly init: ClientInit) {
+    const { namespace, port, clock, random, clusterId, trusts = trustedPeers(init.options) } = init
+    // Each watch and lease of the program adds a listener.
+    setMaxListeners(0, this.#closing.signal)
+    this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer))
+    this.#group = new ClientGroup({ namespace, port, clusterId, trusts, onChange: () => { this.routing.dropUntrusted() } })
+    this.#finder = init.finder(this.routing, this.#group)
+  }
+
+  /** Aborts when the client is closed. */
+  get signal (): AbortSignal { return this.#closing.signal }
+
+  /** Cluster id of the client's group. Undefined until a peer has named it. */
+  get clusterId (): Uint8Array | undefined { return this.#group.id }
+
+  close (): void {
+    if (this.#closing.signal.aborted) return
+    this.#closing.abort(this.#closed())
+    this.#finder.close()
+    this.init.onClose?.()
+  }
+
+  /** Sends a request, and tries again until it succeeds or the timeout has passed. `read` takes the result out of the response. */
+  async request<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions = {}): Promise<T> {
+    const { signal, write = false, waitMs = 0, anyone = false, at } = options
+    const { clock, formingNotice, options: { requestMs } } = this.init
+    signal?.throwIfAborted()
+    if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
+      await this.#whenFormed(what, formingNotice, options)
+    }
+    const startedAt = clock.now()
+    const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
+    const attempt = async (remainingMs: number): Promise<T> => {
+      try {
+        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at })
+      } catch (error) {
+        options.onFailedAttempt?.(error as Error)
+        throw error
+      }
+    }
+    try {
+      return await attempt(timeoutMs)
+    } catch (err) {
+      return await this.#retry(what, err, attempt, startedAt, { signal, write, timeoutMs, at })
+    }
+  }
+
+  async #retry<T> (
+    what: string, failed: unknown, attempt: Attempt<T>, startedAt: number,
+    { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
+  ): Promise<T> {
+    const { clock, random, namespace } = this.init
+    const report = (): string => this.routing.report()
+    const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
+    return await retry(failed, attempt, startedAt, { ...limits, clock, random, report, what: `${what} in ${where}` })
+  }
+
+  /**
+   * Resolves once the client knows its group. Waits for as long as a peer responds that the group is forming. Rejects like a request if no
+   * peer responds within the timeout.
+   */
+  async #whenFormed (what: string, notice: FormingNotice, { signal, write = false, at }: ClientRequestOptions): Promise<void> {
+    const { clock, options: { attemptMs, requestMs } } = this.init
+    let forming: NotFormedError | undefined
+    const waiting = notice.begin(() => forming === undefined ? undefined : `A client waits for its group. ${forming.message}`)
+    const meet = async (remainingMs: number): Promise<void> => {
+      const peer = await this.#find(remainingMs, signal, at)
+      try {
+        if (this.#group.id === undefined) await this.#meetGroup(peer, Math.min(remainingMs, attemptMs), signal)
+      } catch (error) {
+        if (!(error instanceof NotFormedError)) throw error
+        forming = error
+        await pause(clock, FORMING_POLL_MS, signal ?? this.signal)
+      }
+    }
+    try {
+      while (this.#group.id === undefined) {
+        const startedAt = clock.now()
+        await meet(requestMs).catch(async (error: unknown) => {
+          await this.#retry(what, error, meet, startedAt, { signal, write, timeoutMs: requestMs, at })
+        })
+      }
+    } finally {
+      waiting?.cancel()
+    }
+  }
+
+  /** Sends one request to one peer. The routing learns from the response, or from its absence, which peer to use next. */
+  async #attempt<T> (action: Action, read: Read<T>, remainingMs: number, options: AttemptOptions): Promise<T> {
+    const { signal, write, waitMs, anyone, at } = options
+    this.#checkOpen()
+    const peer = this.#pick(waitMs > 0, anyone, at) ?? await this.#find(remainingMs, signal, at)
+    if (this.#group.id === undefined) {
+      const startedAt = this.init.clock.now()
+      await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), signal)
+      return await this.#attempt(action, read, startedAt + remainingMs - this.init.clock.now(), options)
+    }
+    const { attemptMs, keys } = this.init.options
+    // A read that gets no response is sent to another peer. A write that has been sent must not be sent again, so it waits until the
+    // timeout.
+    const timeoutMs = write ? remainingMs : Math.min(remainingMs, attemptMs + waitMs)
+    try {
+      const body = {
+        namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action
+      }
+      const response = await this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
+      const answer = read(response, peer)
+      this.routing.served(peer, anyone)
+      // While the client uses one member, all others that it knows could be replaced one by one.
+      if (this.#group.isPinned) this.#finder.refresh(peer)
+      if (response.leader !== undefined) this.#follow(response.leader, peer)
+      return answer
+    } catch (err) {
+      const limits = { timeoutMs: attemptMs, signal, keys }
+      const error = err instanceof ForeignClusterError ? await this.#followSuccessor(peer, err, limits) : err
+      // The peer did nothing, and the next attempt names the right group.
+      if (error === undefined) {
+        throw new NoLeaderError(`Another group has just taken over ${this.init.namespace}, and this client has followed it: try again`)
+      }
+      this.#learn(peer, error, signal)
+      // The address that the caller gave may be newer than those that this node knows.
+      if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)
+      if (error instanceof BusyError && waitMs > 0) this.routing.busy(peer)
+      this.#checkOpen()
+      throw error
+    }
+  }
+
+  /** Follows the group of a peer if it has replaced this client's group. Otherwise returns the error for the refused request. */
+  async #followSuccessor (peer: PeerId, refusal: ForeignClusterError, options: SendOptions): Promise<RaftMeshError | undefined> {
+    try {
+      return await this.#group.follow(peer, options) ? undefined : refusal
+    } catch (cause) {
+      return new UnavailableError(`Peer ${peer.toString()} is in another group of ${this.init.namespace}, and did not say whether that ` +
+        `group has replaced this client's (${asError(cause).message}): try again`, { cause })
+    }
+  }
+
+  /** The first peer that responds decides which group this client belongs to. */
+  async #meetGroup (peer: PeerId, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+    try {
+      await this.#group.learn(peer, { timeoutMs, signal, keys: this.init.options.keys })
+      this.routing.served(peer)
+    } catch (err) {
+      this.#learn(peer, err, signal)
+      this.#checkOpen()
+      throw err
+    }
+  }
+
+  #pick (waits: boolean, anyone: boolean, at?: PeerId | Multiaddr): PeerId | undefined {
+    if (at !== undefined) {
+      const peer = peerOfAddress(at)
+      return this.routing.knows(peer) ? peer : undefined
+    }
+    if (anyone) return this.routing.pickAny()
+    return waits ? this.routing.pickToWait() : this.routing.pick()
+  }
+
+  #learn (peer: PeerId, error: unknown, signal: AbortSignal | undefined): void {
+    if (!(error instanceof RaftMeshError) || signal?.aborted === true) return
+    this.routing.note(peer, error.message)
+    if (error instanceof NotLeaderError) {
+      if (error.leader !== undefined && error.leader !== peer.toString()) this.#follow(error.leader, peer)
+      else this.routing.noLeader(peer)
+    } else if (error instanceof UnknownNamespaceError || error instanceof ForeignClusterError) this.routing.failed(peer, true)
+    else if (isFailure(error)) this.routing.failed(peer)
+  }
+
+  /**
+   * Switches to the leader that a member named, as soon as there is a connection to it. Until then, that member forwards the requests.
+   * Without the leader's address, requests to it would all wait for a search of the DHT.
+   */
+  #follow (name: string, via: PeerId): void {
+    const now = this.init.clock.now()
+    if ((this.#following?.name === name && now < this.#following.until) || this.routing.leader?.toString() === name) return
+    const leader = peerIdOrNone(name)
+    if (leader === undefined) return
+    this.#following = { name, until: now + FOLLOW_AGAIN_MS }
+    this.#finder.reach(leader, via).then(
+      reached => { if (reached) this.routing.leads(leader) },
+      () => { /* the member goes on forwarding */ })
+  }
+
+  async #find (ms: number, signal: AbortSignal | undefined, at?: PeerId | Multiaddr): Promise<PeerId> {
+    const { clock } = this.init
+    const until = clock.now() + ms
+    for (;;) {
+      this.#checkOpen()
+      const peer = this.#pick(false, false, at)
+      if (peer !== undefined) return peer
+      const left = until - clock.now()
+      if (left <= 0) {
+        throw this.#nobodyFound(at === undefined ? undefined : peerOfAddress(at))
+      }
+      this.#finder.search(at)
+      // The wait ends as soon as the search finds a peer. Failed steps of the search are repeated after it.
+      await this.routing.change(Math.min(left, 500), signal)
+    }
+  }
+
+  #nobodyFound (at: PeerId | undefined): NoPeerError {
+    const report = this.#finder.report()
+    const details = report === '' ? '' : ` (${report})`
+    if (at !== undefined) {
+      const advice = this.#group.trusts(at)
+        ? 'check that it runs, and give the client its address'
+        : "it is neither in the client's option peers nor a member that those have named"
+      return new NoPeerError(`Peer ${at.toString()} cannot be reached, or is no member of ${this.init.namespace}${details}: ${advice}`)
+    }
+    if (this.init.options.trust === 'named') {
+      return new NoPeerError(`No peer that this client trusts can be reached and serves ${this.init.namespace}${details}: ` +
+        'it uses only the peers in its option peers, and the members that they name. Check that these run, or name more members')
+    }
+    return new NoPeerError(`No reachable peer serves ${this.init.namespace}${details}: check that the node is connected to the mesh ` +
+      "(bootstrap addresses, or the client's option peers) and that members are running")
+  }
+
+  #checkOpen (): void {
+    if (this.#closing.signal.aborted) throw this.#closed()
+  }
+
+  #closed (): HandleClosedError {
+    return new HandleClosedError(`The client of ${this.init.namespace} is closed: create another one with node.services.raft.client()`)
+  }
+}
+
+/** Whether the error means that the peer itself cannot serve requests now. */
+function isFailure (error: RaftMeshError): boolean {
+  const kinds = [RequestLostError, NoLeaderError, UnavailableError, EncryptionKeyError]
+  return kinds.some(kind => error instanceof kind) || error.name === 'ClosedError' || error.outcome === 'unknown'
+}

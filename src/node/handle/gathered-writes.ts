@@ -1,0 +1,80 @@
+import { unshared } from '../../base/bytes.js'
+import { UnknownOutcomeError } from '../../errors.js'
+import { freeHandedOver } from '../../base/memory/free.js'
+import { Gatherer } from '../../base/async/gatherer.js'
+import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
+import { unreadableResult } from '../protocol/kv-results.js'
+import { withRefused } from '../protocol/refused-items.js'
+import type { ProposeOptions } from './handle.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { Proposed } from '../protocol/proposed.js'
+
+/** A class, because V8 may decide to allocate the objects of a literal in its old generation (see decision 21). */
+class Write {
+  constructor (readonly what: string, readonly command: Uint8Array) {}
+}
+
+export interface GatheredWritesInit {
+  readonly namespace: string
+  readonly clock: Pick<Clock, 'setImmediate'>
+  /** Sends a command, or a bundle of them. */
+  readonly send: (what: string, command: Uint8Array, options: ProposeOptions) => Promise<Proposed>
+}
+
+/** Results up to this size stay views of the response. Larger ones are copied, so that a caller who keeps one does not keep all. */
+const SMALL_RESULT = 64
+/** The most bytes that a bundle adds to a command. */
+const LENGTH_BYTES = 4
+const PLAIN: ProposeOptions = {}
+
+/**
+ * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
+ * Writes with different options do not share a bundle. Commands marked with `handOver` are freed once a bundle has copied them.
+ */
+export class GatheredWrites {
+  readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>
+  /** Number of writes that had to travel alone. */
+  #alone = 0
+
+  constructor (private readonly init: GatheredWritesInit) {
+    this.#gatherer = new Gatherer({
+      clock: init.clock,
+      maxCalls: MAX_BUNDLE_COMMANDS,
+      maxBytes: MAX_BUNDLE_BYTES,
+      send: async (writes, options, signal) => await this.#send(writes, { ...options, signal }),
+      givenUp: ({ what }, reason) => new UnknownOutcomeError(`${what} in ${init.namespace} was given up by its caller while under way: ` +
+        'it may have happened or may still happen', { cause: reason })
+    })
+  }
+
+  propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, peer, alone }: ProposeOptions = {}): Promise<Proposed> {
+    const isPlain = timeoutMs === undefined && forward === undefined && peer === undefined
+    return this.#gatherer.call(new Write(what, command), {
+      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? '' : `${timeoutMs} ${forward} ${String(peer)}`,
+      options: isPlain ? PLAIN : { timeoutMs, forward, peer },
+      size: command.byteLength + LENGTH_BYTES,
+      signal
+    })
+  }
+
+  async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
+    const [{ what, command }] = writes
+    if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
+    const name = writes.every(write => write.what === what) ? what : 'a write'
+    const bundle = encodeBundle(writes.map(({ command }) => command))
+    for (const write of writes) freeHandedOver(write.command)
+    const { index, result, refused } = await this.init.send(name, bundle, options)
+    const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
+    if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
+    return all
+  }
+}
+
+/** Returns the results of the commands in a bundle. */
+function resultsIn (bundle: Uint8Array): Uint8Array[] {
+  try {
+    return decodeBundle(bundle).map(result => result.byteLength > SMALL_RESULT ? result.slice() : result)
+  } catch (cause) {
+    throw unreadableResult((cause as Error).message, cause)
+  }
+}

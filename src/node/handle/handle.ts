@@ -1,0 +1,348 @@
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { copyOf } from '../../base/bytes.js'
+import { handOver } from '../../base/memory/free.js'
+import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../base/arguments.js'
+import {
+  spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan, toBatch,
+  toCompact, toDelete, toDeleteRange, toKey, toSet, toText, toTxn
+} from './kv-operations.js'
+import { formatJson, parseJson } from '../../api/json.js'
+import { readResult, readResultOf } from '../protocol/kv-results.js'
+import { checkTopic } from '../../api/kv-limits.js'
+import { jsonView } from './json-view.js'
+import { holdLease } from './lease.js'
+import { leaseCalls } from './lease-calls.js'
+import type { KeptLeases } from './lease.js'
+import { subscribe } from './live-subscription.js'
+import { toSpan } from '../protocol/spans.js'
+import { namedBarrier } from '../../recipes/lock/barrier.js'
+import { Cron } from '../../recipes/cron/cron.js'
+import { doubleBarrier } from '../../recipes/lock/double-barrier.js'
+import { election } from '../../recipes/lock/election.js'
+import { lock, tryLock } from '../../recipes/lock/lock.js'
+import { semaphore } from '../../recipes/lock/semaphore.js'
+import { Config } from '../../recipes/config/config.js'
+import { EventLog } from '../../recipes/event-log/event-log.js'
+import { Queue } from '../../recipes/queue/queue.js'
+import { showKey } from '../../api/validate.js'
+import { KvWatch } from './watch.js'
+import type {
+  BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
+  ReadOptions, ReadResult, RecipeContext, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
+} from '../../recipes/shared/types.js'
+import type { NamedBarrier } from '../../recipes/lock/barrier.js'
+import type { CronApi } from '../../recipes/cron/types.js'
+import type { DoubleBarrier } from '../../recipes/lock/double-barrier.js'
+import type { ConfigOptions } from '../../recipes/config/config.js'
+import type { Election } from '../../recipes/lock/election.js'
+import type { EventLogOptions } from '../../recipes/event-log/event-log.js'
+import type { JsonView, StandardSchema } from '../../recipes/json-types.js'
+import type { Lock, LockOptions } from '../../recipes/lock/lock.js'
+import type { Recipes } from '../../recipes/recipes.js'
+import type { Semaphore } from '../../recipes/lock/semaphore.js'
+import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
+import type { Proposed } from '../protocol/proposed.js'
+import type { SubscriptionInit } from './live-subscription.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { TxnCommand } from '../../machine/kv/commands/kv-types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+/** The parts of the node that a handle uses. */
+export interface HandleContext {
+  /** Peer id of this node, if it is known. */
+  readonly self?: string
+  readonly clock: Clock
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  readonly log: (format: string, ...args: unknown[]) => void
+  /** Aborts when the handle is closed. */
+  readonly signal: AbortSignal
+  /** Checks the option `peer` of a call. Only clients have it. */
+  readonly checkPeer?: (peer: unknown) => void
+}
+
+export interface ProposeOptions extends WriteOptions {
+  /** Default: the timeout of the handle. */
+  readonly timeoutMs?: number
+  /** The result may be large, so the command must not share a response with others. */
+  readonly alone?: boolean
+}
+export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
+  /** Default: the timeout of the handle. */
+  readonly timeoutMs?: number
+}
+
+/** Maximum bytes of changes in one response. */
+const WATCH_BYTES = 1 << 20
+
+/** The query for one row. It is a class, because V8 may allocate object literals in its old generation (see decision 21). */
+class RowQuery implements Query<'row'> {
+  readonly type = 'row'
+  readonly consistency: RequiredFreshness['consistency']
+  readonly maxAge: number
+
+  constructor (readonly key: Uint8Array, { consistency, maxAge }: RequiredFreshness) {
+    this.consistency = consistency
+    this.maxAge = maxAge
+  }
+}
+
+/**
+ * All operations of the built-in state machine, on top of a few that each handle provides: propose a command, and query the state. Members,
+ * clients and sessions differ only in how these get to the group.
+ */
+export abstract class KvHandle implements KeyValue, Recipes {
+  abstract readonly namespace: string
+
+  /** Resolves with the command's index and result once it is applied. `what`: the operation, for error messages. */
+  abstract propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed>
+  abstract ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>>
+  /**
+   * Resolves once everything committed before the call is applied: on this member, or on the member that a client sends its next query to.
+   * Returns the index.
+   */
+  abstract barrier (options?: AbortOptions): Promise<number>
+  /**
+   * Returns a revision that includes everything committed before the call. The next query is answered from a state that is at least as new.
+   */
+  abstract latestRevision (options?: AbortOptions): Promise<number>
+  protected abstract readonly context: HandleContext
+
+  /** Longest wait of a query at a member for a change or a message, in ms. */
+  protected abstract readonly pollMs: number
+  #madeLeases: KeptLeases | undefined
+
+  async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
+    return await this.#set(key, value, options)
+  }
+
+  /** Not async, so that the command's objects are not kept while the write is under way (see decision 21). */
+  #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
+    const command = toSet(key, value, options)
+    return command.type === 'txn' ? this.#setIf(toKey(key), command, options) : this.#write('set', handOver(encode(command)), options)
+  }
+
+  async #setIf (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
+    const done = await this.#transact('set', command, options)
+    checkHeld(done, key, options?.version)
+    return { revision: done.revision }
+  }
+
+  async setJson (key: Key, value: unknown, options?: SetOptions): Promise<Written> {
+    return await this.set(key, formatJson(value, 'The value', 'lenient'), options)
+  }
+
+  async delete (key: Key, options?: DeleteOptions): Promise<Deleted> {
+    const own = toKey(key)
+    const done = await this.#transact('delete', toDelete(own, options), options)
+    checkHeld(done, own, options?.version)
+    return { revision: done.revision, deleted: deletedBy(done) }
+  }
+
+  async deleteRange (options: DeleteRangeOptions): Promise<Deleted> {
+    const done = await this.#transact('deleteRange', toDeleteRange(options), options)
+    return { revision: done.revision, deleted: deletedBy(done) }
+  }
+
+  async batch (operations: readonly BatchOperation[], options?: WriteOptions): Promise<Written> {
+    checkWrite(options, 'batch')
+    return await this.#write('batch', encode(toBatch(operations)), options)
+  }
+
+  async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
+    checkWrite(options, 'txn')
+    const command = toTxn(txn)
+    const reads = [...command.then, ...command.else].some(({ type }) => type === 'get')
+    return await this.#transact('txn', command, reads ? { ...options, alone: true } : options)
+  }
+
+  async compact (revision: number, options?: WriteOptions): Promise<Written> {
+    checkWrite(options, 'compact')
+    return await this.#write('compact', encode(toCompact(revision)), options)
+  }
+
+  async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
+    return (await this.ask(new RowQuery(toKey(key), resolveRead(options)), this.#askOptions(options))).row?.value
+  }
+
+  async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
+    const value = await this.get(key, options)
+    return value === undefined ? undefined : toText(value)
+  }
+
+  async getJson<T = unknown> (key: Key, options?: ReadOptions): Promise<T | undefined> {
+    const own = toKey(key)
+    const value = await this.get(own, options)
+    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(own)}`, 'lenient') as T
+  }
+
+  async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
+    return await this.ask(new RowQuery(toKey(key), resolveRead(options)), this.#askOptions(options))
+  }
+
+  async keys (options?: KeysOptions): Promise<string[]> {
+    const { limit, ...query } = resolveKeys(options)
+    const asking = this.#askOptions(options)
+    const found: string[] = []
+    let { span } = query
+    while (found.length < limit) {
+      const { rows, more } = await this.ask({
+        type: 'rows', ...query, span, limit: Math.min(PAGE, limit - found.length), keysOnly: true, reverse: false
+      }, asking)
+      for (const { key } of rows) found.push(toText(key))
+      if (!more) break
+      span = spanAfter(span, lastKey(rows), false)
+    }
+    return found
+  }
+
+  async scan (options?: ScanOptions): Promise<Page> {
+    const { rows, more, revision, age } = await this.ask({ type: 'rows', ...resolveScan(options) }, this.#askOptions(options))
+    return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
+  }
+
+  /** Not a generator itself, because its body would read the caller's buffers only at the first `next`. */
+  rows (options?: ScanOptions): AsyncGenerator<Row> { return this.#rows(withOwnBytes(options ?? {})) }
+
+  async * #rows (options: ScanOptions): AsyncGenerator<Row> {
+    for (let { after } = options; ;) {
+      const page = await this.scan({ ...options, after })
+      yield * page.rows
+      if (page.next === undefined) return
+      after = page.next
+    }
+  }
+
+  async watch (options: WatchOptions = {}): Promise<Watch> {
+    checkOptions(options, ['key', 'prefix', 'from', 'to', 'revision', 'signal'], 'the options of watch')
+    const span = toSpan(options)
+    const { clock, random, log, signal } = this.context
+    const limits = { min: 1, max: Number.MAX_SAFE_INTEGER, integer: true }
+    const first = options.revision === undefined ? undefined : checkNumber(options.revision, 1, 'revision', limits)
+    return new KvWatch({
+      namespace: this.namespace,
+      revision: first ?? await this.latestRevision(options) + 1,
+      poll: async (position, signal) => {
+        return await this.ask({ type: 'changes', span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }, { signal })
+      },
+      clock,
+      random,
+      log,
+      signals: [options.signal, signal]
+    })
+  }
+
+  get leases (): KeptLeases { return this.#madeLeases ??= leaseCalls(this) }
+
+  async lease (options?: LeaseOptions): Promise<Lease> {
+    return await holdLease({ ...this.context, namespace: this.namespace, leases: this.leases }, options)
+  }
+
+  async publish (topic: string, data: Value, options?: AbortOptions): Promise<number> {
+    checkSignal(options, 'publish')
+    return await this.#live.publish(checkTopic(topic), data, options)
+  }
+
+  async subscribe (topic: string, options?: AbortOptions): Promise<LiveSubscription> {
+    checkSignal(options, 'subscribe')
+    return await this.#live.subscribe(checkTopic(topic), options)
+  }
+
+  /** Works on any topic, including those that recipes reserve for themselves. */
+  get #live (): RecipeContext['live'] {
+    return {
+      publish: async (topic, data, options) => await this.ask({ type: 'publish', topic, data: toBytes(data, 'data') }, options),
+      subscribe: async (topic, options) => {
+        const { clock, random, signal } = this.context
+        const poll: SubscriptionInit['poll'] = async (position, signal) => {
+          return await this.ask({ type: 'listen', topic, position, waitMs: this.pollMs }, { signal })
+        }
+        return await subscribe({ namespace: this.namespace, topic, poll, clock, random, signals: [options?.signal, signal] })
+      }
+    }
+  }
+
+  async lock (name: string, options?: LockOptions): Promise<Lock> { return await lock(this.recipes, name, options) }
+  async tryLock (name: string, options?: LeaseOptions): Promise<Lock | undefined> { return await tryLock(this.recipes, name, options) }
+
+  semaphore (name: string, permits: number, options?: never): Semaphore {
+    refuseOptions(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
+    return semaphore(this.recipes, name, permits)
+  }
+
+  election (name: string, options?: never): Election {
+    refuseOptions(options, 'election', 'pass ttl, wait and signal to campaign()')
+    return election(this.recipes, name)
+  }
+
+  namedBarrier (name: string, options?: never): NamedBarrier {
+    refuseOptions(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
+    return namedBarrier(this.recipes, name)
+  }
+
+  doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
+    refuseOptions(options, 'doubleBarrier', 'pass ttl and signal to enter()')
+    return doubleBarrier(this.recipes, name, count)
+  }
+
+  get cron (): CronApi { return new Cron(this.recipes) }
+
+  queue (name: string, options?: never): Queue {
+    refuseOptions(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
+    return new Queue(this.recipes, name)
+  }
+
+  config (project: string, options?: ConfigOptions): Config { return new Config(this.recipes, project, options) }
+  eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
+  json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
+
+  /** The context for the recipes of this handle. */
+  protected get recipes (): RecipeContext {
+    return {
+      ...this.context,
+      kv: this,
+      live: this.#live,
+      run: async (command, options) => {
+        const alone = command.type === 'queue-take'
+        return readResult((await this.propose(command.type, encode(command), alone ? { ...options, alone } : options)).result)
+      }
+    }
+  }
+
+  #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
+    if (options === undefined) return undefined
+    this.#checkPeer(options)
+    const barrier = resolveBarrier(options.barrier)
+    return typeof barrier === 'number' ? { signal: options.signal, peer: options.peer, timeoutMs: barrier } : options
+  }
+
+  #checkPeer (options: Pick<ReadOptions, 'peer'> | undefined): void {
+    if (options?.peer === undefined) return
+    const { checkPeer } = this.context
+    if (checkPeer === undefined) {
+      throw new InvalidArgumentError(`The option peer is for clients, and this handle is a member of ${this.namespace}: ` +
+        `to ask another member, use node.client('${this.namespace}')`)
+    }
+    checkPeer(options.peer)
+  }
+
+  async #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
+    this.#checkPeer(options)
+    const { result } = await this.propose(what, command, options)
+    return { revision: readResultOf('written', result).revision }
+  }
+
+  async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
+    this.#checkPeer(options)
+    return readTxn((await this.propose(what, encode(command), options)).result, command)
+  }
+}
+
+/** Returns the key to go on from. A page that claims more rows but contains none would loop forever. */
+function lastKey (rows: readonly Row[]): Uint8Array {
+  const last = rows.at(-1)
+  if (last === undefined) {
+    throw new UnavailableError('A peer sent an empty page, and says that there are more rows: it may run an incompatible version')
+  }
+  return last.key
+}

@@ -1,0 +1,88 @@
+import { describe } from '../../base/arguments.js'
+import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
+import { formatJson, parseJson } from '../../api/json.js'
+import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
+
+/** Maximum number of a schema's issues in an error message. The error's `cause` has all of them. */
+const MAX_ISSUES_SHOWN = 3
+
+/** The text to store, and the value that a read of that text returns. */
+export interface Encoded<T> { readonly text: string, readonly value: T }
+
+/** The fields of a row, item, job or message, with the parsed value in the field `K`. */
+type Decoded<Fields, K extends string, T> = Omit<Fields, K> & Readonly<Record<K, T>> & { readonly error: InvalidValueError | undefined }
+
+/** Converts the values of a JSON view and checks them against its schema. In each method, `what` begins the message of the error. */
+export class JsonCodec<T> {
+  readonly #schema: StandardSchema<unknown, T> | undefined
+
+  constructor (schema: StandardSchema<unknown, T> | undefined) {
+    if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function') {
+      throw new InvalidArgumentError(
+        `The argument of json must be a Standard Schema, such as one of zod or valibot, got ${describe(schema)}`
+      )
+    }
+    this.#schema = schema
+  }
+
+  /** Returns a promise only if the schema does, so that other writes are sent in the order of their calls. */
+  encode (input: unknown, what: string): Encoded<T> | Promise<Encoded<T>> {
+    const text = formatJson(input, what, 'exact')
+    // The schema gets a copy: the caller may change its object during an asynchronous check.
+    return whenReady(this.#check(JSON.parse(text), what), ({ value }) => ({ text, value }))
+  }
+
+  async decode (bytes: Uint8Array, what: string): Promise<T> {
+    return (await this.#check(parseJson(bytes, what, 'exact'), what)).value
+  }
+
+  /** Returns a copy of `fields` in which the field `name` is parsed. If that fails, the copy has an `error`, and the field throws it. */
+  async decodeField<K extends string, Fields extends Readonly<Record<K, Uint8Array>>> (
+    fields: Fields, name: K, what: string
+  ): Promise<Decoded<Fields, K, T>> {
+    try {
+      return { ...fields, [name]: await this.decode(fields[name], what), error: undefined } as Decoded<Fields, K, T>
+    } catch (error) {
+      // Not enumerable, so that a program can log the whole object.
+      return Object.defineProperty({ ...fields, error }, name, { enumerable: false, get: () => { throw error } }) as Decoded<Fields, K, T>
+    }
+  }
+
+  #check (value: unknown, what: string): { value: T } | Promise<{ value: T }> {
+    if (this.#schema === undefined) return { value: value as T }
+    const onThrown = (cause: unknown): never => {
+      throw new InvalidValueError(`${what} could not be checked, because the schema threw an error: ${messageOf(cause)}`, { cause })
+    }
+    let result: SchemaResult<T> | Promise<SchemaResult<T>>
+    try {
+      result = this.#schema['~standard'].validate(value)
+    } catch (error) {
+      return onThrown(error)
+    }
+    return whenReady(isPromise(result) ? result.catch(onThrown) : result, checked => {
+      if (checked.issues === undefined) return checked
+      throw new InvalidValueError(`${what} does not match the schema: ${showIssues(checked.issues)}`, { cause: checked.issues })
+    })
+  }
+}
+
+/** Calls `next` with a value at once, or with the result of a promise when it resolves. */
+export function whenReady<A extends object, B> (value: A | Promise<A>, next: (value: A) => B | Promise<B>): B | Promise<B> {
+  return isPromise(value) ? value.then(next) : next(value)
+}
+
+/** Does not use `instanceof`, because a schema may run in another realm. */
+function isPromise<A extends object> (value: A | Promise<A>): value is Promise<A> { return 'then' in value }
+
+function showIssues (issues: readonly SchemaIssue[]): string {
+  const shown = issues.slice(0, MAX_ISSUES_SHOWN).map(({ message, path = [] }) => {
+    const names = Array.from(path, segment => String(typeof segment === 'object' ? segment.key : segment))
+    return names.length === 0 ? message : `${names.join('.')}: ${message}`
+  })
+  return [...shown, ...(issues.length > shown.length ? [`and ${issues.length - shown.length} more`] : [])].join('; ')
+}
+
+/** Checks a callback that a view wraps in one of its own. `what` begins the message of the error. */
+export function checkFunction (value: unknown, what: string): void {
+  if (typeof value !== 'function') throw new InvalidArgumentError(`${what} must be a function, got ${describe(value)}`)
+}

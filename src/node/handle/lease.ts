@@ -1,0 +1,188 @@
+import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../errors.js'
+import { checkDuration, checkOptions } from '../../base/arguments.js'
+import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
+import { pause } from '../../base/async/signals.js'
+import { startOfLease } from '../../recipes/shared/late-grant.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Grant } from '../../recipes/shared/late-grant.js'
+import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+const DEFAULT_TTL_MS = 10_000
+/** Number of keep-alives within one ttl, and of tries for a request whose response was lost. */
+const TRIES = 3
+const TRY_AGAIN_MS = 250
+
+/** Lease operations with a timeout for each keep-alive. After a timeout a client asks another member next, but not after an abort. */
+export interface KeptLeases extends LeaseOperations {
+  keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
+}
+
+export interface LeaseContext {
+  readonly namespace: string
+  readonly leases: KeptLeases
+  readonly clock: Clock
+  readonly random: () => number
+  /** Aborts when the handle is closed. */
+  readonly signal: AbortSignal
+  readonly log: (format: string, ...args: unknown[]) => void
+}
+
+export function resolveTtl (ttl: unknown): number {
+  return checkDuration(ttl, DEFAULT_TTL_MS, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
+}
+
+/** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
+export async function holdLease (context: LeaseContext, options: LeaseOptions = {}): Promise<HeldLease> {
+  checkOptions(options, ['ttl', 'signal'], 'the options of lease')
+  const requested = resolveTtl(options.ttl)
+  return await retryHarmless(options.signal, async () => {
+    const sentAt = context.clock.now()
+    const { id, ttl } = await context.leases.grant({ signal: options.signal, ttl: requested })
+    return new HeldLease(context, { id, ttl, sentAt: await startOfLease(context, { id, ttl, sentAt }, options.signal) })
+  })
+}
+
+/** Retries an operation whose outcome is unknown. Use it only for operations that may happen twice. */
+async function retryHarmless<T> (signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await run()
+    } catch (error) {
+      if (tries === TRIES || !(error instanceof RaftMeshError) || error.outcome !== 'unknown' || signal?.aborted === true) throw error
+    }
+  }
+}
+
+/**
+ * A lease that this process keeps alive. The holder gives it up before the group takes it away; see `LeaseKeeper` for the reason.
+ *
+ * It uses the clock of this process, which stands still while the machine sleeps. So a program that writes to a resource outside the group
+ * should send the lease's revision along, as a fencing token. The timers here do not keep the process running.
+ */
+export class HeldLease implements Lease {
+  readonly id: number
+  readonly ttl: number
+  readonly #lost = new AbortController()
+  readonly #ending = new AbortController()
+  #until: number
+  #timer: Timer | undefined
+  #revoking: Promise<void> | undefined
+
+  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant) {
+    this.id = id
+    this.ttl = ttl
+    this.#until = sentAt + ttl
+    if (context.signal.aborted) this.#onClosed()
+    else context.signal.addEventListener('abort', this.#onClosed, { once: true })
+    this.#watch()
+    void this.#keep(sentAt)
+  }
+
+  /** Checks the clock first, because after a pause of the process this getter may run before the timer. */
+  get signal (): AbortSignal {
+    this.#check()
+    return this.#lost.signal
+  }
+
+  remaining (): number {
+    this.#check()
+    return this.#lost.signal.aborted ? 0 : this.#until - this.context.clock.now()
+  }
+
+  async revoke (options?: AbortOptions): Promise<void> {
+    this.#lose(`Lease ${this.id} was revoked by its holder`)
+    this.#revoking ??= this.#revokeOnce(options)
+    const revoking = this.#revoking
+    try {
+      await revoking
+    } catch (error) {
+      // The caller may try again.
+      if (this.#revoking === revoking) this.#revoking = undefined
+      throw error
+    }
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    try {
+      await this.revoke()
+    } catch (error) {
+      this.context.log('%s: lease %d was not revoked, and ends by itself: %s', this.context.namespace, this.id, (error as Error).message)
+    }
+  }
+
+  async #revokeOnce (options: AbortOptions | undefined): Promise<void> {
+    try {
+      await retryHarmless(options?.signal, async () => { await this.context.leases.revoke(this.id, options) })
+    } catch (error) {
+      if (!(error instanceof LeaseNotFoundError)) throw error
+    }
+  }
+
+  async #keep (sentAt: number): Promise<void> {
+    const { clock, random, leases, log, namespace } = this.context
+    const { signal } = this.#ending
+    const interval = this.ttl / TRIES
+    // Random, so that the leases of a program are not all extended at once.
+    const spread = (): number => interval * (0.8 + 0.2 * random())
+    try {
+      for (let next = sentAt + spread(); ;) {
+        await pause(clock, Math.max(0, next - clock.now()), signal)
+        const startedAt = clock.now()
+        try {
+          await this.#attempt(signal, async signal => { await leases.keepAlive(this.id, { signal, timeoutMs: this.ttl / TRIES * 0.75 }) })
+          this.#until = Math.max(this.#until, startedAt + this.ttl)
+          next = startedAt + spread()
+        } catch (error) {
+          if (error instanceof LeaseNotFoundError) throw error
+          signal.throwIfAborted()
+          log('%s: lease %d was not kept alive, and is tried again: %s', namespace, this.id, (error as Error).message)
+          next = clock.now() + Math.min(TRY_AGAIN_MS, interval / 4)
+        }
+      }
+    } catch (error) {
+      const { message } = error as Error
+      this.#lose(error instanceof LeaseNotFoundError ? message : `Lease ${this.id} could not be kept alive: ${message}`, error)
+    }
+  }
+
+  /** Limits one try, so that there is time for the next. The member that does not answer may be dead. */
+  async #attempt (ending: AbortSignal, run: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    const limit = new AbortController()
+    const stop = (): void => { limit.abort(ending.reason) }
+    ending.addEventListener('abort', stop)
+    const timer = this.context.clock.setTimer(this.ttl / TRIES, () => { limit.abort(new RaftMeshError('no response in time')) })
+    try {
+      await run(limit.signal)
+    } finally {
+      timer.cancel()
+      ending.removeEventListener('abort', stop)
+    }
+  }
+
+  readonly #onClosed = (): void => {
+    this.#lose(`The handle of ${this.context.namespace} is closed, so lease ${this.id} is not kept alive any more`)
+  }
+
+  #watch (): void {
+    this.#timer?.cancel()
+    if (this.#lost.signal.aborted) return
+    this.#timer = this.context.clock.setTimer(Math.max(0, this.#until - this.context.clock.now()), () => {
+      this.#check()
+      this.#watch()
+    })
+  }
+
+  #check (): void {
+    if (this.context.clock.now() < this.#until) return
+    this.#lose(`Lease ${this.id} was not kept alive for ${this.ttl} ms: it may have expired, and what it held may be another's`)
+  }
+
+  #lose (message: string, cause?: unknown): void {
+    if (this.#lost.signal.aborted) return
+    this.#timer?.cancel()
+    this.context.signal.removeEventListener('abort', this.#onClosed)
+    this.#lost.abort(new LeaseLostError(message, { cause }))
+    this.#ending.abort(this.#lost.signal.reason)
+  }
+}

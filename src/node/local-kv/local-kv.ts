@@ -1,0 +1,156 @@
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { CronOnDemand } from './cron-on-demand.js'
+import { KvServices } from './kv-services.js'
+import { isMember } from '../protocol/group-view.js'
+import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
+import type { ChangeFeed } from './change-feed.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { RequestOptions } from '../protocol/leader-call.js'
+import type { RequiredFreshness } from '../protocol/queries.js'
+import type { CronScheduler } from '../../recipes/cron/scheduler.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { GroupHandle } from '../../engine/index.js'
+import type { KvState } from '../../machine/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** The facts about this member that reads need. */
+export interface ReadingMember {
+  readonly namespace: string
+  /** Undefined while no group is open. */
+  readonly group: GroupHandle | undefined
+  readonly leader: PeerId | undefined
+  /** Time (monotonic, ms) up to which this member is known to have applied everything committed. */
+  readonly upToDateAt: number
+  readonly checkOpen: () => void
+  readonly whenGroup: (ms: number, signal?: AbortSignal) => Promise<GroupHandle>
+}
+
+const CRON_ROWS = new TextEncoder().encode(CRON_PREFIX)
+
+export interface LocalKvInit {
+  readonly member: ReadingMember
+  readonly options: Pick<ResolvedJoinOptions, 'history' | 'machine' | 'timings'>
+  readonly clock: Clock
+  readonly log: (format: string, ...args: unknown[]) => void
+  /**
+   * Resolves once this member has applied everything that was committed before the call. `lease`: a leader's lease is enough to confirm it.
+   */
+  readonly readIndex: (lease: boolean, options: RequestOptions) => Promise<number>
+  readonly makeScheduler: () => CronScheduler
+}
+
+/** The KV, as new as the caller wants it. */
+export interface ReadableKv {
+  readonly kv: KvState
+  /** The index that was confirmed, which the state has applied. 0 if the caller needs none. */
+  readonly index: number
+  readonly feed: ChangeFeed
+  /** Returns how old the state may be, in ms. */
+  readonly age: () => number
+}
+
+interface OpenKv {
+  readonly state: KvState
+  readonly services: KvServices
+  readonly cron: CronOnDemand
+  /**
+   * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
+   * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
+   * earlier barrier. 0 for a node that was a member when the group opened. Infinity until that configuration arrives.
+   */
+  readableFrom: number
+}
+
+/** The built-in KV on this member, with everything that serves it while a group is open. */
+export class LocalKv {
+  #open: OpenKv | undefined
+
+  constructor (private readonly init: LocalKvInit) {}
+
+  get scheduler (): CronScheduler | undefined { return this.#open?.cron.scheduler }
+
+  /** The present state. Undefined while no KV is open. */
+  get state (): KvState | undefined { return this.#open?.state }
+
+  /** The last revision that this member has applied. Undefined while no KV is open. */
+  get revision (): number | undefined { return this.#open?.state.revision }
+
+  /**
+   * The services that only the leader provides. Call this on a member that leads.
+   *
+   * @throws UnavailableError while no KV is open
+   */
+  get atLeader (): Pick<KvServices['atLeader'], 'leases' | 'live'> {
+    if (this.#open === undefined) throw this.#loading()
+    return this.#open.services.atLeader
+  }
+
+  /** @throws InvalidArgumentError if the program gave the namespace its own state machine. `what`: the operation, for the message. */
+  checkBuiltIn (what: string): void {
+    if (this.init.options.machine !== undefined) {
+      throw new InvalidArgumentError(`${this.init.member.namespace} has a state machine of its own: use apply, not ${what}`)
+    }
+  }
+
+  open (group: GroupHandle, state: KvState): void {
+    const { member: { namespace }, clock, options, log, makeScheduler } = this.init
+    const services = new KvServices({ namespace, group, state, clock, options, log })
+    const cron = new CronOnDemand({ state, feed: services.feed, makeScheduler, prefix: CRON_ROWS, log })
+    const open = this.#open = { state, services, cron, readableFrom: 0 }
+    if (isMember(group.status().configuration, group.self)) return
+    open.readableFrom = Infinity
+    const onConfiguration = (): void => {
+      const { configuration, configurationIndex } = group.status()
+      if (!isMember(configuration, group.self)) return
+      open.readableFrom = configurationIndex
+      group.removeEventListener('configuration', onConfiguration)
+    }
+    group.addEventListener('configuration', onConfiguration)
+  }
+
+  /** Starts or stops what only a leader does: leases, topics, history and cron. `term`: the term in which this member leads, if it does. */
+  lead (term: number | undefined): void {
+    this.#open?.services.lead(term)
+    if (term !== undefined) this.#open?.cron.start()
+    else this.#open?.cron.stop()
+  }
+
+  /** Wakes the waiting watches, so that they continue with another member if this one cannot serve them. */
+  wakeWatches (): void { this.#open?.services.feed.lookAgain() }
+
+  close (): void {
+    this.#open?.cron.stop()
+    this.#open?.services.close()
+    this.#open = undefined
+  }
+
+  /**
+   * Resolves with the KV once this member has applied everything that the consistency asks for. Until a new member has caught up, all its
+   * reads are linearizable.
+   */
+  async readable ({ consistency, maxAge }: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
+    const { clock, member, readIndex } = this.init
+    const endsAt = clock.now() + options.timeoutMs
+    for (;;) {
+      const timeoutMs = Math.max(0, endsAt - clock.now())
+      const mayBeOld = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)
+      const isHere = mayBeOld && !this.#isCatchingUp
+      const { group } = member
+      const index = isHere ? 0 : await readIndex(consistency === 'lease', { ...options, timeoutMs })
+      member.checkOpen()
+      // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
+      if (member.group !== undefined && member.group === group && this.#open !== undefined) {
+        const { state, services: { feed } } = this.#open
+        return { kv: state, index, feed, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
+      }
+      if (clock.now() >= endsAt) throw this.#loading()
+      await member.whenGroup(endsAt - clock.now(), options.signal)
+    }
+  }
+
+  get #isCatchingUp (): boolean { return this.#open !== undefined && this.#open.state.appliedIndex < this.#open.readableFrom }
+
+  #loading (): UnavailableError {
+    return new UnavailableError(`${this.init.member.namespace} is being loaded on this node: try again`)
+  }
+}

@@ -1,0 +1,307 @@
+import { NoLeaderError, UnavailableError } from '../../errors.js'
+import { resolvesWithin } from '../../base/async/deadlines.js'
+import { copyOfRow, MAX_PAGE, PAGE } from '../handle/kv-operations.js'
+import { EarlyRead } from './early-read.js'
+import { LeaseRights } from '../access/lease-rights.js'
+import { checkAnyTopic, checkMessage } from '../../api/kv-limits.js'
+import { LOST_WORKER_TOPIC } from '../leader/worker-sight.js'
+import { mayRelay } from '../protocol/leader-call.js'
+import { queryNames, withoutStaleness } from '../protocol/queries.js'
+import { queryCodecs } from '../protocol/query-codec.js'
+import { CutOffError } from '../protocol/retry.js'
+import type { LocalKv, ReadingMember } from './local-kv.js'
+import type { Access } from '../access/access.js'
+import type { LeaseAccess } from '../access/lease-rights.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { WorkerSight } from '../leader/worker-sight.js'
+import type { NodeContext } from '../peers/node-context.js'
+import type { PollLimit } from '../peers/poll-limit.js'
+import type { CallLeader, LeaderCall, RequestOptions } from '../protocol/leader-call.js'
+import type { Answer, LeaseTtl, Query, QueryType } from '../protocol/queries.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { KvState } from '../../machine/types.js'
+
+/** The peer that sent a query. There is none if the query comes from this node's own program. */
+export interface QuerySender {
+  /** Peer id whose rights decide. */
+  readonly by: string
+  readonly signal?: AbortSignal
+  /** Throws unless the peer may know the answer. Called again after each wait, because its rights may have been withdrawn meanwhile. */
+  readonly check: () => void
+}
+
+export interface MemberQueriesInit {
+  readonly member: ReadingMember
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'polls' | 'readTurns' | 'scans'>
+  readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
+  readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
+  readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
+  readonly workers: Pick<WorkerSight, 'kept' | 'lostElsewhere' | 'serves'>
+  readonly callLeader: CallLeader
+  /** Throws CutOffError if this member has followed no leader for an election timeout. */
+  readonly checkContact: () => void
+}
+
+type Serve<K extends QueryType> = (query: Query<K>, options: RequestOptions, sender: QuerySender | undefined) => Promise<Answer<K>>
+
+/** Maximum bytes of rows or keys in one response. It is well below the size of a frame. */
+const PAGE_BYTES = 1 << 20
+const MAX_LEASES_PAGE = 10_000
+const MAX_KEYS = 10_000
+/** Number of keys between two looks at the clock. */
+const READ_STEP = 16
+/** Longest wait of a query that another member answers, in ms. */
+const MAX_WAIT_ELSEWHERE_MS = 10_000
+/** Part of the caller's timeout that a query may wait for. The rest is for the way back. */
+const WAITING_PART = 0.9
+
+const STALE = { consistency: 'stale', maxAge: 0 } as const
+
+/** Answers queries of this node's own program and of peers. */
+export class MemberQueries {
+  readonly #serving: { readonly [K in QueryType]: Serve<K> } = {
+    row: async (query, options, sender) => {
+      const { kv, age } = await this.init.kv.readable(query, options)
+      sender?.check()
+      // Read before the row, in the same turn: the row then includes everything up to this revision.
+      const { revision } = kv
+      return { row: kv.rowNow(query.key), revision, age: age() }
+    },
+    rowsOf: async (query, options, sender) => {
+      const readable = this.init.kv.readable(query, options)
+      const early = new EarlyRead(this.init.kv.state, async state => await this.#rowsOf(query.keys, state, sender === undefined))
+      // While this member serves other peers, it has enough to do.
+      if (sender === undefined) early.begin(this.init.node.clock)
+      const { kv, index, age } = await readable.finally(() => { early.end() })
+      sender?.check()
+      const { group } = this.init.member
+      const { rows, revision } = await early.result(kv, index)
+      this.#checkStillOpen(group)
+      return { rows, refused: [], revision, age: age() }
+    },
+    rows: async (query, options, sender) => {
+      const { kv, age } = await this.init.kv.readable(query, options)
+      sender?.check()
+      const { span, keysOnly, reverse } = query
+      const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
+      return await this.#scanned(sender, async () => {
+        // Read before the page, in the same turn: the page then includes everything up to this index.
+        const { appliedIndex: index } = kv
+        const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
+        return { ...page, index, age: age() }
+      })
+    },
+    changes: async (query, options, sender) => await this.#polled(sender, async () => await this.#changes(query, options, sender)),
+    keepAlive: async (query, options, sender) => {
+      const arrivedAt = this.init.node.clock.now()
+      if (sender !== undefined) this.init.workers.serves(sender.by)
+      return await this.#atLeader(query, 'a keep-alive', options, async group => {
+        // No lease outlives its group.
+        if (group.closed) return query.leases.map(id => ({ id, ttl: 0 }))
+        if (sender !== undefined) {
+          // A stale read is enough here: the keep-alive below succeeds only if this member is confirmed as the leader, with all earlier
+          // writes applied.
+          const { kv } = await this.init.kv.readable(STALE, options)
+          await new LeaseRights(kv, this.init.access, sender.by).check(query.leases)
+        }
+        const kept = await this.init.kv.atLeader.leases.keepAlive(query.leases)
+        this.init.workers.kept(query.leases, arrivedAt)
+        return kept
+      })
+    },
+    leaseStatus: async (query, options, sender) => {
+      const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query.lease, options))
+      if (sender !== undefined) this.init.access.checkLeaseKeys(sender.by, 'read', query.lease, status.keys)
+      return status
+    },
+    leases: async (query, options, sender) => {
+      const { kv } = await this.init.kv.readable({ consistency: 'linearizable', maxAge: 0 }, options)
+      sender?.check()
+      const limit = Math.max(1, Math.min(query.limit, MAX_LEASES_PAGE))
+      return await this.#scanned(sender, async () => leasePage(kv.leases(), query.after, limit))
+    },
+    publish: async (query, options, sender) => {
+      checkAnyTopic(query.topic)
+      checkMessage(query.data, this.init.options.limits)
+      const saying = { data: new Uint8Array(query.data), publisher: sender?.by ?? this.init.node.self.toString() }
+      return await this.#atLeader(query, 'a message', options, async () => {
+        if (query.topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(query.data)
+        return this.init.kv.atLeader.live.publish(query.topic, saying)
+      }, true)
+    },
+    listen: async (query, options, sender) => await this.#polled(sender, async () => {
+      checkAnyTopic(query.topic)
+      const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
+      const signal = options.signal ?? sender?.signal
+      const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
+      const heard = await this.#atLeader({ ...query, waitMs }, 'a wait for messages', options,
+        async () => await this.init.kv.atLeader.live.listen(query.topic, { from: query.position, waitMs, signal, owner }))
+      sender?.check()
+      return heard
+    })
+  }
+
+  constructor (private readonly init: MemberQueriesInit) {}
+
+  /** `sender`: the peer that sent the query, if one did. */
+  async ask<K extends QueryType> (query: Query<K>, options: RequestOptions, sender?: QuerySender): Promise<Answer<K>> {
+    const { clock } = this.init.node
+    const startedAt = clock.now()
+    try {
+      return await this.#serving[query.type as K](query, options, sender)
+    } catch (error) {
+      if (!(error instanceof CutOffError) || !mayRelay(options)) throw error
+      const timeoutMs = startedAt + options.timeoutMs - clock.now()
+      return await this.#elsewhere(withoutStaleness(query), { ...options, timeoutMs, signal: options.signal ?? sender?.signal }, sender)
+    }
+  }
+
+  /** Has another member answer, because this one follows no leader and may be out of date. */
+  async #elsewhere<K extends QueryType> (
+    query: Query<K>, options: RequestOptions, sender: QuerySender | undefined
+  ): Promise<Answer<K>> {
+    // Short waits, so that this member soon answers by itself once it follows a leader again.
+    const brief: Query<K> = 'waitMs' in query ? { ...query, waitMs: Math.min(query.waitMs, MAX_WAIT_ELSEWHERE_MS) } : query
+    // If the response is lost, the caller must not wait for as long as it allowed this member to.
+    const timeoutMs = 'waitMs' in brief ? Math.min(options.timeoutMs, brief.waitMs + this.init.options.requestMs) : options.timeoutMs
+    const go = async (): Promise<Answer<K>> => await this.#atLeader(brief, queryNames[query.type], { ...options, timeoutMs },
+      async () => await this.#serving[query.type as K](brief, options, sender))
+    try {
+      const answer = 'waitMs' in query ? await this.#polled(sender, go) : await go()
+      sender?.check()
+      return answer
+    } catch (error) {
+      if (error instanceof NoLeaderError) throw new UnavailableError(error.message, { cause: error })
+      throw error
+    }
+  }
+
+  /** Answers the query here if this member leads, or else forwards it to the leader as it came. */
+  async #atLeader<K extends QueryType> (
+    query: Query<K>, what: string, options: RequestOptions, here: LeaderCall<Answer<K>>['here'], write = false
+  ): Promise<Answer<K>> {
+    const codec = queryCodecs[query.type as K]
+    return await this.init.callLeader({
+      what, write, here,
+      action: codec.encodeRequest(query),
+      read: (response, peer) => codec.decodeResponse(response, peer, query)
+    }, options)
+  }
+
+  /**
+   * Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk.
+   *
+   * `copies`: for this node's own program, which may write into the rows. They are made here, while the index is being confirmed.
+   */
+  async #rowsOf (keys: readonly Uint8Array[], kv: KvState, copies: boolean): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
+    const { readTurns: turns } = this.init.node
+    // Read before the rows: they then include everything up to this revision.
+    const { revision } = kv
+    const rows: Array<KvRow | undefined> = []
+    let bytes = 0
+    for (const key of keys) {
+      if (rows.length % READ_STEP === 0) while (turns.isOver) await turns.next()
+      const row = kv.rowNow(key)
+      bytes += row?.value.byteLength ?? 0
+      if (rows.length > 0 && bytes > PAGE_BYTES) break
+      rows.push(copies && row !== undefined ? copyOfRow(row) : row)
+    }
+    return { rows, revision }
+  }
+
+  async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {
+    const [time] = await this.init.kv.atLeader.leases.timeToLive([lease])
+    // Not an error, because clients and followers would retry that until their timeout.
+    if (time === undefined || time.ttl === 0) return { ttl: 0, remaining: 0, keys: [] }
+    const { kv } = await this.init.kv.readable(STALE, options)
+    const keys = await kv.leaseKeys(lease, MAX_KEYS)
+    let bytes = 0
+    return { ttl: time.ttl, remaining: time.remaining, keys: keys.filter(key => (bytes += key.byteLength) <= PAGE_BYTES) }
+  }
+
+  /**
+   * Limits the queries of each peer that wait here. A forwarded query counts for its caller and not for the member that forwarded it, or
+   * one caller could take all places of that member. This node's own program has no limit.
+   */
+  async #polled<T> (sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
+    return sender === undefined ? await run() : await within(this.init.node.polls, sender, run)
+  }
+
+  /**
+   * Limits the pages that each peer reads at a time. A request of a few bytes can ask for a page, and holds a snapshot of the store while
+   * that is read. The wait for a state that is new enough does not count.
+   */
+  async #scanned<T> (sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
+    return sender === undefined ? await run() : await within(this.init.node.scans, sender, run)
+  }
+
+  async #changes (query: Query<'changes'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'changes'>> {
+    const { member, node: { clock }, checkContact } = this.init
+    const { span, maxBytes } = query
+    const endsAt = clock.now() + Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
+    for (let position = query.position; ;) {
+      checkContact()
+      const { kv, feed } = await this.init.kv.readable(STALE, options)
+      const { group } = member
+      // The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there.
+      if (group?.closed === true) {
+        throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
+      }
+      const left = endsAt - clock.now()
+      // Begins before the page is read, so that no change falls between the two.
+      const wait = feed.wait(span, query.position.revision)
+      try {
+        const page = await feed.page(span, position, maxBytes)
+        this.#checkStillOpen(group)
+        sender?.check()
+        if (page.compacted !== undefined || page.changes.length > 0) return page
+        if (left <= 0 || query.position.revision <= kv.compacted) return this.#waited(page, query)
+        // One page looks through a part of history only.
+        const isPart = page.next.revision > position.revision && page.next.revision <= kv.revision
+        position = page.next
+        if (isPart) continue
+        await resolvesWithin(wait.changed, { deadlines: this.init.node.deadlines, ms: left, signal: options.signal ?? sender?.signal })
+        // The wait has seen every change, so the watch can go on from here even if history up to here is compacted meanwhile.
+        if (wait.quietBefore() > position.revision) position = { revision: wait.quietBefore(), skip: 0 }
+      } finally {
+        wait.end()
+      }
+    }
+  }
+
+  /** Refuses the result of a read during which the group was closed. Its data is being set aside, so rows may have been missing. */
+  #checkStillOpen (group: ReadingMember['group']): void {
+    const { member } = this.init
+    if (group !== undefined && member.group === group) return
+    throw new UnavailableError(`${member.namespace} was closed on this node during a read: try again`)
+  }
+
+  /** Refuses an empty page on a member without a leader: it may never see a change, while other members do. */
+  #waited (page: Answer<'changes'>, { position }: Query<'changes'>): Answer<'changes'> {
+    const { leader, namespace } = this.init.member
+    if (leader === undefined && page.compacted === undefined && page.next.revision === position.revision) {
+      throw new NoLeaderError(`This member of ${namespace} has no leader: others may know of changes that it does not`)
+    }
+    return page
+  }
+}
+
+async function within<T> (limit: PollLimit, { by }: QuerySender, run: () => Promise<T>): Promise<T> {
+  const leave = limit.enter(by)
+  try {
+    return await run()
+  } finally {
+    leave()
+  }
+}
+
+/** Returns the leases after the id `after`. They are in order already, so nothing is sorted, and nothing behind the page is looked at. */
+function leasePage (leases: ReadonlyMap<number, number>, after: number, limit: number): Answer<'leases'> {
+  const found: LeaseTtl[] = []
+  for (const [id, ttl] of leases) {
+    if (id <= after) continue
+    if (found.length === limit) return { leases: found, more: true }
+    found.push({ id, ttl })
+  }
+  return { leases: found, more: false }
+}

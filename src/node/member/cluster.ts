@@ -1,0 +1,361 @@
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { warnOfIgnored } from '../../base/arguments.js'
+import { copyOf } from '../../base/bytes.js'
+import { backupStream } from '../../backup/backup.js'
+import { availabilityOf } from './availability.js'
+import { checkLeave, checkReady, memberChanges, requestVote } from './member-changes.js'
+import { whenReady } from './when-ready.js'
+import { emptyPolicy } from '../access/policy.js'
+import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../access/policy-edits.js'
+import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
+import { checkPeer } from '../../api/options.js'
+import { checkExpectedIndex } from '../../api/validate.js'
+import { GatheredReads } from '../handle/gathered-reads.js'
+import { GatheredWrites } from '../handle/gathered-writes.js'
+import { KvHandle } from '../handle/handle.js'
+import { ownAnswer } from '../local-kv/own-answer.js'
+import { openSession } from '../handle/session.js'
+import { connectionsTo, emptyStats, viewMembers, viewStats } from '../protocol/group-view.js'
+import { GuardedEmitter } from '../protocol/guarded-emitter.js'
+import { queryNames, withoutStaleness } from '../protocol/queries.js'
+import { NotMemberError } from '../protocol/retry.js'
+import { checkVerify } from '../protocol/verification.js'
+import { COMMAND_SET } from '../../base/command-set.js'
+import { damageIn } from '../../storage/index.js'
+import { CronScheduler } from '../../recipes/cron/scheduler.js'
+import type { LeaveOptions as CheckedLeaveOptions } from './leaving.js'
+import type { MemberParts } from './member-parts.js'
+import type { MemberState } from './member-state.js'
+import type { Scrubber } from './scrubber.js'
+import type { PolicyEdit } from '../access/policy-edits.js'
+import type {
+  ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
+  RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
+} from '../../api/api.js'
+import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
+import type { Proposed } from '../protocol/proposed.js'
+import type { SessionInit } from '../handle/session.js'
+import type { RequestOptions } from '../protocol/leader-call.js'
+import type { Answer, Query, QueryType } from '../protocol/queries.js'
+import type { NodePresence } from '../../recipes/cron/scheduler.js'
+import type { SnapshotReader } from '../../backup/backup.js'
+import type { AtRest, SetAside } from '../../storage/index.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { PeerId } from '@libp2p/interface'
+import type { EventHandler, TypedEventEmitter } from 'main-event'
+
+/** The member behind the handle: its parts, its storage and the end of its life. */
+export interface ClusterHost extends MemberParts {
+  readonly atRest: AtRest | undefined
+  readonly setAside: readonly SetAside[] | undefined
+  readonly scrubber: Scrubber | undefined
+  /** Number of repairs since `join`. */
+  readonly repairs: number
+  dropSetAside: (incarnation?: string) => Promise<void>
+  leave: (options: CheckedLeaveOptions) => Promise<void>
+  close: (options?: AbortOptions) => Promise<void>
+}
+
+type ListenerOptions = Parameters<TypedEventEmitter<ClusterEvents>['addEventListener']>[2]
+
+/**
+ * Longest single poll of a watch, in ms. Waiting costs nothing here. After each poll, a watch of quiet keys moves on in history, so it is
+ * not compacted away.
+ */
+const POLL_MS = 60_000
+/** Longest time in which a member takes a snapshot for a backup, in ms. */
+const SNAPSHOT_MS = 5 * 60_000
+/** How often a session can send a write within the timeout of a request. */
+const SESSION_TRIES = 3
+
+const EVENTS = Object.keys({
+  failed: true, formation: true, leader: true, members: true, split: true, state: true
+} satisfies Record<keyof ClusterEvents, true>)
+
+/** A member's handle on a namespace; see {@link ClusterApi}. */
+export class Cluster extends KvHandle implements ClusterApi {
+  readonly namespace: string
+  protected readonly pollMs = POLL_MS
+  readonly #member: MemberState
+  #madeWrites: GatheredWrites | undefined
+  #madeReads: GatheredReads | undefined
+  /** Exists while there are listeners, because it takes 2 KB. */
+  #events: TypedEventEmitter<ClusterEvents> | undefined
+
+  constructor (private readonly host: ClusterHost) {
+    super()
+    this.#member = host.member
+    this.namespace = host.member.namespace
+  }
+
+  protected get context (): HandleContext {
+    const { member: { signal }, node: { clock, random, self }, log } = this.host
+    return { self: self.toString(), clock, random, log, signal }
+  }
+
+  get clusterId (): string | undefined { return this.#member.clusterId }
+  get isEncrypted (): boolean { return this.host.options.keys !== undefined }
+  get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
+
+  /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
+  makeScheduler (sight: NodePresence): CronScheduler { return new CronScheduler(this.recipes, sight) }
+
+  async apply (command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
+    warnOfIgnored(options, 'apply', ['signal', 'forward', 'timeoutMs'])
+    checkCommand(command, this.host.options.limits)
+    if (this.host.options.machine === undefined) {
+      throw new InvalidArgumentError(`${this.namespace} has the built-in KV: use set, delete or batch; ` +
+        'apply is for a namespace that was joined with a machine of your own')
+    }
+    // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
+    const own = copyOf(command)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    return await this.host.operations.propose(own, false, this.#requestOptions(options))
+  }
+
+  async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+    this.host.kv.checkBuiltIn(what)
+    checkKvCommand(command, this.host.options.limits)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal, options?.timeoutMs)
+    return await this.#writes.propose(what, command, options)
+  }
+
+  async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    this.host.kv.checkBuiltIn(queryNames[query.type])
+    if ('key' in query) checkKey(query.key, this.host.options.limits)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal, options?.timeoutMs)
+    if (query.type === 'row') return await this.#reads.ask(query as Query<'row'>, options) as Answer<K>
+    return await this.#ask(query, options)
+  }
+
+  async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    // A node outside the group has no state, or one that gets no more changes. It does not answer even stale reads.
+    if (this.#member.isGuest) return await this.#askMembers(query, options)
+    const limits = this.#requestOptions(options)
+    const timeoutMs = limits.timeoutMs + ('waitMs' in query ? query.waitMs : 0)
+    try {
+      return ownAnswer(query.type, await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: true }))
+    } catch (error) {
+      // This node was removed while the query waited, or the query has found damage.
+      const isOut = error instanceof NotMemberError || (this.#member.isGuest && damageIn(error) !== undefined)
+      if (isOut) return await this.#askMembers(query, options)
+      throw error
+    }
+  }
+
+  async #askMembers<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    try {
+      return await this.host.guest.ask(withoutStaleness(query), options)
+    } catch (error) {
+      // The reason for the failure says more than that the client was closed.
+      if (this.#member.state === 'failed') this.#member.checkOpen()
+      throw error
+    }
+  }
+
+  async session (options?: SessionOptions): Promise<Session> {
+    const { requestMs } = this.host.options
+    const send: SessionInit['send'] = async (what, command, options) => await this.propose(what, command, options)
+    return await openSession({
+      handle: this, context: this.context, newId: this.host.node.newId, pollMs: this.pollMs, requestMs, send,
+      attemptMs: requestMs / SESSION_TRIES
+    }, options)
+  }
+
+  async barrier (options?: AbortOptions): Promise<number> {
+    warnOfIgnored(options, 'barrier')
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    const index = await this.host.operations.barrier(this.#requestOptions(options))
+    // The program reads its own state machine next, and that is about to be closed and reset.
+    if (this.#member.group === undefined) {
+      throw new UnavailableError(`The membership of this node in ${this.namespace} ended during a barrier: try again`)
+    }
+    return index
+  }
+
+  async latestRevision (options?: AbortOptions): Promise<number> {
+    this.host.kv.checkBuiltIn('watch')
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    const { revision } = await this.host.operations.latest(this.#requestOptions(options))
+    if (revision === undefined) throw new UnavailableError(`${this.namespace} is being loaded on this node: try again`)
+    return revision
+  }
+
+  backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
+    warnOfIgnored(options, 'backup')
+    const { namespace, host: { snapshots, options: { keys } } } = this
+    const takeSnapshot = async (): Promise<SnapshotReader> => {
+      if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+      return await snapshots.take({ ...this.#requestOptions(options), timeoutMs: SNAPSHOT_MS })
+    }
+    return backupStream({ namespace, keys, takeSnapshot })
+  }
+
+  isLeader (): boolean { return this.#member.state === 'leader' }
+  leader (): PeerId | undefined { return this.#member.leader }
+  state (): ClusterState { return this.#member.state }
+
+  async waitForLeader (options?: AbortOptions): Promise<PeerId> {
+    warnOfIgnored(options, 'waitForLeader')
+    // No timeout: a group that is forming may take longer than any one request should.
+    return await this.#member.whenLeader(Infinity, options?.signal)
+  }
+
+  members (): Member[] {
+    const { member: { group }, membership } = this.host
+    return group === undefined ? [] : viewMembers(group, membership.addressesOf, this.host.node.names)
+  }
+
+  async addVoter (...change: Parameters<ClusterApi['addVoter']>): Promise<VoteResult> { return await this.#changes.addVoter(...change) }
+  async addLearner (...change: Parameters<ClusterApi['addLearner']>): Promise<void> { await this.#changes.addLearner(...change) }
+  async promote (...change: Parameters<ClusterApi['promote']>): Promise<VoteResult> { return await this.#changes.promote(...change) }
+  async demote (...change: Parameters<ClusterApi['demote']>): Promise<void> { await this.#changes.demote(...change) }
+  async replace (...change: Parameters<ClusterApi['replace']>): Promise<void> { await this.#changes.replace(...change) }
+  async removeServer (...change: Parameters<ClusterApi['removeServer']>): Promise<void> { await this.#changes.removeServer(...change) }
+
+  async joinVoter (options?: AbortOptions): Promise<VoteResult> {
+    warnOfIgnored(options, 'joinVoter')
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    const { timeoutMs, signal } = this.#requestOptions(options)
+    this.host.membership.insist()
+    await this.#member.whenMember(timeoutMs, signal)
+    return await requestVote(this.#changes, this.host.node.self, { signal })
+  }
+
+  async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }
+
+  async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
+
+  async verify (options?: VerifyOptions): Promise<Verification> {
+    const limits = checkVerify(options)
+    if (!this.#member.isForming) return await this.host.operations.verify(limits)
+    // Only the caller's own timeout includes the wait for the group.
+    const { clock } = this.host.node
+    const endsAt = options?.timeout === undefined ? Infinity : clock.now() + limits.timeoutMs
+    await this.#member.whenFormed(limits.signal, endsAt - clock.now())
+    return await this.host.operations.verify({ ...limits, timeoutMs: Math.min(limits.timeoutMs, endsAt - clock.now()) })
+  }
+
+  async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'transferLeadership')
+    const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    await this.host.operations.transfer(peer, this.#requestOptions(options))
+  }
+
+  async authorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
+    await this.#changePolicy(authorizeEdit(peer), options)
+  }
+
+  async deauthorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
+    await this.#changePolicy(deauthorizeEdit(peer), options)
+  }
+
+  async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
+    const { signal, expectedIndex } = options ?? {}
+    await this.#changePolicy(roleEdit(peer, role, options), { signal, expectedIndex })
+  }
+
+  async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {
+    await this.#changePolicy(cancelMergeEdit(clusterId), options)
+  }
+
+  policy (): GroupPolicy {
+    const { group } = this.#member
+    return viewPolicy(group === undefined ? emptyPolicy : policyOf(group.status().configuration))
+  }
+
+  stats (): ClusterStats {
+    const { member: { group, state }, membership, contact, node, atRest, setAside } = this.host
+    const { access, peers, provisional, stranded } = membership
+    const stats = group === undefined
+      ? emptyStats(this.namespace, state)
+      : viewStats(group, {
+        state, provisional,
+        otherGroups: peers.otherGroups.list,
+        refused: access.refused,
+        ...availabilityOf(this.host),
+        needsDecision: stranded,
+        connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
+      })
+    const accepts = access.policy?.merge?.accepts ?? []
+    const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
+    return { ...stats, ...pendingMerges, ...this.#soundness(), atRest, setAside, servedThrough: contact.servedThrough?.toString() }
+  }
+
+  async dropSetAside (incarnation?: string): Promise<void> {
+    await this.host.dropSetAside(incarnation)
+  }
+
+  async close (options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'close')
+    await this.host.close(options)
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  addEventListener<T extends keyof ClusterEvents> (
+    type: T, listener: EventHandler<ClusterEvents[T]> | null, options?: ListenerOptions
+  ): void {
+    this.#events ??= new GuardedEmitter<ClusterEvents>(this.host.log)
+    this.#events.addEventListener(type, listener, options)
+  }
+
+  removeEventListener<T extends keyof ClusterEvents> (
+    type: T, listener?: EventHandler<ClusterEvents[T]> | null, options?: ListenerOptions
+  ): void {
+    const events = this.#events
+    events?.removeEventListener(type, listener, options)
+    if (events !== undefined && EVENTS.every(type => events.listenerCount(type) === 0)) this.#events = undefined
+  }
+
+  listenerCount (type: string): number { return this.#events?.listenerCount(type) ?? 0 }
+  dispatchEvent (event: Event): boolean { return this.#events?.dispatchEvent(event) ?? true }
+  safeDispatchEvent<Detail> (type: keyof ClusterEvents, detail?: { detail?: Detail }): boolean {
+    return this.#events?.safeDispatchEvent(type, detail) ?? true
+  }
+
+  /** Returns the statistics about damage and versions that there are. */
+  #soundness (): Pick<ClusterStats, 'damage' | 'dispute' | 'outdated' | 'repairs'> {
+    const { member: { damage, leading }, membership, repairs, scrubber } = this.host
+    const outdated = leading ? membership.commandSets?.lacking(COMMAND_SET) ?? [] : []
+    return {
+      ...(damage === undefined ? {} : { damage }),
+      ...(scrubber?.dispute === undefined ? {} : { dispute: scrubber.dispute }),
+      ...(repairs === 0 ? {} : { repairs }),
+      ...(outdated.length === 0 ? {} : { outdated })
+    }
+  }
+
+  get #changes (): ReturnType<typeof memberChanges> {
+    return memberChanges(async (changes, { signal, ...options }) => {
+      if (this.#member.isForming) await this.#member.whenFormed(signal)
+      await this.host.operations.changeMembers(changes, { ...this.#requestOptions({ signal }), ...options })
+    })
+  }
+
+  get #writes (): GatheredWrites {
+    const { namespace, host: { node: { clock }, operations } } = this
+    return this.#madeWrites ??= new GatheredWrites({
+      namespace, clock, send: async (_what, command, options) => await operations.propose(command, true, this.#requestOptions(options))
+    })
+  }
+
+  get #reads (): GatheredReads {
+    const { clock } = this.host.node
+    return this.#madeReads ??= new GatheredReads(clock, async <K extends QueryType>(query: Query<K>, options: AskOptions) => {
+      return await this.#ask(query, options)
+    })
+  }
+
+  async #changePolicy (edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
+    const expectedIndex = checkExpectedIndex(options)
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
+  }
+
+  #requestOptions (options: ProposeOptions | undefined): RequestOptions {
+    this.#member.checkOpen()
+    return { timeoutMs: options?.timeoutMs ?? this.host.options.requestMs, signal: options?.signal, forward: options?.forward }
+  }
+}

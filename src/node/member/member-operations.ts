@@ -1,0 +1,390 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import {
+  InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError
+} from '../../errors.js'
+import { unsafeReason, verifyJoin, votersAfter } from '../../formation/index.js'
+import { peerOf, PolicyOp } from '../../wire/index.js'
+import { bounded } from '../../base/async/deadlines.js'
+import { timeLimit } from '../../base/async/signals.js'
+import { NEEDED_SETS } from '../../base/command-set.js'
+import { outdatedError } from './command-sets.js'
+import { encodeChanges } from './member-changes.js'
+import { withOwner } from '../access/kv-rights.js'
+import { applyEdit } from '../access/policy-edits.js'
+import { parseAddresses } from '../peers/addresses.js'
+import { allMembers, isVoter, memberList } from '../protocol/group-view.js'
+import { mayRelay } from '../protocol/leader-call.js'
+import { part, peerTimeout } from '../protocol/requests.js'
+import { CutOffError, NotMemberError, refusalOf, retry } from '../protocol/retry.js'
+import { verificationOf } from '../protocol/verification.js'
+import type { LeaderContact } from './leader-contact.js'
+import type { ChangeRequestOptions } from './member-changes.js'
+import type { MemberState } from './member-state.js'
+import type { Membership } from './membership.js'
+import type { Scrubber } from './scrubber.js'
+import type { Verification } from '../../api/api.js'
+import type { PolicyEdit } from '../access/policy-edits.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { GuestClient, NodeContext } from '../peers/node-context.js'
+import type { Proposed } from '../protocol/proposed.js'
+import type { LeaderCall, RequestAction, RequestOptions } from '../protocol/leader-call.js'
+import type { GroupHandle } from '../../engine/loop/types.js'
+import type { ManualChange, Readiness } from '../../formation/index.js'
+import type { MemberChange, MemberId } from '../../raft/types.js'
+import type { Join, Joined, Response } from '../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+export interface MemberOperationsInit {
+  readonly member: MemberState
+  readonly contact: LeaderContact
+  readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
+  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'port' | 'random'>
+  readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'timings'>
+  /** Returns a client of the members, for use while this node is not one. */
+  readonly guest: () => GuestClient
+  /** Returns the scrubber of the open group. */
+  readonly scrubber: () => Scrubber | undefined
+  /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
+  readonly revision: () => number | undefined
+}
+
+interface Latest { readonly index: number, readonly revision?: number | undefined }
+
+/** How often an edit of the policy is tried, if another change commits first each time. */
+const POLICY_TRIES = 10
+
+/**
+ * Carries out the requests of this node's own program and of peers: here if this member leads, or else by forwarding them to the leader.
+ */
+export class MemberOperations {
+  constructor (private readonly init: MemberOperationsInit) {}
+
+  async propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+    const { member, guest, node: { clock } } = this.init
+    const elsewhere = options.forwarded !== true && options.forward !== false
+    const startedAt = clock.now()
+    const throughMembers = async (): Promise<Proposed> => {
+      const timeoutMs = Math.max(0, startedAt + options.timeoutMs - clock.now())
+      return await guest().send('a write', command, kv, { signal: options.signal, timeoutMs })
+    }
+    if (elsewhere && member.isGuest) return await throughMembers()
+    try {
+      return await this.#proposeHere(command, kv, { elsewhere, ...options })
+    } catch (error) {
+      // This node was removed before it had sent the write.
+      if (error instanceof NotMemberError) return await throughMembers()
+      throw error
+    }
+  }
+
+  async #proposeHere (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+    return await this.callLeader({
+      what: 'a write',
+      write: true,
+      here: async group => {
+        const { leaseOwner: owner } = options
+        const [done] = await group.propose([owner === undefined ? command : withOwner(command, owner)])
+        if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
+        return done
+      },
+      action: { propose: { command, kv } },
+      read: (response, peer) => part(response.proposed, 'the result of a proposal', peer, true)
+    }, options)
+  }
+
+  /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
+  async barrier (options: RequestOptions): Promise<number> {
+    const { clock } = this.init.node
+    const endsAt = clock.now() + options.timeoutMs
+    for (;;) {
+      try {
+        return await this.readIndex(false, { ...options, timeoutMs: endsAt - clock.now() })
+      } catch (error) {
+        if (!(error instanceof CutOffError)) throw error
+        await this.init.member.whenLeader(endsAt - clock.now(), options.signal)
+      }
+    }
+  }
+
+  /**
+   * Returns an index and a revision that include everything committed before the call. The member that serves the next query has applied
+   * them: this member, or another one while this one is cut off.
+   */
+  async latest (options: RequestOptions): Promise<Latest> {
+    const { clock } = this.init.node
+    const startedAt = clock.now()
+    const revision = (): Pick<Latest, 'revision'> => this.init.revision() === undefined ? {} : { revision: this.init.revision() }
+    try {
+      return { index: await this.readIndex(false, options), ...revision() }
+    } catch (error) {
+      if (!(error instanceof CutOffError) || !mayRelay(options)) throw error
+      return await this.callLeader({
+        what: 'a barrier',
+        write: false,
+        here: async group => ({ index: await group.readIndex(), ...revision() }),
+        action: { barrier: {} },
+        read: (response, peer) => part(response.index, 'an index', peer)
+      }, { ...options, timeoutMs: startedAt + options.timeoutMs - clock.now() })
+    }
+  }
+
+  /**
+   * Resolves once this member has applied everything that was committed before the call. `lease`: the leader may confirm that by its lease.
+   *
+   * @throws CutOffError at once if this member has followed no leader for an election timeout, because another member can serve the read
+   */
+  async readIndex (lease: boolean, options: RequestOptions): Promise<number> {
+    const { member, contact, node: { clock } } = this.init
+    const startedAt = clock.now()
+    const attempt = async (remainingMs: number): Promise<number> => {
+      this.#checkMember(options)
+      contact.check()
+      const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
+      const callAt = clock.now()
+      const index = await contact.whileHeard(group.readIndex({ lease: lease && this.init.options.leaseReads }), {
+        ms: startedAt + options.timeoutMs - callAt,
+        signal: options.signal,
+        late: () => new UnavailableError(`A read in ${member.namespace} was not confirmed by a leader ` +
+          `within ${Math.round(options.timeoutMs)} ms: a majority of the voters may be out of reach`)
+      })
+      // Another group has taken over the state, or soon will, and may have changed it.
+      if (group.closed) {
+        throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
+      }
+      // A lease holds only if the clocks run alike, so it is no proof for later bounded reads.
+      if (!lease) member.confirmUpToDate(group, callAt)
+      return index
+    }
+    try {
+      return await attempt(options.timeoutMs)
+    } catch (error) {
+      return await this.#again(error, attempt, startedAt, 'a read', false, options)
+    }
+  }
+
+  async changeMembers (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
+    const { membership, node: { clock } } = this.init
+    const startedAt = clock.now()
+    return await this.callLeader({
+      what: 'a membership change',
+      write: true,
+      here: async () => await membership.change(changes, {
+        ...options, timeoutMs: Math.max(0, startedAt + options.timeoutMs - clock.now())
+      }),
+      action: { changeMembers: encodeChanges(changes, options) },
+      read: (response, peer) => part(response.index, 'an index', peer, true).index
+    }, options)
+  }
+
+  /** Takes in a node that asks, by its own signature, to become a member. */
+  async admit (join: Join, options: RequestOptions): Promise<Joined> {
+    const { member, membership, node } = this.init
+    const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
+    const claim = await verifyJoin(join, { namespace: member.namespace, clusterId: group.clusterId })
+    // The leader dials the new member at these addresses. That peer has signed the claim, so they are its own.
+    await node.addresses.note(peerIdFromString(claim.peer), parseAddresses(claim.addresses))
+    return await this.callLeader({
+      what: 'a request to join',
+      write: false,
+      here: async () => {
+        await membership.takeIn(claim, timeLimit(node.clock, options.timeoutMs))
+        return { clusterId: group.clusterId, leader: node.self.toString(), members: memberList(membership, group) }
+      },
+      action: { join },
+      // The leader's list is returned unchanged: this member may not know the new configuration yet.
+      read: (response, peer) => part(response.joined, 'the outcome of joining', peer)
+    }, options)
+  }
+
+  /** Returns whether the group is as safe as its members can make it, as its leader sees it now. */
+  async readiness (options: RequestOptions): Promise<Readiness> {
+    return await this.callLeader({
+      what: 'a question',
+      write: false,
+      here: async () => await this.init.membership.readiness(),
+      action: { ready: { group: true } },
+      read: (response, peer) => part(response.readiness, 'how the group stands', peer)
+    }, options)
+  }
+
+  /** Has all members check their data and compare their states. */
+  async verify (options: RequestOptions): Promise<Verification> {
+    const { member, membership, scrubber } = this.init
+    return await this.callLeader({
+      what: 'a check of all members',
+      write: false,
+      here: async () => {
+        await membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
+        const verifying = scrubber()?.verify()
+        if (verifying === undefined) throw new NotLeaderError(`This member does not lead ${member.namespace} any more`)
+        return await verifying
+      },
+      action: { verify: {} },
+      read: verificationOf
+    }, options).catch((error: unknown) => {
+      if (!(error instanceof InvalidArgumentError) || member.leader === undefined) throw error
+      // The leader does not know this request.
+      throw outdatedError('verify', member.namespace, [member.leader.toString()])
+    })
+  }
+
+  async changePolicy (edit: PolicyEdit, expectedIndex: number | undefined, options: RequestOptions): Promise<number> {
+    return await this.callLeader({
+      what: 'a change of the policy',
+      write: true,
+      here: async group => await this.#changePolicyHere(group, edit, expectedIndex),
+      action: { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } },
+      read: (response, peer) => part(response.index, 'an index', peer, true).index
+    }, options)
+  }
+
+  /** Hands leadership over to the peer `to`, or to a member that Raft chooses. */
+  async transfer (to: string | undefined, options: RequestOptions): Promise<void> {
+    await this.callLeader({
+      what: 'a transfer of leadership',
+      write: true,
+      here: async group => {
+        await group.transfer(to === undefined ? undefined : this.#memberOf(group, to))
+        this.init.node.balancer?.chosen(group)
+        return 0
+      },
+      action: { transfer: to === undefined ? {} : { peer: to } },
+      read: (response, peer) => part(response.index, 'an index', peer, true).index
+    }, options)
+  }
+
+  /** Without an expected index, the edit is made again if another change commits first. */
+  async #changePolicyHere (group: GroupHandle, edit: PolicyEdit, expectedIndex: number | undefined): Promise<number> {
+    if (edit.op === PolicyOp.CANCEL_MERGE) await this.init.membership.merger.checkGone(edit.clusterId ?? '')
+    for (let tries = 1; ; tries++) {
+      const status = expectedIndex === undefined ? await this.init.member.configurationSettled() : group.status()
+      const { configuration, configurationIndex } = status
+      const change = applyEdit(configuration, edit)
+      if (change === undefined) return configurationIndex
+      if (change.changes.length > 0) await this.#checkSafe(group, change.changes)
+      try {
+        return await group.changeMembers(change.changes, { expectedIndex: expectedIndex ?? configurationIndex, policy: change.policy })
+      } catch (error) {
+        if (!(error instanceof MembershipError) || expectedIndex !== undefined || tries === POLICY_TRIES) throw error
+      }
+    }
+  }
+
+  /** Refuses a change that could not commit. A peer that loses the right to be a member is removed even if that costs fault tolerance. */
+  async #checkSafe (group: GroupHandle, changes: readonly MemberChange[]): Promise<void> {
+    const liveMembers = await group.liveMembers()
+    const { configuration } = group.status()
+    const why = unsafeReason({
+      before: configuration.voters, after: votersAfter(configuration, changes), answers: member => liveMembers.has(member), force: true
+    })
+    if (why !== undefined) {
+      throw new MembershipError(`The change of the policy of ${this.init.member.namespace} would remove a member, and was refused: ${why}`)
+    }
+  }
+
+  #memberOf (group: GroupHandle, peer: string): MemberId {
+    const { configuration } = group.status()
+    const found = allMembers(configuration).filter(member => peerOf(member) === peer)
+    const member = found.find(each => isVoter(configuration, each)) ?? found[0]
+    if (member === undefined) {
+      throw new MembershipError(`Peer ${peer} is no member of ${this.init.member.namespace}: members() lists those that are`)
+    }
+    return member
+  }
+
+  #checkMember ({ elsewhere }: RequestOptions): void {
+    const { member } = this.init
+    if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
+  }
+
+  /**
+   * Carries out the call here if this member leads, or else sends it to the leader. Waits for a leader while there is none. If this member
+   * cannot reach the leader, another member forwards the request.
+   */
+  readonly callLeader = async <T>(call: LeaderCall<T>, options: RequestOptions): Promise<T> => {
+    const { namespace } = this.init.member
+    const { what, write } = call
+    const { signal, timeoutMs } = options
+    signal?.throwIfAborted()
+    const startedAt = this.init.node.clock.now()
+    const attempt = async (remainingMs: number): Promise<T> => await this.#tryLeader(call, options, remainingMs, startedAt)
+    try {
+      return await attempt(timeoutMs)
+    } catch (error) {
+      if (options.forward === false || options.forwarded === true) throw error
+      if (options.relayed === true) throw refusalOf(error, { what: `${what} in ${namespace}`, write, signal })
+      return await this.#again(error, attempt, startedAt, what, write, options)
+    }
+  }
+
+  async #tryLeader<T> (call: LeaderCall<T>, options: RequestOptions, remainingMs: number, startedAt: number): Promise<T> {
+    const { member, contact, node: { clock } } = this.init
+    const { signal, timeoutMs, relayed = false } = options
+    member.checkOpen()
+    this.#checkMember(options)
+    if (member.leading && member.group !== undefined) return await this.#lead(call, member.group, options, remainingMs)
+    const { leader, namespace } = member
+    if (options.forwarded === true || (options.forward === false && member.group !== undefined)) {
+      const who = leader === undefined ? ', and knows nobody who does' : `, ${leader.toString()} does`
+      throw new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
+    }
+    const peer = relayed ? leader : contact.peer
+    if (peer === undefined) {
+      if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
+      await contact.whenServed(remainingMs, signal)
+      const left = startedAt + timeoutMs - clock.now()
+      if (left <= 0) throw new NoLeaderError(`${namespace} has no leader: a majority of its voters may be out of reach`)
+      return await this.#tryLeader(call, options, left, startedAt)
+    }
+    return call.read(await this.#send(peer, call.action, call.write, remainingMs, options), peer)
+  }
+
+  async #lead<T> ({ what, here }: LeaderCall<T>, group: GroupHandle, { signal, timeoutMs }: RequestOptions, ms: number): Promise<T> {
+    const name = (): string => `${what} in ${this.init.member.namespace}`
+    return await bounded(here(group), {
+      deadlines: this.init.node.deadlines,
+      ms,
+      signal,
+      late: () => new UnknownOutcomeError(`${name()} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
+        'it may have happened or may still happen; a majority of the voters may be out of reach'),
+      aborted: reason => new UnknownOutcomeError(`${name()} was given up by its caller while under way: ` +
+        'it may have happened or may still happen', { cause: reason })
+    })
+  }
+
+  /** Sends a request to the leader, or to the member that forwards it. */
+  async #send (
+    peer: PeerId, action: RequestAction, write: boolean, timeoutMs: number, { origin, signal }: RequestOptions
+  ): Promise<Response> {
+    const { member: { namespace, groupId }, contact, node, options: { timings } } = this.init
+    const relayed = peer === contact.servedThrough
+    const sent = node.port.request(peer, {
+      namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
+      ...(relayed ? { relayed } : {}),
+      ...(origin === undefined ? {} : { origin }),
+      ...action
+    }, { timeoutMs, signal, connectMs: timings.electionMs })
+    // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
+    if (!relayed && action.listen === undefined && action.verify === undefined) contact.expect(sent)
+    try {
+      // A write must not be sent twice, so it waits for its response to the end.
+      const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
+      const response = write || relayed ? await sent : await contact.whileHeard(sent, { ms: timeoutMs, late })
+      if (!relayed) contact.reached()
+      return response
+    } catch (error) {
+      if (signal?.aborted !== true) contact.refused(peer, error)
+      if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
+      throw error
+    }
+  }
+
+  async #again<T> (
+    error: unknown, attempt: (ms: number) => Promise<T>, startedAt: number, what: string, write: boolean, options: RequestOptions
+  ): Promise<T> {
+    const { member: { namespace }, node: { clock, random } } = this.init
+    return await retry(error, attempt, startedAt, {
+      clock, random, write, what: `${what} in ${namespace}`, timeoutMs: options.timeoutMs, signal: options.signal
+    })
+  }
+}

@@ -1,0 +1,239 @@
+import { setMaxListeners } from 'node:events'
+import {
+  ClosedError, EncryptionKeyError, ForeignClusterError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError
+} from '../../errors.js'
+import { hex } from '../../base/bytes.js'
+import { resolvesWithin } from '../../base/async/deadlines.js'
+import { Stopping } from '../../base/async/stopping.js'
+import { isMember } from '../protocol/group-view.js'
+import { HandleClosedError } from '../protocol/retry.js'
+import { peerIdOf } from '../../wire/index.js'
+import { RareSet } from '../../base/memory/rare-collections.js'
+import type { ClusterState } from '../../api/api.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { NodeContext } from '../peers/node-context.js'
+import type { GroupHandle } from '../../engine/index.js'
+import type { RaftStatus } from '../../raft/types.js'
+import type { PeerId } from '@libp2p/interface'
+
+export interface MemberStateInit {
+  readonly namespace: string
+  readonly options: Pick<ResolvedJoinOptions, 'requestMs' | 'timings'>
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines'>
+  /** Says why there is no group yet. */
+  readonly notFormed: () => string
+  /** Called when this node's group has another cluster id. */
+  readonly onGroupId: () => void
+  readonly onState: (change: { readonly state: ClusterState, readonly previous: ClusterState }) => void
+}
+
+/** How often a wait for a change of the configuration looks again, in ms. The configuration commits without waking anybody. */
+const CONFIGURATION_POLL_MS = 50
+
+/**
+ * The present state of this node in one namespace: its group, the leader and its own role. Lets callers wait for a change of these.
+ *
+ * NamespaceHost writes it, and everything else in this folder reads it.
+ */
+export class MemberState {
+  readonly namespace: string
+  /** Undefined while there is none: while forming, and for a moment while this node comes back as a new member. */
+  group: GroupHandle | undefined
+  /** This member leads, and has applied an entry of its own term. */
+  leading = false
+  /** Peer id of the leader. It is this node's own id if it leads. */
+  leader: PeerId | undefined
+  /**
+   * Time (monotonic, ms) up to which this member is known to have applied everything committed. It is the start of the newest call that
+   * confirmed this with the leader.
+   */
+  upToDateAt = -Infinity
+  /** Message of the last peer whose key differs from this node's. It is the most likely reason why there is no group or leader here. */
+  keyTrouble: string | undefined
+  /** Says what is damaged and what the repair waits for, from the moment when damage is found until the data is set aside. */
+  damage: string | undefined
+  #groupId: Uint8Array | undefined
+  #state: ClusterState = 'forming'
+  #failure: Error | undefined
+  readonly #stopping = new Stopping()
+  readonly #waiting = new RareSet<() => void>()
+
+  constructor (private readonly init: MemberStateInit) {
+    this.namespace = init.namespace
+  }
+
+  get state (): ClusterState { return this.#state }
+  /** Cluster id of the group that this node is in, joins, or comes back to. Undefined while forming. */
+  get groupId (): Uint8Array | undefined { return this.#groupId }
+  set groupId (id: Uint8Array | undefined) {
+    this.#groupId = id
+    this.init.onGroupId()
+  }
+
+  get clusterId (): string | undefined { return this.groupId === undefined ? undefined : hex(this.groupId) }
+  get isForming (): boolean { return this.#state === 'forming' }
+
+  /** Whether this node is not a member yet, or not any more, and follows no leader. The members then serve its callers. */
+  get isGuest (): boolean { return (this.#state === 'joining' || this.#state === 'removed') && this.leader === undefined }
+
+  get isStopping (): boolean { return this.#stopping.aborted }
+  /** Aborts when the handle is closed. Use `isStopping` if that is enough, because thousands of signals take much memory. */
+  get signal (): AbortSignal {
+    const { signal } = this.#stopping
+    // Each watch and lease of the program adds a listener.
+    setMaxListeners(0, signal)
+    return signal
+  }
+
+  /** Whether this member leads that very group, and can still do something for it. */
+  leads (group: GroupHandle): boolean { return this.leading && this.group === group && group.failure === undefined && !this.isStopping }
+
+  /** Records that this member has applied everything that was committed at the time `at`. */
+  confirmUpToDate (group: GroupHandle, at: number): void {
+    if (this.group === group) this.upToDateAt = Math.max(this.upToDateAt, at)
+  }
+
+  setState (state: ClusterState): void {
+    const previous = this.#state
+    if (previous === state) return
+    this.#state = state
+    this.init.onState({ state, previous })
+    this.wake()
+  }
+
+  /** Raft follows another leader now, or none. */
+  follow (peer: string | undefined, leading: boolean): void {
+    this.leading = leading
+    if (this.leader?.toString() !== peer) this.leader = peer === undefined ? undefined : peerIdOf(peer)
+  }
+
+  /** Derives the state from the group's configuration and this member's role. */
+  updateRole (group: GroupHandle): void {
+    if (this.#state === 'failed' || this.#state === 'closed') return
+    const { configuration, role } = group.status()
+    if (!isMember(configuration, group.self)) this.setState(this.#state === 'removed' ? 'removed' : 'joining')
+    else this.setState(this.leading ? 'leader' : role === 'candidate' || role === 'pre-candidate' ? 'candidate' : 'follower')
+  }
+
+  /** `barred`: an operator removed this node, and it may not join again until a person allows it. */
+  setBarred (barred: boolean): void {
+    if (barred && this.#state === 'joining') this.setState('removed')
+    else if (!barred && this.#state === 'removed') this.setState('joining')
+  }
+
+  /** Refuses all further calls with this error. */
+  setFailure (error: Error): void {
+    this.#failure = error
+    this.follow(undefined, false)
+  }
+
+  /** Refuses new calls, and ends the waits under way. */
+  stop (): void { this.#stopping.abort(new ClosedError(`${this.namespace} is closing`)) }
+
+  checkOpen (): void {
+    if (this.#state === 'closed' || this.isStopping) {
+      throw new HandleClosedError(`${this.namespace} is closed on this node: join it again`)
+    }
+    if (this.#failure !== undefined) throw this.#failure
+    if (this.#state === 'removed' && this.group === undefined) {
+      throw new HandleClosedError(`This node was removed from ${this.namespace}: close the handle and join again to come back`)
+    }
+  }
+
+  /** Refuses a request that is meant for another group with the same name. */
+  checkGroup (clusterId: Uint8Array): void {
+    const own = this.groupId
+    if (own === undefined) throw new NoLeaderError(`${this.namespace} has not formed yet on this node: ask a member`)
+    if (Buffer.compare(own, clusterId) === 0) return
+    // A node that joins follows a leader before it has the configuration, which says whether this group has replaced the caller's.
+    if (this.isGuest || this.state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
+    throw new ForeignClusterError(`This node is in cluster ${hex(own)} of ${this.namespace}, ` +
+      `and the request is for cluster ${hex(clusterId.subarray(0, own.byteLength))}: ` +
+      'two groups have this name. To use this group, make a new client; to make one group of the two, see docs/guide/two-groups.md')
+  }
+
+  /**
+   * Resolves once formation has ended. A request's own timeout starts then, because forming takes longer than any one request should.
+   *
+   * @throws NoLeaderError after `ms`, with what formation waits for
+   */
+  async whenFormed (signal?: AbortSignal, ms = Infinity): Promise<void> {
+    await this.until(() => this.isForming ? undefined : true, ms, signal, () => this.#unavailable(this.init.notFormed()))
+  }
+
+  async whenGroup (ms: number, signal?: AbortSignal): Promise<GroupHandle> {
+    return await this.until(() => this.group, ms, signal, () => this.#unavailable(this.init.notFormed()))
+  }
+
+  /** Resolves with the leader. If that is this member, it has applied an entry of its own term. */
+  async whenLeader (ms: number, signal?: AbortSignal): Promise<PeerId> {
+    return await this.until(() => {
+      const { leader } = this
+      return leader !== undefined && (this.leading || !leader.equals(this.init.node.self)) ? leader : undefined
+    }, ms, signal, () => this.isForming ? this.#unavailable(this.init.notFormed()) : this.leaderless())
+  }
+
+  /** Resolves once this node is a member by a committed configuration. */
+  async whenMember (ms: number, signal?: AbortSignal): Promise<void> {
+    const late = (): Error => {
+      return new UnavailableError(`This node is not a member of ${this.namespace} again after ${Math.round(ms)} ms: it goes on asking`)
+    }
+    await this.until(() => {
+      const status = this.group?.status()
+      return status !== undefined && !status.configurationPending && isMember(status.configuration, status.id) ? true : undefined
+    }, ms, signal, late, CONFIGURATION_POLL_MS)
+  }
+
+  /**
+   * Resolves once no change of the membership is under way.
+   *
+   * @throws NotLeaderError if this member does not lead; MembershipError if the change takes longer than a request may
+   */
+  async configurationSettled (): Promise<RaftStatus> {
+    const late = (): Error => new MembershipError(`Another change of the membership of ${this.namespace} does not end: try again later`)
+    return await this.until(() => {
+      const status = this.group?.status()
+      if (status === undefined || !this.leading) {
+        throw new NotLeaderError(`This member does not lead ${this.namespace} any more`, this.leader?.toString())
+      }
+      return status.configurationPending || status.configuration.outgoing.length > 0 ? undefined : status
+    }, this.init.options.requestMs, this.signal, late, CONFIGURATION_POLL_MS)
+  }
+
+  /** The error for a request that no leader could serve. */
+  leaderless (): Error { return this.#unavailable(`${this.namespace} has no leader: a majority of its voters may be out of reach`) }
+
+  #unavailable (message: string): Error {
+    return this.keyTrouble === undefined ? new NoLeaderError(message) : new EncryptionKeyError(this.keyTrouble)
+  }
+
+  /**
+   * Resolves with what `look` returns, once that is not undefined. Looks again whenever something changes here, and every `everyMs` if
+   * given. Rejects with the error of `late` after `ms`.
+   */
+  async until<T> (look: () => T | undefined, ms: number, signal: AbortSignal | undefined, late: () => Error, everyMs?: number): Promise<T> {
+    const { clock, deadlines } = this.init.node
+    const endsAt = clock.now() + ms
+    for (;;) {
+      this.checkOpen()
+      const found = look()
+      if (found !== undefined) return found
+      const left = endsAt - clock.now()
+      if (left <= 0) throw late()
+      let wake = (): void => {}
+      const changed = new Promise<void>(resolve => { wake = resolve })
+      this.#waiting.add(wake)
+      try {
+        if (left === Infinity && everyMs === undefined && signal === undefined) await changed
+        else await resolvesWithin(changed, { deadlines, ms: Math.min(left, everyMs ?? Infinity, 1e9), signal })
+      } finally {
+        this.#waiting.delete(wake)
+      }
+    }
+  }
+
+  /** Has all waits look again. */
+  wake (): void {
+    for (const wake of [...this.#waiting]) wake()
+  }
+}

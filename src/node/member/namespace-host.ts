@@ -1,0 +1,544 @@
+import { setMaxListeners } from 'node:events'
+import { ClosedError, InvalidArgumentError, MembershipError, StoreCorruptError } from '../../errors.js'
+import { hex } from '../../base/bytes.js'
+import { logFailure, logInfo } from '../../base/log.js'
+import { GREETING_MS } from '../../formation/index.js'
+import { KvMachine, MachineAdapter } from '../../machine/index.js'
+import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
+import { incarnationOf } from '../../wire/index.js'
+import { resolvesWithin } from '../../base/async/deadlines.js'
+import { timeLimit } from '../../base/async/signals.js'
+import { storageOfChosenGroup } from './chosen-group.js'
+import { Cluster } from './cluster.js'
+import { readDamageMark, writeDamageMark } from './damage-mark.js'
+import { FormationEvents } from './formation-events.js'
+import { LeaderContact } from './leader-contact.js'
+import { requestRemoval } from './leaving.js'
+import { MemberOperations } from './member-operations.js'
+import { MemberState } from './member-state.js'
+import { Membership } from './membership.js'
+import { Repair } from './repair.js'
+import { Scrubber } from './scrubber.js'
+import { SnapshotReads } from './snapshot-reads.js'
+import { splitWarning } from './split-warning.js'
+import { closesLog } from '../access/policy.js'
+import { LocalKv } from '../local-kv/local-kv.js'
+import { MemberQueries } from '../local-kv/member-queries.js'
+import { WorkerSight } from '../leader/worker-sight.js'
+import { peerPart, viewMembers } from '../protocol/group-view.js'
+import { rareLog } from '../protocol/log.js'
+import type { Log } from '../protocol/log.js'
+import type { ClusterHost } from './cluster.js'
+import type { RequestHost } from './command-handlers.js'
+import type { LeaveOptions } from './leaving.js'
+import type { ClusterEvents, ClusterState } from '../../api/api.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { GuestClient, NodeContext } from '../peers/node-context.js'
+import type { Scrubs } from '../peers/scrubs.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
+import type { MemberId } from '../../raft/types.js'
+import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../../storage/index.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { PeerId } from '@libp2p/interface'
+
+const CLOSE_TIMEOUT_MS = 5_000
+/** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
+const HURRY_TIMEOUTS = 5
+/** Longest wait for a read of this member's own state, in ms, while it imports the state of another group. */
+const OWN_ROW_MS = 3_000
+
+/**
+ * One namespace on this node, from `join` to the end: opens its storage, forms or joins its group, opens that, and comes back as a new
+ * member after a removal or after damage. It also makes the parts that serve callers, and connects them.
+ */
+export class NamespaceHost implements ClusterHost, RequestHost {
+  readonly log: Log
+  readonly member: MemberState
+  readonly contact: LeaderContact
+  readonly membership: Membership
+  readonly operations: MemberOperations
+  readonly kv: LocalKv
+  readonly workers: WorkerSight
+  readonly snapshots: SnapshotReads
+  readonly formationEvents: FormationEvents
+  readonly cluster: Cluster
+  scrubber: Scrubber | undefined
+  repairs = 0
+  #storage: GroupStorage | undefined
+  /** Exists from the moment when damage is found until this node comes back. `#storage` is closed in that time. */
+  #repair: Repair | undefined
+  /** Whether a state machine of the program's own may have got state. */
+  #isMachineUsed = false
+  #guest: GuestClient | undefined
+  #queries: MemberQueries | undefined
+  /** Ends formation, while it runs. */
+  #forming: AbortController | undefined
+  #closing: Promise<void> | undefined
+  /** Set while this node leaves the group. Called when its membership has ended. */
+  #onLeft: (() => void) | undefined
+  #running: Promise<void> = Promise.resolve()
+  #electionTimer: Timer | undefined
+
+  constructor (
+    readonly namespace: string, readonly options: ResolvedJoinOptions, readonly node: NodeContext, private readonly onClosed: () => void
+  ) {
+    const { clock, components } = node
+    const log = this.log = rareLog(node.logger, `raft:${namespace}`)
+    const member = this.member = new MemberState({
+      namespace, options, node,
+      notFormed: () => this.membership.notFormed,
+      onGroupId: () => { this.membership.peers.groupChanged() },
+      onState: change => { this.#emit('state', change) }
+    })
+    this.formationEvents = new FormationEvents(clock, progress => { this.#emit('formation', progress) })
+    const contact = this.contact = new LeaderContact({
+      member, node, options, log,
+      onLost: () => {
+        this.kv.wakeWatches()
+        member.wake()
+      }
+    })
+    this.membership = new Membership({
+      member, node, options, log,
+      ownRow: async (key, signal) => {
+        const { kv } = await this.kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })
+        return await kv.row(key)
+      },
+      onProgress: progress => { this.formationEvents.report(progress) },
+      onOtherGroups: () => { this.#onOtherGroups() }
+    })
+    this.operations = new MemberOperations({
+      member, node, options, contact, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
+      scrubber: () => this.scrubber
+    })
+    this.kv = new LocalKv({
+      member, clock, options, log,
+      readIndex: async (lease, options) => await this.operations.readIndex(lease, options),
+      makeScheduler: () => this.cluster.makeScheduler(this.workers)
+    })
+    this.workers = new WorkerSight({
+      log,
+      self: node.self.toString(),
+      connections: components.connectionManager,
+      isLeading: () => member.leading,
+      isMember: peer => this.membership.access.isMember(peer),
+      scheduler: () => this.kv.scheduler,
+      publish: async (topic, data) => await this.queries.ask({ type: 'publish', topic, data }, { timeoutMs: options.requestMs })
+    })
+    this.snapshots = new SnapshotReads({ member, clock, operations: this.operations, storage: () => this.#storage })
+    this.cluster = new Cluster(this)
+  }
+
+  get group (): GroupHandle | undefined { return this.member.group }
+  get leading (): boolean { return this.member.leading }
+  get leader (): PeerId | undefined { return this.member.leader }
+  get state (): ClusterState { return this.member.state }
+  get clusterId (): string | undefined { return this.member.clusterId }
+  get incarnation (): string | undefined { return this.group === undefined ? undefined : incarnationOf(this.group.self) }
+  get atRest (): AtRest | undefined { return this.#anyStorage?.atRest }
+  get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
+  get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
+
+  get queries (): MemberQueries {
+    const { member, node, options, membership: { access }, kv, workers, operations: { callLeader }, contact } = this
+    return this.#queries ??= new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkContact: contact.check })
+  }
+
+  get guest (): GuestClient {
+    const timeouts = { request: this.options.requestMs }
+    const trusts = (peer: string): boolean => this.membership.access.mayServe(peer)
+    this.#guest ??= this.node.makeGuest(this.namespace, this.member.groupId as Uint8Array, { timeouts }, trusts)
+    return this.#guest
+  }
+
+  /**
+   * Loads the storage. Forming or joining a group goes on in the background, and reports by events.
+   *
+   * @throws StoreCorruptError if the data is damaged and cannot be repaired; also the reason why all peers refuse this node, such as a
+   * wrong key, if that is known soon
+   */
+  async open (options: AbortOptions = {}): Promise<void> {
+    const { store } = this.node
+    if (store === undefined) {
+      throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: create it with one, or use client()')
+    }
+    const loading = this.node.openings.run(async () => {
+      // The node may have stopped while this namespace waited for its turn.
+      this.member.checkOpen()
+      try {
+        return await this.#load(store, options)
+      } catch (error) {
+        if (!(error instanceof StoreCorruptError)) throw error
+        return await this.#prepareRepair(error)
+      }
+    }, options.signal)
+    // A close waits for this, and then closes what was opened.
+    this.#running = loading.then(() => {}, () => {})
+    const storage = await loading.catch((error: unknown) => {
+      if (!(error instanceof StoreCorruptError) || this.options.keepsFailed !== true) throw error
+      this.#fail(error)
+    })
+    if (storage === undefined) return
+    this.member.checkOpen()
+    if (storage instanceof Repair) {
+      this.#run(async () => { await this.#runRepair(storage) })
+      return
+    }
+    // The group has found damage at once, and its repair has begun.
+    if (this.member.damage !== undefined) return
+    const isNew = this.group === undefined
+    this.#run(async () => {
+      if (isNew) await this.#form(storage)
+      this.#keep()
+    })
+    if (!isNew) return
+    // If peers refuse this node later, the handle fails instead.
+    await resolvesWithin(this.membership.greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
+  }
+
+  /** Loads the storage, and the group if this node has one. */
+  async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
+    const forget = await preloadGroup(store, this.namespace)
+    try {
+      return await this.#loadPreloaded(store, options)
+    } finally {
+      forget()
+    }
+  }
+
+  async #loadPreloaded (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
+    const { clock, newId } = this.node
+    const stored = await this.#openStorage(store)
+    this.#storage = stored
+    options.signal?.throwIfAborted()
+    const reopen = async (): Promise<GroupStorage> => await this.#openStorage(store)
+    const storage = this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen })
+    this.member.groupId = storage.identity?.clusterId
+    await this.membership.start(storage)
+    // A node with an identity never forms again, or it could found a second group beside its own.
+    if (storage.identity !== undefined) {
+      const mark = await readDamageMark(storage)
+      if (mark?.isFinal === true) throw mark.damage
+      const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} with the data on this disk`
+      this.formationEvents.report({ phase: 'restored', detail, elapsedMs: 0 })
+      await this.#openGroup(storage, { scrubsAll: mark !== undefined })
+      if (mark !== undefined) await writeDamageMark(store, storage, undefined)
+      const { voters, outgoing } = this.group?.status().configuration ?? { voters: [], outgoing: [] }
+      // The only voter need not wait for another leader.
+      if (voters.length === 1 && outgoing.length === 0) this.#hurryElection(voters[0])
+    }
+    return storage
+  }
+
+  /** Does the next step of this node's life in the namespace. If it fails, so does the handle. */
+  #run (step: () => Promise<void>): void {
+    this.#running = step().catch((error: Error) => { if (!this.member.isStopping) this.#fail(error) })
+  }
+
+  /** Forms or joins a group. */
+  async #form (storage: GroupStorage): Promise<void> {
+    const { member, membership } = this
+    this.#forming = new AbortController()
+    // Each request to a peer adds a listener.
+    setMaxListeners(0, this.#forming.signal)
+    const outcome = await membership.form(this.#forming.signal)
+    this.#forming = undefined
+    const { incarnation } = outcome
+    await storage.create({ clusterId: outcome.clusterId, incarnation }, outcome.kind === 'founded' ? outcome.genesis : undefined)
+    // Everything else uses the array of the storage, too. Another copy would take 200 bytes.
+    const { clusterId } = storage.identity ?? outcome
+    member.groupId = clusterId
+    membership.formed(clusterId)
+    await this.#openGroup(storage)
+    if (outcome.kind === 'founded') this.#hurryElection(firstLeader(clusterId, outcome.founders))
+  }
+
+  /** Keeps this node a member from now on. Afterwards, it comes back as a new member, unless it is leaving or closing. */
+  #keep (): void {
+    // Without a group, a repair has taken over.
+    const isOver = (): boolean => this.member.isStopping || this.group === undefined
+    if (isOver()) return
+    this.membership.keep(successor => { if (!isOver()) this.#run(async () => { await this.#ended(successor) }) })
+  }
+
+  async #ended (successor: Uint8Array | undefined): Promise<void> {
+    if (this.#onLeft !== undefined) {
+      this.#onLeft()
+      return
+    }
+    const { machine } = this.options
+    // A state machine of the program's own still holds the state of the old membership, and only the program can clear it.
+    const comesBack = machine === undefined || machine.reset !== undefined
+    await this.#retire(comesBack ? 'joining' : 'removed', successor)
+    if (comesBack) await this.#comeBack()
+  }
+
+  /** The group has stopped because of damage. From now on, the other members serve this node's callers. */
+  #onDamage (damage: StoreCorruptError): void {
+    const before = this.#running
+    this.member.damage = damage.message
+    const closing = this.#closeGroup('joining')
+    this.#run(async () => {
+      await Promise.all([before, closing, this.membership.suspend()])
+      await this.#runRepair(await this.#prepareRepair(damage))
+    })
+  }
+
+  /** Closes the storage, and finds out whether this member can repair itself. See {@link Repair.prepare}. */
+  async #prepareRepair (damage: StoreCorruptError): Promise<Repair> {
+    const { member, membership, node, options, log, formationEvents } = this
+    member.damage = damage.message
+    await this.#storage?.close()
+    this.#storage = undefined
+    const repair = this.#repair = new Repair({ member, membership, node, options, log, formationEvents }, damage)
+    await repair.prepare(this.#storageOptions, this.#isMachineUsed)
+    return repair
+  }
+
+  async #runRepair (repair: Repair): Promise<void> {
+    await repair.run()
+    this.repairs++
+    await this.#comeBack()
+  }
+
+  /**
+   * Makes the founder `first` stand for election at once, because a group that has just been founded has no leader to wait for. It tries
+   * again, more and more rarely, until there is a leader: the others may not have opened their groups yet.
+   */
+  #hurryElection (first: MemberId | undefined): void {
+    const { group, member, node: { clock } } = this
+    if (group === undefined || group.self !== first) return
+    const { heartbeatMs, electionMs } = this.options.timings
+    const endsAt = clock.now() + HURRY_TIMEOUTS * electionMs
+    let pause = heartbeatMs
+    const stand = (): void => {
+      // Checked first, because a failed group throws, and an error in a timer would end the process.
+      if (this.group !== group || group.failure !== undefined || member.isStopping) return
+      if (member.leader !== undefined || clock.now() > endsAt) return
+      // A new pre-vote would end an election that is in progress. On a busy node, that takes longer than a heartbeat.
+      if (group.status().role !== 'candidate') group.campaign()
+      pause = Math.min(2 * pause, electionMs)
+      this.#electionTimer = clock.setTimer(pause, stand)
+    }
+    this.#electionTimer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
+  }
+
+  /**
+   * Leaves the group for good, and closes. Afterwards the disk may be deleted. A later `join` comes back as a new member.
+   *
+   * @throws MembershipError or NoLeaderError: nothing has changed, and this node is still a member
+   */
+  async leave (options: LeaveOptions): Promise<void> {
+    this.member.checkOpen()
+    if (this.#onLeft !== undefined) throw new MembershipError(`This node is leaving ${this.namespace} already`)
+    let isOut = false
+    const removed = new Promise<void>(resolve => {
+      this.#onLeft = () => {
+        isOut = true
+        resolve()
+      }
+    })
+    try {
+      await requestRemoval(this, removed, options)
+    } catch (error) {
+      // The removal may have been committed although the response was lost.
+      if (!isOut && !options.force) {
+        this.#onLeft = undefined
+        throw error
+      }
+      this.log('leaves although the group did not confirm it: %s', (error as Error).message)
+    }
+    if (this.group !== undefined) await this.#retire('removed')
+    await this.close()
+  }
+
+  /**
+   * Closes the group after this node's membership has ended. The data is set aside, because a vote in it must not count for the next
+   * incarnation.
+   *
+   * `successor`: cluster id of the group that has taken over the state.
+   */
+  async #retire (next: ClusterState, successor?: Uint8Array): Promise<void> {
+    const { clusterId } = this.group as GroupHandle
+    await this.#closeGroup(next, successor)
+    const reason = successor === undefined ? 'removed from the group' : `merged into cluster ${hex(successor)}`
+    await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: successor ?? clusterId })
+  }
+
+  /** Stops serving from the group at once, and resolves when it is closed. */
+  async #closeGroup (next: ClusterState, successor?: Uint8Array): Promise<void> {
+    const { member, node, scrubber } = this
+    const old = this.group as GroupHandle
+    member.group = this.scrubber = undefined
+    this.snapshots.close()
+    this.kv.close()
+    member.follow(undefined, false)
+    this.contact.reset()
+    // Set before the state changes, because from then on members of that group serve this node's callers.
+    if (successor !== undefined) member.groupId = successor
+    member.setState(next)
+    await Promise.all([scrubber?.close(), old.close({ handOver: false })])
+    node.groupKeys?.close(old.clusterId)
+  }
+
+  /** Joins as a new member, after the data of the old one was set aside. */
+  async #comeBack (): Promise<void> {
+    if (this.member.isStopping) return
+    await this.options.machine?.reset?.()
+    const store = this.node.store as OrderedStore
+    await this.#anyStorage?.close()
+    this.#repair = undefined
+    const storage = await this.#openStorage(store)
+    this.#storage = storage
+    await this.membership.restart(storage)
+    this.log('joins again as a new incarnation')
+    await this.#openGroup(storage)
+    this.#keep()
+  }
+
+  async dropSetAside (incarnation?: string): Promise<void> { await this.#anyStorage?.dropSetAside(incarnation) }
+
+  async #openStorage (store: OrderedStore): Promise<GroupStorage> {
+    return await openGroupStorage(store, this.namespace, this.#storageOptions)
+  }
+
+  get #storageOptions (): GroupStorageOptions {
+    const { snapshots, keys, encryptAtRest } = this.options
+    return { retain: snapshots.retain, randomId: this.node.newId, log: this.log, ...(encryptAtRest ? { keys } : {}) }
+  }
+
+  /** `scrubsAll`: check the whole state before the group opens, however large it is. */
+  async #openGroup (storage: GroupStorage, { scrubsAll = false } = {}): Promise<void> {
+    const { member, namespace, node } = this
+    const engine = node.engine as Engine
+    const { keys, timings, snapshots, limits, leaseReads } = this.options
+    const machine = this.#makeMachine(storage, scrubsAll ? undefined : node.scrubs)
+    this.#isMachineUsed = true
+    // Before the group is open, so that no unsealed frame of a peer reaches the engine.
+    if (storage.identity !== undefined) node.groupKeys?.open(storage.identity.clusterId, { namespace, keys })
+    const group = await engine.openGroup({
+      namespace, storage, machine, timings, snapshots, leaseReads,
+      peerId: node.self.toString(),
+      closes: closesLog,
+      onMark: index => this.scrubber?.onMark(index),
+      limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
+    })
+    member.group = group
+    member.upToDateAt = -Infinity
+    if (machine instanceof KvMachine) this.kv.open(group, machine)
+    this.scrubber = new Scrubber({ group, machine, storage, member, node, peers: this.membership.peers, log: this.log })
+    let announced: LeaderChange | undefined
+    group.addEventListener('leader', ({ detail }) => {
+      announced = detail
+      if (this.group === group) this.#onLeader(group, detail)
+    })
+    group.addEventListener('configuration', ({ detail: { index } }) => { if (this.group === group) this.#onConfiguration(group, index) })
+    group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#onGroupFailure(detail) })
+    this.membership.opened(group)
+    // A leader that was announced before the membership was ready for it is announced again.
+    const { leader, role, term } = group.status()
+    this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
+  }
+
+  #makeMachine (storage: GroupStorage, openingScrub: Scrubs | undefined): KvMachine | MachineAdapter {
+    const { namespace, node: { clock, random, kvBudgets: budgets }, options: { machine } } = this
+    if (machine !== undefined) return new MachineAdapter(machine)
+    const { vault, slot } = storage
+    return new KvMachine({
+      store: this.node.store as OrderedStore, namespace, vault, slot, log: storage, clock, random, budgets, openingScrub,
+      onDamage: damage => { if (this.#storage === storage) this.group?.stopDamaged(damage) }
+    })
+  }
+
+  #onGroupFailure (error: Error): void {
+    const damage = damageIn(error)
+    // A node that leaves or closes must not come back.
+    if (damage === undefined || this.#onLeft !== undefined || this.member.isStopping) this.#fail(error)
+    else this.#onDamage(damage)
+  }
+
+  #onLeader (group: GroupHandle, { leader, role, term }: LeaderChange): void {
+    const { member } = this
+    if (leader !== undefined) logInfo(this.log, 'the leader is %s, in term %d', peerPart(leader), term)
+    else if (member.leader !== undefined) logInfo(this.log, 'there is no leader, in term %d', term)
+    member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
+    this.contact.follows(member.leader)
+    member.updateRole(group)
+    this.membership.onLeader(member.leading)
+    this.node.balancer?.changed()
+    this.kv.lead(member.leading && !group.closed ? term : undefined)
+    this.#emit('leader', { leader: member.leader, term })
+    member.wake()
+  }
+
+  #onConfiguration (group: GroupHandle, index: number): void {
+    this.member.updateRole(group)
+    if (group.closed) this.kv.lead(undefined)
+    this.membership.onConfiguration()
+    // A watch checks its rights when it wakes. A waiter that has lost them must leave its line before its turn comes.
+    this.kv.wakeWatches()
+    this.node.balancer?.changed()
+    this.#emit('members', { members: viewMembers(group, this.membership.addressesOf, this.node.names), index })
+  }
+
+  #onOtherGroups (): void {
+    const { list } = this.membership.peers.otherGroups
+    const clusterId = this.clusterId as string
+    if (list.length > 0) this.log.error('%s', splitWarning(this.namespace, clusterId, list))
+    this.#emit('split', { clusterId, otherGroups: list })
+  }
+
+  #fail (error: Error): void {
+    const { member } = this
+    if (member.state === 'failed' || member.state === 'closed') return
+    member.setFailure(error)
+    this.kv.close()
+    void this.scrubber?.close()
+    // Ends the calls that wait for other members.
+    void this.#guest?.close()
+    logFailure(this.log, { kind: 'group', source: this.namespace, message: 'the group has failed on this node', error })
+    member.setState('failed')
+    this.#emit('failed', error)
+    member.wake()
+  }
+
+  #emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
+
+  async close (options: AbortOptions = {}): Promise<void> {
+    this.#closing ??= this.#closeOnce(options)
+    await this.#closing
+  }
+
+  async #closeOnce ({ signal }: AbortOptions): Promise<void> {
+    const { group, member, node: { clock } } = this
+    // First, so that nothing new starts and all waits end.
+    member.stop()
+    this.#forming?.abort(new ClosedError(`${this.namespace} is closing`))
+    this.#electionTimer?.cancel()
+    this.contact.stop()
+    this.snapshots.close()
+    this.kv.close()
+    await this.#running
+    await Promise.all([this.membership.stop(), this.scrubber?.close()])
+    try {
+      const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
+      await (this.group ?? group)?.close({ handOver: true, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
+    } finally {
+      await this.#anyStorage?.close()
+      await this.#guest?.close()
+      member.leading = false
+      member.setState('closed')
+      member.wake()
+      this.onClosed()
+    }
+  }
+}
+
+/**
+ * Returns the founder that leads a new group first. All founders agree on it. It depends on the cluster id, which is a hash, so that the
+ * leaders of many groups are spread over their founders.
+ */
+function firstLeader (clusterId: Uint8Array, founders: readonly MemberId[]): MemberId {
+  return founders[((clusterId[0] << 8) + clusterId[1]) % founders.length]
+}

@@ -1,0 +1,140 @@
+import { decodeItem } from '../../machine/kv/rules/queue-rows.js'
+import { ownPrefix } from '../../recipes/shared/names.js'
+import type { OnSplit } from '../../api/api.js'
+import type { KvCommand, KvRow, QueuePush, TxnOp } from '../../machine/kv/commands/kv-types.js'
+
+/** A page of the other group's rows, and what is needed to import it. */
+export interface ImportPart {
+  /** Cluster id of the other group, hex. */
+  readonly source: string
+  readonly rows: readonly KvRow[]
+  readonly more: boolean
+  /** The row of this group that holds the progress of the import. */
+  readonly progress: KvRow | undefined
+  /** A queue of this group was full, so the items go to quarantine. */
+  readonly queuesAreFull: boolean
+}
+
+type Import = Extract<KvCommand, { type: 'import' }>
+
+const DONE = 1
+const MORE = 0
+const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging)\//
+const QUEUE_ROW = /^\0queue\/([^\0]+)\/\0(.)/s
+const LOG_ROW = /^(\0log\/[^\0]+\0)(.)/s
+const CONFIG_HISTORY = /^\0config\/[^\0]+\0h/
+const CRON_STATE = /^\0cron\/(?:progress|run|worker)\//
+
+/** Prefix of the values of another group that lost a conflict: `\0merged/<cluster id>\0`, followed by the key. */
+export function quarantinePrefix (source: string): Uint8Array { return ownPrefix('merged', source) }
+
+/** Key of the row that holds the progress of an import. */
+export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
+
+/** Returns the last key that was imported, and whether the import is complete. */
+export function readProgress (row: KvRow | undefined): { readonly after: Uint8Array | undefined, readonly done: boolean } {
+  return { after: row?.value.subarray(1), done: row?.value[0] === DONE }
+}
+
+/**
+ * Returns the command that imports one page of another group's state. It takes effect once, even if several leaders propose it: it compares
+ * the progress of the import, and each row of this group that a decision depends on. All decisions are made here, and not when the command
+ * is applied, so that every member gets the same state.
+ *
+ * A lease ends with its group, and so do the keys that it holds: locks, elections and claims. Items of queues are pushed again, including
+ * those that a worker had taken, and events of logs are appended again, because their positions in the other group mean nothing in this
+ * one.
+ */
+export async function planImport (
+  part: ImportPart, own: (key: Uint8Array) => Promise<KvRow | undefined>, onSplit: OnSplit
+): Promise<Import> {
+  const { source, rows, more, progress, queuesAreFull } = part
+  const key = progressKey(source)
+  const compare: Import['txn']['compare'][number][] = [progress === undefined
+    ? { target: 'version', key, relation: '=', operand: 0 }
+    : { target: 'value', key, relation: '=', operand: progress.value }]
+  const then: TxnOp[] = []
+  const pushes: QueuePush[] = []
+  for (const row of rows) {
+    const kind = kindOf(row, queuesAreFull)
+    if (kind.type === 'push') pushes.push(kind.push)
+    else if (kind.type === 'event') then.push(...appended(kind, row))
+    else if (kind.type === 'quarantine') then.push(quarantined(source, row))
+    else if (kind.type === 'row') {
+      const here = await own(row.key)
+      if (here !== undefined && Buffer.compare(here.value, row.value) === 0) continue
+      const { ops, holdsForLaterWrites } = here === undefined ? takenOver(row) : await settle(source, here, row, onSplit)
+      // If a later write does not change the decision, it must not stop the import, or a key that is written all the time would block it.
+      if (holdsForLaterWrites) compare.push({ target: 'version', key: row.key, relation: '>', operand: 0 })
+      else compare.push({ target: 'mod', key: row.key, relation: '=', operand: here?.modRevision ?? 0 })
+      then.push(...ops)
+    }
+  }
+  const last = rows.at(-1)?.key ?? progress?.value.subarray(1) ?? new Uint8Array(0)
+  then.push({ type: 'put', key, value: Buffer.concat([Uint8Array.of(more ? MORE : DONE), last]) })
+  return { type: 'import', pushes, txn: { type: 'txn', compare, then, else: [] } }
+}
+
+const appended = ({ prefix, count }: Extract<Kind, { type: 'event' }>, { value }: KvRow): TxnOp[] => [
+  { type: 'append', prefix, value }, { type: 'put', key: count, value: new Uint8Array(0) }
+]
+
+/**
+ * The operations for one key. `holdsForLaterWrites`: this stays right if a client of this group writes the key again before the import
+ * commits.
+ */
+interface Settled { readonly ops: readonly TxnOp[], readonly holdsForLaterWrites: boolean }
+
+const takenOver = ({ key, value }: KvRow): Settled => ({ ops: [{ type: 'put', key, value }], holdsForLaterWrites: false })
+
+/** Decides what happens to a key that has different values in the two groups. */
+async function settle (source: string, own: KvRow, other: KvRow, onSplit: OnSplit): Promise<Settled> {
+  if (typeof onSplit === 'function') {
+    const value = await onSplit({ key: new Uint8Array(other.key), own: new Uint8Array(own.value), other: new Uint8Array(other.value) })
+    const lease = own.lease === 0 ? {} : { lease: own.lease }
+    const ops: TxnOp[] = value === undefined ? [] : [{ type: 'put', key: other.key, value: new Uint8Array(value), ...lease }]
+    return { ops, holdsForLaterWrites: false }
+  }
+  switch (onSplit === 'last-writer' ? lastWriter(own, other) : onSplit) {
+    case 'keep-both': return { ops: [quarantined(source, other)], holdsForLaterWrites: true }
+    case 'winner': return { ops: [], holdsForLaterWrites: true }
+    case 'loser': return takenOver(other)
+  }
+}
+
+/** Returns which group wrote its value last. `winner` is the group that stays. If that is not known, both values are kept. */
+export function lastWriter (own: Pick<KvRow, 'modTime'>, other: Pick<KvRow, 'modTime'>): 'winner' | 'loser' | 'keep-both' {
+  if (own.modTime === undefined || other.modTime === undefined || own.modTime === other.modTime) return 'keep-both'
+  return own.modTime > other.modTime ? 'winner' : 'loser'
+}
+
+type Kind =
+  | { readonly type: 'row' | 'quarantine' | 'ended' }
+  | { readonly type: 'push', readonly push: QueuePush }
+  | { readonly type: 'event', readonly prefix: Uint8Array, readonly count: Uint8Array }
+
+function kindOf (row: KvRow, queuesAreFull: boolean): Kind {
+  const { key, lease } = row
+  if (key[0] !== 0) return { type: lease === 0 ? 'row' : 'ended' }
+  const text = Buffer.from(key).toString('latin1')
+  const [, queue, table] = QUEUE_ROW.exec(text) ?? []
+  if (queue !== undefined) return queueKind(row, Buffer.from(queue, 'latin1').toString(), table, queuesAreFull)
+  if (lease !== 0 || LOCKS.test(text) || CRON_STATE.test(text)) return { type: 'ended' }
+  if (CONFIG_HISTORY.test(text)) return { type: 'quarantine' }
+  const [, log, letter] = LOG_ROW.exec(text) ?? []
+  if (log === undefined) return { type: 'row' }
+  const under = (rest: string): Uint8Array => new Uint8Array(Buffer.from(log + rest, 'latin1'))
+  return letter === 'e' ? { type: 'event', prefix: under('e'), count: under('n') } : { type: 'ended' }
+}
+
+function queueKind ({ value }: KvRow, queue: string, table: string, isFull: boolean): Kind {
+  if (table === 's') return { type: 'row' }
+  if (table === 'd' || (isFull && (table === 'r' || table === 't'))) return { type: 'quarantine' }
+  if (table !== 'r' && table !== 't') return { type: 'ended' }
+  const { id, value: item } = decodeItem(value)
+  return { type: 'push', push: { type: 'queue-push', queue, value: item, ...(id === undefined ? {} : { id }) } }
+}
+
+const quarantined = (source: string, { key, value }: KvRow): TxnOp => ({
+  type: 'put', key: Buffer.concat([quarantinePrefix(source), key]), value
+})

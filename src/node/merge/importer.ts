@@ -1,0 +1,56 @@
+import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
+import { planImport, progressKey, readProgress } from './import-plan.js'
+import type { OnSplit } from '../../api/api.js'
+import type { KvCommand, KvResult, KvRow } from '../../machine/kv/commands/kv-types.js'
+
+export interface ImporterPorts {
+  /** Cluster id of the other group, hex. */
+  readonly source: string
+  /** Reads the rows behind a key from the other group's final state. */
+  readonly read: (after: Uint8Array | undefined) => Promise<{ readonly rows: readonly KvRow[], readonly more: boolean }>
+  /** Reads a row of this group as this leader has applied it. */
+  readonly own: (key: Uint8Array) => Promise<KvRow | undefined>
+  /** Appends commands to this group's log. Resolves with their results once they are applied. Rejects if this member no longer leads. */
+  readonly propose: (commands: readonly Uint8Array[]) => Promise<ReadonlyArray<{ readonly index: number, readonly result: Uint8Array }>>
+}
+
+/** Maximum number of rows in one command. */
+const MAX_ROWS = 500
+
+/** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
+export async function importState ({ source, read, own, propose }: ImporterPorts, onSplit: OnSplit): Promise<void> {
+  let queuesAreFull = false
+  let maxRows = MAX_ROWS
+  for (;;) {
+    const progress = await own(progressKey(source))
+    const { after, done } = readProgress(progress)
+    if (done) return
+    const page = await read(after)
+    const rows = page.rows.slice(0, maxRows)
+    const more = page.more || rows.length < page.rows.length
+    const command = await planImport({ source, rows, more, progress, queuesAreFull }, own, onSplit)
+    const result = await run(propose, command)
+    if (!result.ok && result.reason !== 'queue-full') {
+      throw new Error(`this group refused to import a part of the state of cluster ${source}: ${result.reason}`)
+    }
+    queuesAreFull = !result.ok
+    // If a client has written one of these keys meanwhile, nothing was imported. A smaller page takes less time, so it is less likely to
+    // fail again.
+    const isDone = result.ok && result.type === 'counted' && result.count === 1
+    maxRows = isDone ? MAX_ROWS : Math.max(1, Math.floor(rows.length / 2))
+  }
+}
+
+/**
+ * Raises the revision of this group above the last one of the other group, so that no fencing token is used twice. It also compacts history
+ * up to there. A watch of the other group then gets a CompactedError and reads the state again, because its revision means nothing in this
+ * group.
+ */
+export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>, above: number): Promise<void> {
+  await run(propose, { type: 'raise', revision: above + 1 })
+}
+
+async function run (propose: ImporterPorts['propose'], command: KvCommand): Promise<KvResult> {
+  const [{ result }] = await propose([encodeKvCommand(command)])
+  return decodeKvResult(result)
+}

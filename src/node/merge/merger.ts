@@ -1,0 +1,247 @@
+import { fromString } from 'uint8arrays/from-string'
+import { Repeater } from '../../base/async/repeater.js'
+import { MembershipError } from '../../errors.js'
+import { hex } from '../../base/bytes.js'
+import { factsAfterImport, nextMergeFacts, nextStep, noMerge, WILLINGNESS } from '../../formation/index.js'
+import { importState, raiseRevision } from './importer.js'
+import { OtherGroupReader } from './other-group-reader.js'
+import { policyOf } from '../access/policy-edits.js'
+import { digestOfRules, encodePolicy, setRole } from '../access/policy.js'
+import { peerPart } from '../protocol/group-view.js'
+import { RareSet } from '../../base/memory/rare-collections.js'
+import type { ImporterPorts } from './importer.js'
+import type { EditPolicy } from '../leader/leader-edits.js'
+import type { OtherGroupReaderInit } from './other-group-reader.js'
+import type { Access } from '../access/access.js'
+import type { OtherGroup } from '../../api/api.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { GroupHandle } from '../../engine/index.js'
+import type { GroupFacts, MergeFacts, Proven, Willingness, Step } from '../../formation/index.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { Configuration } from '../../raft/types.js'
+import type { GroupFacts as GroupFactsMessage } from '../../wire/index.js'
+
+const LOOK_MS = 1_000
+/** Bounded, because an attacker can generate any number of cluster ids. */
+const MAX_REPORTED = 16
+
+export interface MergerInit extends OtherGroupReaderInit {
+  readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit'>
+  readonly access: Pick<Access, 'checkJoin' | 'holdsAll'>
+  /** The group of this node. Undefined while it is not open. */
+  readonly group: () => GroupHandle | undefined
+  /** Cluster id of that group. Undefined while forming. */
+  readonly groupId: () => Uint8Array | undefined
+  readonly isLeading: () => boolean
+  /** The other groups in sight. */
+  readonly otherGroups: () => readonly OtherGroup[]
+  /** Returns a row of this group's KV as this member has applied it. */
+  readonly ownRow: (key: Uint8Array, signal: AbortSignal) => Promise<KvRow | undefined>
+  readonly editPolicy: EditPolicy
+  readonly onProgress: (detail: string) => void
+  readonly log: (format: string, ...args: unknown[]) => void
+}
+
+/**
+ * Makes one group of two that have the same name, by the rules in formation/pure/merge.ts. Every member looks at the other groups while any
+ * are in sight. The leader commits what its group does next. Each member moves by itself once the other group has the state of its group.
+ *
+ * Nothing is remembered here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.
+ */
+export class Merger {
+  readonly #repeater: Repeater
+  readonly #reader: OtherGroupReader
+  #absorbed: ((clusterId: Uint8Array) => void) | undefined
+  readonly #reported = new RareSet<string>()
+
+  constructor (private readonly init: MergerInit) {
+    const { clock, log, namespace } = init
+    const onError = (error: unknown): void => {
+      log('merging with another group of %s failed, and is tried again: %s', namespace, (error as Error).message)
+    }
+    this.#reader = new OtherGroupReader(init)
+    this.#repeater = new Repeater(clock, async ({ signal }) => await this.#look(signal), onError, LOOK_MS)
+  }
+
+  /** Another group has come into sight, or has gone. */
+  changed (): void {
+    if (this.init.otherGroups().length > 0) this.#repeater.kick()
+  }
+
+  /** Calls `absorbed` once, with the cluster id of the group that has taken over the state of this node's group. */
+  onAbsorbed (absorbed: (clusterId: Uint8Array) => void): void { this.#absorbed = absorbed }
+
+  async close (): Promise<void> { await this.#repeater.stop() }
+
+  /**
+   * Checks before a merge is cancelled that no member of the other group answers.
+   *
+   * @throws MembershipError if one does: the merge can still go on, and would begin anew at once
+   */
+  async checkGone (clusterId: string): Promise<void> {
+    const { namespace, groupId, otherGroups } = this.init
+    const peers = otherGroups().find(other => other.clusterId === clusterId)?.peers ?? []
+    const witnesses = await this.#reader.ask(peers, this.#repeater.signal)
+    const found = witnesses.find(({ facts }) => facts.clusterId === clusterId)
+    if (found === undefined) return
+    throw new MembershipError(`The merge of ${namespace} with cluster ${clusterId} was not cancelled: ` +
+      `peer ${found.peer} is in that group, and answers. Let the groups merge, or start each node of that group again ` +
+      `with --cluster ${hex(groupId() ?? new Uint8Array(0))}: it sets its data aside and joins this group`)
+  }
+
+  /** Returns what this node's group has committed, for any peer that asks. */
+  witness (): GroupFactsMessage {
+    const group = this.init.group()
+    const clusterId = this.init.groupId() ?? new Uint8Array(0)
+    if (group === undefined) {
+      const none = { accepts: [], declines: [], absorbed: [], replaced: [], rules: '' }
+      return { clusterId, configurationIndex: 0, settled: false, voters: [], provisional: false, willingness: 0, ...none }
+    }
+    const { configuration, configurationIndex, configurationPending } = group.status()
+    const { accepts, declines, absorbed, replaced = [], retired, provisional, willingness, rules } = this.#factsOf(group, configuration)
+    return {
+      clusterId: group.clusterId,
+      configurationIndex,
+      settled: !configurationPending && configuration.outgoing.length === 0,
+      voters: configuration.voters.map(peerPart),
+      provisional,
+      willingness: WILLINGNESS.indexOf(willingness),
+      accepts: [...accepts],
+      declines: [...declines],
+      absorbed: [...absorbed],
+      replaced: [...replaced],
+      rules,
+      ...(retired === undefined ? {} : { retired })
+    }
+  }
+
+  /** A group with a state machine of the program's own never merges, because only the program could merge its state. */
+  get #willingness (): Willingness {
+    const { machine, onSplit } = this.init.options
+    return machine !== undefined ? 'never' : onSplit === undefined ? 'provisional' : 'always'
+  }
+
+  #factsOf (group: GroupHandle, configuration: Configuration): GroupFacts {
+    const policy = policyOf(configuration)
+    return {
+      ...policy.merge ?? noMerge,
+      clusterId: hex(group.clusterId),
+      provisional: policy.provisional === true,
+      willingness: this.#willingness,
+      rules: digestOfRules(policy)
+    }
+  }
+
+  async #look (signal: AbortSignal): Promise<number> {
+    const group = this.init.group()
+    if (group !== undefined && this.#absorbed !== undefined) {
+      for (const { clusterId, peers } of this.init.otherGroups()) {
+        const other = await this.#reader.prove(clusterId, peers, signal)
+        if (other === undefined || this.init.group() !== group) continue
+        await this.#act(group, other, signal)
+      }
+    }
+    // `changed` starts the next look if no other group is in sight now.
+    return this.init.otherGroups().length > 0 ? LOOK_MS : 1e9
+  }
+
+  async #act (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
+    const { clusterId } = other.facts
+    const step = nextStep(this.#factsOf(group, group.status().configuration), other.facts)
+    if (step === 'move') {
+      if (!this.#isReplaced(group, other) && !await this.#hasRetired(group, clusterId, signal)) return
+      this.#report(step, clusterId)
+      this.#absorbed?.(fromString(clusterId, 'base16'))
+      this.#absorbed = undefined
+      return
+    }
+    if (step === 'none' || !this.init.isLeading()) return
+    if ((step === 'accept' || step === 'retire') && !await this.#admits(other, signal)) return
+    this.#report(step, clusterId)
+    if (step === 'import') await this.#import(group, other, signal)
+    const readers = step === 'retire' ? other.voters.filter(peer => !this.init.access.holdsAll(peer, 'read')) : []
+    await this.#commit(group, readers, own => {
+      if (step === 'import') return factsAfterImport(own, other.facts)
+      return nextStep(own, other.facts) === step ? nextMergeFacts(own, other.facts) : undefined
+    })
+  }
+
+  /**
+   * Commits what `change` returns. It is called again for each configuration that the change is tried on, so that it never undoes what was
+   * committed meanwhile. `readers`: peers that may read everything from then on.
+   */
+  async #commit (group: GroupHandle, readers: readonly string[], change: (own: GroupFacts) => MergeFacts | undefined): Promise<void> {
+    await this.init.editPolicy(group, configuration => {
+      const merge = change(this.#factsOf(group, configuration))
+      const policy = readers.reduce((policy, peer) => setRole(policy, peer, new Uint8Array(0), 'read'), policyOf(configuration))
+      return merge === undefined ? undefined : encodePolicy({ ...policy, merge })
+    })
+  }
+
+  /**
+   * Whether this group would let in the voters of the other one as members. Both groups check this: one gets new members, the other gives
+   * away its state.
+   */
+  async #admits ({ voters, facts }: Proven, signal: AbortSignal): Promise<boolean> {
+    try {
+      for (const peer of voters) await this.init.access.checkJoin({ peer, voter: true, addresses: [] }, signal)
+      return true
+    } catch (error) {
+      this.#report('none', facts.clusterId, `it does not pass the admission rules of this group: ${(error as Error).message}`)
+      return false
+    }
+  }
+
+  /**
+   * Whether an operator has put the other group in the place of this one, which had lost its quorum. The other members may return as well
+   * and go on with this group, so they cannot prove it. It is enough that one voter of the other group was a member of this one, or that
+   * all of its voters have the encryption key of the namespace.
+   */
+  #isReplaced (group: GroupHandle, { facts, voters }: Proven): boolean {
+    if (facts.replaced?.includes(hex(group.clusterId)) !== true) return false
+    const { voters: own, outgoing, learners } = group.status().committedConfiguration
+    const known = new Set([...own, ...outgoing, ...learners].map(peerPart))
+    return this.init.options.keys !== undefined || voters.some(peer => known.has(peer))
+  }
+
+  /**
+   * Whether this group really has retired. Its own log says so, unless this member was away at that time. In that case, a majority of the
+   * voters that it knows must be in another group by now. A member that was never let in knows no voters, and has nothing to lose.
+   */
+  async #hasRetired (group: GroupHandle, winner: string, signal: AbortSignal): Promise<boolean> {
+    const { configuration } = group.status()
+    if (this.#factsOf(group, configuration).retired !== undefined || configuration.voters.length === 0) return true
+    const voters = configuration.voters.map(peerPart).filter(peer => peer !== this.init.self)
+    const witnesses = await this.#reader.ask(voters, signal)
+    const gone = witnesses.filter(({ facts }) => facts.clusterId === winner || facts.retired !== undefined)
+    return gone.length * 2 > configuration.voters.length
+  }
+
+  async #import (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
+    const propose: ImporterPorts['propose'] = async commands => await group.propose(commands, { signal })
+    await importState({
+      source: other.facts.clusterId,
+      propose,
+      own: async key => await this.init.ownRow(key, signal),
+      read: async behind => await this.#reader.rows(other, behind, signal)
+    }, this.init.options.onSplit ?? 'keep-both')
+    await raiseRevision({ propose }, await this.#reader.lastRevision(other, signal))
+  }
+
+  #report (step: Step, clusterId: string, detail = STEP_TEXTS[step]): void {
+    const text = `cluster ${clusterId} has the same name: ${detail}`
+    if (this.#reported.has(text) || this.#reported.size >= MAX_REPORTED) return
+    this.#reported.add(text)
+    this.init.onProgress(text)
+  }
+}
+
+const STEP_TEXTS: Readonly<Record<Step, string>> = {
+  none: 'nothing is to be done',
+  accept: 'this group takes over its state once it has retired',
+  decline: 'this group is established now, and no longer gives way to it',
+  withdraw: 'this group does not take over its state any more',
+  retire: 'this group gives way to it, and takes no more writes',
+  import: 'this group takes over its state',
+  move: 'it has all of the state of this group, which this node now leaves to join it'
+}

@@ -1,0 +1,183 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import { nodeKey, prefixRange } from '../../storage/index.js'
+import { peerIdOrNone } from './addresses.js'
+import { readRecord } from './peer-record.js'
+import type { AddressNotes } from './address-notes.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { OrderedStore, StoreOp } from '../../storage/index.js'
+import type { Libp2pEvents, Logger, PeerId, PeerStore, PeerUpdate } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { TypedEventTarget } from 'main-event'
+
+/** Keys of the records in the node's store: this, then the peer id. */
+const PREFIX = 'address/'
+/** Maximum number of peers kept. Beyond it, the oldest that is in no group of this node is deleted. */
+const MAX_PEERS = 4_096
+/** How often the addresses are added to the peer store again, in ms. It forgets an address after an hour. */
+const REFRESH_MS = 20 * 60_000
+
+export interface AddressBookInit {
+  readonly store: OrderedStore
+  readonly peerStore: Pick<PeerStore, 'get'>
+  readonly notes: Pick<AddressNotes, 'learn'>
+  readonly events: TypedEventTarget<Libp2pEvents>
+  readonly clock: Clock
+  readonly self: PeerId
+  readonly log: Logger
+}
+
+interface Entry {
+  /** The addresses as the peer signed them. */
+  readonly record: Uint8Array
+  readonly addresses: readonly Multiaddr[]
+}
+
+/** The members of one group, in the {@link AddressBook}. */
+export class BookedMembers {
+  #members: readonly string[] = []
+  #hasLeft = false
+
+  constructor (private readonly replace: (before: readonly string[], after: readonly string[]) => void) {}
+
+  /** Sets the members, by peer id. Their addresses are kept from now on. */
+  set (peers: readonly string[]): void {
+    // The group may change its members once more while it closes.
+    if (this.#hasLeft) return
+    this.replace(this.#members, peers)
+    this.#members = peers
+  }
+
+  /** The group is closed on this node. The addresses stay on disk for the next start. */
+  leave (): void {
+    this.set([])
+    this.#hasLeft = true
+  }
+}
+
+/**
+ * Stores the signed addresses of the members of all groups of this node. libp2p's peer store forgets addresses after an hour. But members
+ * must find each other after all of them were down for a night, even if no bootstrap address works.
+ */
+export class AddressBook {
+  readonly #known = new Map<string, Entry>()
+  /** Number of groups on this node that each peer is a member of. */
+  readonly #uses = new Map<string, number>()
+  #timer: Timer | undefined
+  #saving: Promise<void> = Promise.resolve()
+  readonly #onUpdate = (event: CustomEvent<PeerUpdate>): void => {
+    const { peer } = event.detail
+    // First, because this event comes for each new stream.
+    if (this.#uses.size > 0) this.#learn(peer.id.toString(), peer.peerRecordEnvelope)
+  }
+
+  readonly #replace = (before: readonly string[], after: readonly string[]): void => {
+    for (const peer of after) this.#use(peer)
+    for (const peer of before) this.#release(peer)
+  }
+
+  constructor (private readonly init: AddressBookInit) {}
+
+  /** Reads the stored addresses, and adds them to the peer store. */
+  async start (): Promise<void> {
+    const { store, events } = this.init
+    const range = prefixRange(nodeKey(PREFIX))
+    for await (const page of store.range(range)) {
+      for (const [key, record] of page) this.#keep(new TextDecoder().decode(key.subarray(range.gte.length)), record)
+    }
+    await this.#feed()
+    events.addEventListener('peer:update', this.#onUpdate)
+    this.#refreshLater()
+  }
+
+  async stop (): Promise<void> {
+    this.#timer?.cancel()
+    this.init.events.removeEventListener('peer:update', this.#onUpdate)
+    await this.#saving
+  }
+
+  /** Adds a group of this node, which has no members yet. */
+  enter (): BookedMembers { return new BookedMembers(this.#replace) }
+
+  addressesOf (peer: string): Multiaddr[] { return [...this.#known.get(peer)?.addresses ?? []] }
+
+  recordOf (peer: string): Uint8Array | undefined { return this.#known.get(peer)?.record }
+
+  #use (peer: string): void {
+    const uses = this.#uses.get(peer) ?? 0
+    this.#uses.set(peer, uses + 1)
+    if (uses > 0 || this.#known.has(peer) || peer === this.init.self.toString()) return
+    this.init.peerStore.get(peerIdFromString(peer)).then(
+      found => { this.#learn(peer, found.peerRecordEnvelope) },
+      () => { /* not connected yet: an event will report it */ })
+  }
+
+  #release (peer: string): void {
+    const uses = (this.#uses.get(peer) ?? 1) - 1
+    if (uses === 0) this.#uses.delete(peer)
+    else this.#uses.set(peer, uses)
+  }
+
+  /** `record` comes from the peer store, which only has records whose signature was checked. */
+  #learn (peer: string, record: Uint8Array | undefined): void {
+    if (record === undefined || !this.#uses.has(peer) || peer === this.init.self.toString() || !this.#keep(peer, record)) return
+    const ops: StoreOp[] = [{ type: 'put', key: keyOf(peer), value: record }]
+    for (const gone of this.#surplus()) {
+      this.#known.delete(gone)
+      ops.push({ type: 'del', key: keyOf(gone) })
+    }
+    this.#save(ops)
+  }
+
+  /** Returns false if the record has the same addresses as before, or none. */
+  #keep (peer: string, record: Uint8Array): boolean {
+    const id = peerIdOrNone(peer)
+    const addresses = id === undefined ? [] : readRecord(id, record)?.addresses ?? []
+    if (addresses.length === 0 || addresses.join() === this.#known.get(peer)?.addresses.join()) return false
+    this.#known.set(peer, { record, addresses })
+    return true
+  }
+
+  #surplus (): string[] {
+    const surplus = this.#known.size - MAX_PEERS
+    return surplus <= 0 ? [] : [...this.#known.keys()].filter(peer => !this.#uses.has(peer)).slice(0, surplus)
+  }
+
+  #save (ops: readonly StoreOp[]): void {
+    // Without a sync: addresses that a crash loses are found again on the network.
+    this.#saving = this.#saving.then(async () => { await this.init.store.batch(ops, { sync: false }) })
+      .catch((error: Error) => { this.init.log.error('could not store the addresses of members: %s', error.message) })
+  }
+
+  #refreshLater (): void {
+    this.#timer = this.init.clock.setTimer(REFRESH_MS, () => {
+      void this.#feed()
+      this.#refreshLater()
+    })
+  }
+
+  /** Adds the addresses to the peer store. A node also starts without them, because they are found again on the network. */
+  async #feed (): Promise<void> {
+    const { notes, log } = this.init
+    for (const [peer, { record }] of this.#known) {
+      await notes.learn(peerIdFromString(peer), record).catch((error: Error) => {
+        log('the addresses of %s could not be added to the peer store: %s', peer, error.message)
+      })
+    }
+  }
+}
+
+/** Reads the stored addresses of all peers, for a node that is not running. */
+export async function storedAddresses (store: OrderedStore): Promise<Map<string, Multiaddr[]>> {
+  const range = prefixRange(nodeKey(PREFIX))
+  const found = new Map<string, Multiaddr[]>()
+  for await (const page of store.range(range)) {
+    for (const [key, record] of page) {
+      const peer = new TextDecoder().decode(key.subarray(range.gte.length))
+      const id = peerIdOrNone(peer)
+      if (id !== undefined) found.set(peer, [...readRecord(id, record)?.addresses ?? []])
+    }
+  }
+  return found
+}
+
+function keyOf (peer: string): Uint8Array { return nodeKey(`${PREFIX}${peer}`) }

@@ -1,0 +1,138 @@
+import type { AddressBook } from './address-book.js'
+import type { AddressNotes } from './address-notes.js'
+import type { ClientOptions } from '../../api/api.js'
+import type { Deadlines } from '../../base/async/deadlines.js'
+import type { FormingNotice } from './forming-notice.js'
+import type { JoinLimit } from './join-limit.js'
+import type { NodeNames } from './node-names.js'
+import type { PeerExchange } from './peer-exchange.js'
+import type { PollLimit } from './poll-limit.js'
+import type { Scrubs } from './scrubs.js'
+import type { Answer, Query, QueryType } from '../protocol/queries.js'
+import type { Proposed } from '../protocol/proposed.js'
+import type { CommandPort } from '../protocol/requests.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { Rounds, Visited } from '../../base/async/rounds.js'
+import type { Spacing } from '../../base/async/spacing.js'
+import type { TaskLimit } from '../../base/async/task-limit.js'
+import type { TurnShare } from '../../base/async/turn-share.js'
+import type { Engine, GroupHandle } from '../../engine/index.js'
+import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
+import type { KvBudgets } from '../../machine/index.js'
+import type { OrderedStore } from '../../storage/index.js'
+import type { GroupKeys, LeaderLoad } from '../../wire/index.js'
+import type {
+  ComponentLogger, ContentRouting, Libp2pEvents, Metrics, PeerId, PeerRouting, PeerStore, PrivateKey, Upgrader
+} from '@libp2p/interface'
+import type { AddressManager, ConnectionManager, Registrar } from '@libp2p/interface-internal'
+import type { TypedEventTarget } from 'main-event'
+
+/** The libp2p components that the raft service uses. */
+export interface RaftComponents {
+  readonly peerId: PeerId
+  readonly privateKey: PrivateKey
+  readonly registrar: Registrar
+  readonly connectionManager: ConnectionManager
+  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'>
+  readonly addressManager: AddressManager
+  readonly peerStore: PeerStore
+  readonly contentRouting: ContentRouting
+  readonly peerRouting: PeerRouting
+  readonly events: TypedEventTarget<Libp2pEvents>
+  readonly logger: ComponentLogger
+  /** Absent if the program collects no metrics. */
+  readonly metrics?: Metrics | undefined
+}
+
+interface GuestOptions { readonly signal?: AbortSignal, readonly timeoutMs?: number }
+
+/** A client for a namespace that this node hosts while it is not a member. It uses only other nodes. */
+export interface GuestClient {
+  send: (what: string, command: Uint8Array, kv: boolean, options?: GuestOptions) => Promise<Proposed>
+  ask: <K extends QueryType>(query: Query<K>, options?: GuestOptions) => Promise<Answer<K>>
+  close: () => Promise<void>
+}
+
+/** Spreads the leaders of all groups over the nodes. */
+export interface LeaderBalancing {
+  /** Call this when the leader or the members of a group have changed. */
+  changed: () => void
+  /** A person has made this node hand over the leadership of `group`. The new leader keeps it for a while. */
+  chosen: (group: GroupHandle) => void
+  /**
+   * Answers a peer that tells how many groups it leads, and which of them this node should lead.
+   *
+   * @throws ClosedError if this node is stopping, NotAuthorizedError if the peer shares no group with it
+   */
+  answer: (from: string, load: LeaderLoad) => LeaderLoad
+}
+
+/** Everything that all namespaces of a node share. */
+export interface NodeContext {
+  readonly self: PeerId
+  readonly components: RaftComponents
+  readonly logger: ComponentLogger
+  readonly clock: Clock
+  readonly random: () => number
+  readonly deadlines: Deadlines
+  readonly port: CommandPort
+  /** Undefined on a node without a data directory, like `store`. */
+  readonly engine: Engine | undefined
+  readonly store: OrderedStore | undefined
+  /**
+   * Encryption keys of the groups for Raft messages. A group must be added before it is opened. Absent in simulations, which do not
+   * encrypt.
+   */
+  readonly groupKeys?: GroupKeys
+  /** Returns 16 random hex digits, which nobody can guess. Used for incarnations, snapshots and the secrets of sessions. */
+  readonly newId: () => string
+  /** Returns the addresses by which this node enters the mesh. Absent if it has none. */
+  readonly entryPoints?: () => readonly EntryPoint[]
+  /** Returns whether no other node can know this one. Absent if the node's options allow that already. */
+  readonly isUnknown?: (() => Promise<boolean>) | undefined
+  /** Reports a long wait for a group. Absent in simulations. */
+  readonly formingNotice?: FormingNotice
+  /** Limits the memory of the key-value machines of all namespaces together. */
+  readonly kvBudgets: KvBudgets
+  /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */
+  readonly openings: TaskLimit
+  /** Lets the namespaces of this node form a few at a time. */
+  readonly forming: FormingSlots
+  /** Limits how many groups without a leader ask at the same time whether this node was removed. */
+  readonly inquiries: TaskLimit
+  /** Has each membership check now and then whether this node was removed. */
+  readonly memberChecks: Rounds<Visited>
+  /** Decides when and how fast the namespaces look for damage. */
+  readonly scrubs: Scrubs
+  /** Reports trouble that an operator must know of, also if no logging is turned on. */
+  readonly warn?: (message: string, kind?: 'damage' | 'repair' | 'waiting') => void
+  /** The names of this node and of the other members. Absent in simulations. */
+  readonly names?: NodeNames
+  /** Announces the namespaces of this node in the DHT, and finds others there. */
+  readonly rendezvous: Pick<Rendezvous, 'enter'>
+  /** Adds addresses of peers to the peer store. */
+  readonly addresses: AddressNotes
+  /** Keeps the addresses of members on disk. Undefined without a data directory. */
+  readonly addressBook: AddressBook | undefined
+  /** Exchanges with other nodes who hosts which namespace. */
+  readonly exchange: PeerExchange
+  readonly joins: JoinLimit
+  /** Absent if this node hosts no groups, or if the program has turned it off. */
+  readonly balancer?: LeaderBalancing | undefined
+  /** Returns whether this is the node's operator token, which gives a client the node's own rights. */
+  readonly isOperator?: (token: string) => boolean
+  /** Limits the polls of peers that wait on this node. */
+  readonly polls: PollLimit
+  /** Limits the pages of rows and leases that this node reads for peers at the same time. */
+  readonly scans: PollLimit
+  /** Spreads the changes of policy that this node's groups make by themselves. */
+  readonly policyTurns: Spacing
+  /** Limits how long requests with many commands or keys are checked in one turn of the event loop. */
+  readonly turns: TurnShare
+  /** The same for reading the keys. */
+  readonly readTurns: TurnShare
+  /** Creates a client for the group with this cluster id. It uses only other nodes, and only those that it trusts. */
+  readonly makeGuest: (
+    namespace: string, clusterId: Uint8Array, options: ClientOptions, trusts: (peer: string) => boolean
+  ) => GuestClient
+}

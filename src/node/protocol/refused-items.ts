@@ -1,0 +1,88 @@
+import { errorFromWire, InvalidArgumentError, NotAuthorizedError } from '../../errors.js'
+import { failureOf } from '../../wire/index.js'
+import type { TurnShare } from '../../base/async/turn-share.js'
+import type { Refused } from '../../wire/index.js'
+
+/** An item of a request with many commands or keys that was refused. The others are served. */
+export type RefusedItem = Refused
+
+/** The items of a request that passed a check, and the others. */
+export interface Sifted<T> {
+  readonly accepted: readonly T[]
+  /** In the order of their positions. */
+  readonly refused: readonly RefusedItem[]
+}
+
+/**
+ * Checks each item of a request. An item that would be refused each time is left out. Any other error is thrown, because the caller can
+ * send the whole request again.
+ */
+export function sift<T> (items: readonly T[], check: (item: T) => void): Sifted<T> {
+  const refused: RefusedItem[] = []
+  checkItems(items, 0, items.length, check, refused)
+  return without(items, refused)
+}
+
+/** Number of items between two looks at the clock. A refusal takes some 20 µs. */
+const STEP = 64
+
+/**
+ * Like {@link sift}, but lets other work run if there is much to check. A frame can contain a million commands, and a peer that may write a
+ * single key could stop this node with them. Returns a promise only if it had to wait, so that most requests keep their order.
+ */
+export function siftInTurns<T> (items: readonly T[], check: (item: T) => void, turns: TurnShare): Sifted<T> | Promise<Sifted<T>> {
+  const refused: RefusedItem[] = []
+  let next = 0
+  const isDone = (): boolean => {
+    for (; next < items.length; next += STEP) {
+      if (turns.isOver) return false
+      checkItems(items, next, Math.min(next + STEP, items.length), check, refused)
+    }
+    return true
+  }
+  const rest = async (): Promise<Sifted<T>> => {
+    do await turns.next()
+    while (!isDone())
+    return without(items, refused)
+  }
+  return isDone() ? without(items, refused) : rest()
+}
+
+/** Checks the items from position `from` to `to` (exclusive), and adds those that fail to `refused`. */
+function checkItems<T> (items: readonly T[], from: number, to: number, check: (item: T) => void, refused: RefusedItem[]): void {
+  for (let position = from; position < to; position++) {
+    try {
+      check(items[position])
+    } catch (error) {
+      if (!(error instanceof InvalidArgumentError || error instanceof NotAuthorizedError)) throw error
+      refused.push({ position, failure: failureOf(error) })
+    }
+  }
+}
+
+function without<T> (items: readonly T[], refused: readonly RefusedItem[]): Sifted<T> {
+  if (refused.length === 0) return { accepted: items, refused }
+  const out = new Set(refused.map(({ position }) => position))
+  return { accepted: items.filter((_, position) => !out.has(position)), refused }
+}
+
+/** Combines the refusals of two checks, where the second one got only what the first one had accepted. */
+export function bothRefused (first: readonly RefusedItem[], second: readonly RefusedItem[] = []): RefusedItem[] {
+  const all = [...first]
+  let skipped = 0
+  for (const { position, failure } of second) {
+    while (skipped < first.length && first[skipped].position <= position + skipped) skipped++
+    all.push({ position: position + skipped, failure })
+  }
+  return all.sort((a, b) => a.position - b.position)
+}
+
+/** Returns a result or an error for each item. `results` has those of the items that were not refused, in order. */
+export function withRefused<T> (results: readonly T[], refused: readonly RefusedItem[] = []): Array<T | Error> {
+  if (refused.length === 0) return [...results]
+  const all: Array<T | Error> = [...results]
+  for (const { position, failure } of refused) {
+    all.splice(position, 0, errorFromWire(failure?.name ?? '', failure?.message ?? '', failure?.leader))
+  }
+  return all
+}

@@ -1,0 +1,68 @@
+import { UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { Consistency as WireConsistency } from '../../wire/index.js'
+import type { Consistency } from '../../api/api.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { RequestBody, Response } from '../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+/**
+ * Sends requests to peers, over one long-lived stream to each that is opened on demand. Rejects with the error in the peer's response, or
+ * with RequestLostError if there is no response within `timeoutMs`. Requests are encrypted with `keys`. Default: the keys with which this
+ * node hosts the namespace, if it does.
+ */
+export interface CommandPort {
+  request: (peer: PeerId, body: RequestBody, options: SendOptions) => Promise<Response>
+}
+
+/** Longest timeout that a peer can ask for, in ms. */
+export const MAX_TIMEOUT_MS = 10 * 60_000
+
+export interface SendOptions {
+  readonly timeoutMs: number
+  /**
+   * Longest wait for a stream to the peer, if none is open, in ms. The request has not been sent by then, so it may go to another peer.
+   * Default: `timeoutMs`.
+   */
+  readonly connectMs?: number
+  readonly signal?: AbortSignal
+  readonly keys?: KeyRing
+}
+
+/**
+ * Returns the timeout to send to a peer. It is a little shorter than this node's own, so that the peer's error arrives in time. That error
+ * tells whether a write was refused, which this node cannot know by itself.
+ */
+export function peerTimeout (remainingMs: number): number {
+  return Math.max(1, Math.floor(remainingMs - Math.min(250, remainingMs / 10)))
+}
+
+/**
+ * Returns a part that the response must have. `name`: what is missing, for the error message.
+ *
+ * @throws UnavailableError if it is missing, or for a write UnknownOutcomeError
+ */
+export function part<T> (value: T | undefined, name: string, peer: PeerId, write = false): T {
+  if (value !== undefined) return value
+  const message = `The response of peer ${peer.toString()} lacks ${name}: it may run an incompatible version`
+  throw write ? new UnknownOutcomeError(message) : new UnavailableError(message)
+}
+
+const toWireConsistency: Readonly<Record<Consistency, WireConsistency>> = {
+  linearizable: WireConsistency.LINEARIZABLE,
+  lease: WireConsistency.LEASE,
+  bounded: WireConsistency.BOUNDED,
+  stale: WireConsistency.STALE
+}
+const fromWireConsistency: Readonly<Record<WireConsistency, Consistency>> = {
+  [WireConsistency.LINEARIZABLE]: 'linearizable',
+  [WireConsistency.LEASE]: 'lease',
+  [WireConsistency.BOUNDED]: 'bounded',
+  [WireConsistency.STALE]: 'stale'
+}
+
+export function encodeConsistency (consistency: Consistency): WireConsistency { return toWireConsistency[consistency] }
+
+/** An unknown value, from a newer version, counts as the strictest one. */
+export function decodeConsistency (consistency: WireConsistency | undefined): Consistency {
+  return consistency === undefined ? 'linearizable' : fromWireConsistency[consistency] ?? 'linearizable'
+}

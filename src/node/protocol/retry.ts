@@ -1,0 +1,113 @@
+import { backoffMs } from '../../base/async/backoff.js'
+import {
+  ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError, NoLeaderError, NotAuthorizedError,
+  NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
+} from '../../errors.js'
+import { RequestLostError } from '../../wire/index.js'
+import { pause } from '../../base/async/signals.js'
+import type { Clock } from '../../base/async/clock.js'
+
+const RETRY = { minMs: 5, maxMs: 250 }
+/** Number of attempts that may fail because of the encryption key. */
+const KEY_TRIES = 3
+
+export interface RetryOptions {
+  readonly clock: Clock
+  readonly random: () => number
+  /** Name of the operation for error messages, such as `set in /raft/cron`. */
+  readonly what: string
+  /** True: never tried again once its outcome is unknown, because it could happen twice. */
+  readonly write: boolean
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  /** Names the peers that failed and their errors, for the error after the timeout. */
+  readonly report?: () => string
+}
+
+/** Makes one attempt. It gets the time that is left, in ms. */
+export type Attempt<T> = (remainingMs: number) => Promise<T>
+
+/**
+ * Repeats an operation until it succeeds, the timeout has passed, or another attempt would not be safe. `failed` is the error of the first
+ * attempt, which the caller makes itself, so that a request that succeeds at once costs nothing extra.
+ */
+export async function retry<T> (failed: unknown, attempt: Attempt<T>, startedAt: number, options: RetryOptions): Promise<T> {
+  const { clock, random, signal, timeoutMs } = options
+  let error = checkAgain(failed, options)
+  let keyless = error instanceof EncryptionKeyError ? 1 : 0
+  for (let tries = 0; ; tries++) {
+    // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
+    if (tries >= 2 || !(error instanceof NotLeaderError && error.leader !== undefined)) {
+      const left = startedAt + timeoutMs - clock.now()
+      if (left <= 0) throw outOfTime(error, options)
+      await pause(clock, Math.min(backoffMs(tries, RETRY, random), left), signal)
+    }
+    const left = startedAt + timeoutMs - clock.now()
+    if (left <= 0) throw outOfTime(error, options)
+    try {
+      return await attempt(left)
+    } catch (err) {
+      const again = checkAgain(err, options)
+      // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
+      if (again instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw again
+      // If no peer is left because all have failed, the error of the last one says more.
+      if (!(again instanceof NoPeerError)) error = again
+    }
+  }
+}
+
+/** Returns the error if another attempt is safe and can help. Otherwise throws the error for the caller. */
+function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions, 'what' | 'write' | 'signal'>): RaftMeshError {
+  if (!(error instanceof RaftMeshError)) throw error
+  if (error instanceof RequestLostError && error.sent && write) {
+    // The message includes the reason, because `cause` is lost when a member sends this error to a client.
+    throw new UnknownOutcomeError(`The response to ${what} was lost (${error.message}): it may have happened or may still happen. ` +
+      'Read the data to find out, or repeat it if that does no harm', { cause: error })
+  }
+  // A caller that aborted gets the reason of its signal, unless the outcome of its write is unknown.
+  if (signal?.aborted === true) throw write && error.outcome === 'unknown' ? error : signal.reason
+  if (write && error.outcome === 'unknown') throw error
+  if (error instanceof InvalidArgumentError || error instanceof NotAuthorizedError || error instanceof MembershipError) throw error
+  if (error instanceof HandleClosedError || error instanceof CutOffError || error instanceof NotMemberError) throw error
+  return error
+}
+
+/**
+ * Returns the error to send to a peer after a single attempt. A RequestLostError cannot be sent, so it becomes an error with the same
+ * outcome.
+ */
+export function refusalOf (error: unknown, options: Pick<RetryOptions, 'what' | 'write' | 'signal'>): unknown {
+  try {
+    const last = checkAgain(error, options)
+    if (!(last instanceof RequestLostError)) return last
+    return new NoLeaderError(`${options.what} did not reach the leader: ${last.message}`, { cause: last })
+  } catch (settled) {
+    return settled
+  }
+}
+
+/** No peer is known that may serve the namespace, or all of them failed a moment ago. */
+export class NoPeerError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
+
+/** This member hears no leader. Another member must serve the request, so it must not be repeated here. */
+export class CutOffError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
+/** This node is not a member now. The other members must serve the request. */
+export class NotMemberError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
+/**
+ * The caller's own handle is closed. A plain ClosedError comes from a peer that is closing, and another peer can then serve the request.
+ */
+export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
+
+function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
+  const peers = report?.() ?? ''
+  const outcome = write ? ', nothing was written' : ''
+  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${last.message}${peers === '' ? '' : ` (tried ${peers})`}`
+  if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })
+  if (last instanceof ForeignClusterError) return new ForeignClusterError(message, { cause: last })
+  if (last instanceof NotLeaderError || last instanceof NoLeaderError) return new NoLeaderError(message, { cause: last })
+  // Keeps the class of the last error, such as BusyError. RequestLostError is internal, so callers never see it.
+  if (write && !(last instanceof RequestLostError)) return Object.assign(last, { message })
+  return new UnavailableError(message, { cause: last })
+}

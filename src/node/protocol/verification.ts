@@ -1,0 +1,15 @@
+import { checkDuration, checkOptions } from '../../base/arguments.js'
+import { MAX_TIMEOUT_MS, part } from './requests.js'
+import type { Verification, VerifyOptions } from '../../api/api.js'
+import type { Response } from '../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** @throws InvalidArgumentError */
+export function checkVerify (options: VerifyOptions | undefined): { timeoutMs: number, signal: AbortSignal | undefined } {
+  checkOptions(options, ['signal', 'timeout'], 'the options of verify')
+  return { timeoutMs: checkDuration(options?.timeout, MAX_TIMEOUT_MS, 'timeout', { min: 1, max: MAX_TIMEOUT_MS }), signal: options?.signal }
+}
+
+export function verificationOf (response: Response, peer: PeerId): Verification {
+  return JSON.parse(part(response.verified, 'the result of a check', peer).json) as Verification
+}

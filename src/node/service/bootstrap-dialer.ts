@@ -1,0 +1,86 @@
+import { BootstrapError, messageOf } from '../../errors.js'
+import { namedPeer } from '../peers/addresses.js'
+import { nameResolver } from '../peers/dns-names.js'
+import { BootstrapAddress } from './bootstrap-address.js'
+import { describe } from '../../base/arguments.js'
+import { checkAddress } from '../../api/address.js'
+import type { AddressInit } from './bootstrap-address.js'
+import type { BootstrapStatus } from '../../api/api.js'
+import type { ResolveName } from '../peers/dns-names.js'
+import type { EntryPoint } from '../../formation/index.js'
+import type { Libp2pEvents, PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { TypedEventTarget } from 'main-event'
+
+export interface BootstrapDialerInit extends Omit<AddressInit, 'resolve'> {
+  readonly events: TypedEventTarget<Libp2pEvents>
+  /** Default: the resolver of the system. */
+  readonly resolve?: ResolveName
+}
+
+/**
+ * Keeps the node connected to its bootstrap addresses for as long as it runs. libp2p's own `bootstrap` dials once, and its KEEP_ALIVE tag
+ * gives up after half a minute. A node whose only known peer restarts slowly would then stay alone for ever.
+ */
+export class BootstrapDialer {
+  readonly #addresses: readonly BootstrapAddress[]
+  readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
+    for (const address of this.#addresses) address.onDisconnect(peer)
+  }
+
+  constructor (addresses: readonly Multiaddr[], private readonly init: BootstrapDialerInit) {
+    const { resolve = nameResolver() } = init
+    this.#addresses = addresses
+      // All nodes may have the same list, so this node's own address may be in it.
+      .filter(address => namedPeer(address)?.equals(init.self) !== true)
+      .map(address => new BootstrapAddress(address, { ...init, resolve }))
+  }
+
+  start (): void {
+    this.init.events.addEventListener('peer:disconnect', this.#onDisconnect)
+    for (const address of this.#addresses) address.start()
+  }
+
+  stop (): void {
+    this.init.events.removeEventListener('peer:disconnect', this.#onDisconnect)
+    for (const address of this.#addresses) address.stop()
+  }
+
+  status (): BootstrapStatus[] { return this.#addresses.flatMap(address => address.status() ?? []) }
+
+  /**
+   * Returns the bootstrap addresses without this node's own. Formation founds no group before it has reached enough of them. It calls this
+   * at each of its steps, so names are resolved more often while a group forms.
+   */
+  entryPoints (): EntryPoint[] {
+    for (const address of this.#addresses) address.refresh()
+    return this.#addresses.flatMap(address => address.entryPoints())
+  }
+}
+
+/**
+ * Parses the bootstrap addresses. Calls `report` for each one that is not valid. The list may be empty, as for the first node of a mesh.
+ * Empty entries are left out: they come from a trailing comma, or from splitting a variable that is empty.
+ *
+ * @throws BootstrapError if there are addresses, and none of them is valid
+ */
+export function parseBootstrap (addresses: ReadonlyArray<string | Multiaddr>, report: (error: BootstrapError) => void): Multiaddr[] {
+  if (typeof addresses === 'string' && addresses !== '') {
+    throw new BootstrapError(`bootstrap must be an array of addresses, got ${describe(addresses)}`)
+  }
+  const given = [...addresses].filter(address => String(address).trim() !== '')
+  const valid: Multiaddr[] = []
+  const errors: BootstrapError[] = []
+  for (const address of given) {
+    try {
+      valid.push(checkAddress(address, 'Bootstrap address'))
+    } catch (error) {
+      errors.push(new BootstrapError(messageOf(error)))
+    }
+  }
+  const [first] = errors
+  if (first !== undefined && given.length === 1) throw first
+  for (const error of errors) report(error)
+  if (first !== undefined && valid.length === 0) throw new BootstrapError(`None of the bootstrap addresses is valid. ${first.message}`)
+  return valid
+}

@@ -1,0 +1,48 @@
+import { LinkedSignal } from '../../base/async/signals.js'
+import { RequestLostError } from '../../wire/index.js'
+import type { CommandPort, SendOptions } from '../protocol/requests.js'
+import type { Deadlines } from '../../base/async/deadlines.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { CommandConnection, CommandConnections, RequestBody, Response } from '../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** Sends requests to peers over the node's command streams, each with a timeout. */
+export class CommandStreams implements CommandPort {
+  constructor (
+    private readonly connections: CommandConnections, private readonly deadlines: Deadlines, private readonly self: PeerId,
+    /** Serves requests to this node itself. A node cannot dial itself, but its program may have a client for a namespace that it hosts. */
+    private readonly serve: (body: RequestBody) => Promise<Omit<Response, 'id'>>,
+    /** Returns the keys of a namespace that this node hosts. */
+    private readonly hostedKeys: (namespace: string) => KeyRing | undefined = () => undefined
+  ) {}
+
+  async request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
+    const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
+    // Without encryption, because the request does not leave the process.
+    if (peer.equals(this.self)) return { id: 0, ...await this.serve(body) }
+    const limit = this.deadlines.signal(timeoutMs)
+    if (signal === undefined) return await this.#send(peer, body, limit, connectMs, keys)
+    using both = new LinkedSignal([limit, signal])
+    return await this.#send(peer, body, both.signal, connectMs, keys)
+  }
+
+  async #send (
+    peer: PeerId, body: RequestBody, signal: AbortSignal, connectMs: number, keys: KeyRing | undefined
+  ): Promise<Response> {
+    const key = peer.toString()
+    // Hot path: with an open stream, there is no need for a promise or a listener.
+    const connection = this.connections.opened(key) ?? await this.#connect(key, signal, connectMs)
+    return await connection.request(body, { signal, keys })
+  }
+
+  async #connect (peer: string, signal: AbortSignal, connectMs: number): Promise<CommandConnection> {
+    using connecting = new LinkedSignal([signal, this.deadlines.signal(connectMs)])
+    try {
+      return await this.connections.get(peer, { signal: connecting.signal })
+    } catch (cause) {
+      // `false`: nothing was sent, because the timeout or the caller's signal came before there was a stream.
+      if (connecting.signal.aborted) throw new RequestLostError(`Could not open a stream to peer ${peer} in time`, false, { cause })
+      throw cause
+    }
+  }
+}

@@ -1,0 +1,251 @@
+import { isPrivateKey } from '@libp2p/interface'
+import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
+import { mdns } from '@libp2p/mdns'
+import { ping } from '@libp2p/ping'
+import { createLibp2p } from 'libp2p'
+import { systemClock } from '../../base/async/clock.js'
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { checkBoolean, checkOptions, warnOfIgnored } from '../../base/arguments.js'
+import { checkAddresses } from '../../api/address.js'
+import { loadNodeKey, openNodeStore } from '../../storage/index.js'
+import { tunedNoise, tunedYamux } from '../../wire/index.js'
+import { signedAddressesFirst } from '../../libp2p/address-order.js'
+import { endAddressTimer } from '../../libp2p/address-timer.js'
+import { BootstrapDialer, parseBootstrap } from './bootstrap-dialer.js'
+import { delayedIdentifyPush } from '../../libp2p/delayed-identify-push.js'
+import { isLoopback } from '../peers/addresses.js'
+import { nameResolver } from '../peers/dns-names.js'
+import { DhtRecords } from './dht-records.js'
+import { tcpByName } from './tcp-by-name.js'
+import { resolveNodeLimits } from '../../api/node-limits.js'
+import { NodeLogger, withLogger } from './node-logger.js'
+import { GuardedEmitter } from '../protocol/guarded-emitter.js'
+import { isUnlisted } from '../peers/unknown-node.js'
+import { raftService } from './raft-service.js'
+import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
+import type {
+  BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Raft, RaftNode as RaftNodeApi, RaftNodeEvents
+} from '../../api/api.js'
+import type { EntryPoint } from '../../formation/index.js'
+import type { NodeStore } from '../../storage/index.js'
+import type { KadDHTComponents } from '@libp2p/kad-dht'
+import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { Libp2pOptions } from 'libp2p'
+
+/** Only this machine, because a namespace without a key is open to everyone who can connect. */
+const DEFAULT_LISTEN = ['/ip4/127.0.0.1/tcp/0']
+/** Protocol of raftmesh's own DHT. It keeps the nodes out of public DHTs, which also drop private addresses. */
+const DHT_PROTOCOL = '/raft/kad/1.0.0'
+
+const OPTIONS = [
+  'name', 'logger',
+  'dataDir', 'listen', 'announce', 'bootstrap', 'privateKey', 'mdns', 'advertise', 'balanceLeaders', 'operatorToken', 'limits', 'libp2p',
+  'signal'
+]
+
+type Services = ServiceMap & { raft: Raft }
+
+/**
+ * Creates and starts a node: libp2p with everything that raftmesh needs (TCP, Noise, yamux, identify, ping, a DHT), and the raft service.
+ * One database in `dataDir` holds all of its data, including its identity.
+ *
+ * @throws InvalidArgumentError for a wrong option; BootstrapError if none of the `bootstrap` addresses is valid; StoreInUseError if another
+ * process uses `dataDir`; StoreIdentityError if `dataDir` belongs to another peer id or is not from raftmesh; StoreCorruptError if its data
+ * is damaged; UnavailableError if it cannot listen on an address
+ *
+ * @example
+ *
+ * ```ts
+ * const node = await createNode({ dataDir: './data' })
+ * const cluster = await node.join('/raft/orders')
+ * ```
+ */
+export async function createNode (options: CreateNodeOptions = {}): Promise<RaftNodeApi> {
+  checkOptions(options, OPTIONS, 'the options of createNode')
+  const announce = checkAddresses(options.announce ?? [], 'announce')
+  const useMdns = checkBoolean(options.mdns, false, 'mdns')
+  const invalid: Error[] = []
+  const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
+  const listen = listenAddresses(options, bootstrap)
+  checkPrivateKey(options.privateKey)
+  options.signal?.throwIfAborted()
+
+  let node: RaftNode | undefined
+  let logger: NodeLogger | undefined
+  // Created late, because libp2p makes the logger that it wraps.
+  const loggerOf = (base: ComponentLogger): NodeLogger => logger ??= new NodeLogger(base, options)
+  const store = options.dataDir === undefined ? undefined : await openNodeStore(options.dataDir, { signal: options.signal })
+  let libp2p: Libp2p<Services> | undefined
+  try {
+    const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
+    const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
+    libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints, loggerOf }))
+    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
+    return node
+  } catch (error) {
+    await libp2p?.stop()
+    await store?.close()
+    throw listenError(error) ?? error
+  }
+}
+
+interface Parts {
+  options: CreateNodeOptions
+  store?: NodeStore
+  privateKey?: PrivateKey
+  listen: string[]
+  announce: string[]
+  useMdns: boolean
+  entryPoints: () => EntryPoint[]
+  loggerOf: (base: ComponentLogger) => NodeLogger
+}
+
+function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns, entryPoints, loggerOf }: Parts): Libp2pOptions<Services> {
+  const own: Libp2pOptions = options.libp2p ?? {}
+  const services: NonNullable<Libp2pOptions<Services>['services']> = {
+    identify: components => repeatedIdentify()(withLogger(components, loggerOf(components.logger))),
+    identifyPush: components => delayedIdentifyPush()(withLogger(components, loggerOf(components.logger))),
+    // kad-dht pings several peers at the same time. With the default of one outbound stream, these pings fail.
+    ping: ping({ maxOutboundStreams: 8 }),
+    dht: components => {
+      // The DHT gets a datastore of its own, see DhtRecords.
+      const records = new DhtRecords(components as object as KadDHTComponents)
+      const own = Object.create(components as object, { datastore: { value: records } }) as KadDHTComponents
+      return kadDHT({ protocol: DHT_PROTOCOL, clientMode: listen.length === 0, peerInfoMapper: passthroughMapper })(own)
+    },
+    ...own.services,
+    raft: raftService({
+      name: options.name,
+      logger: options.logger,
+      entryPoints,
+      ...(store === undefined ? {} : { store }),
+      ...(options.advertise === undefined ? {} : { advertise: options.advertise }),
+      ...(options.balanceLeaders === undefined ? {} : { balanceLeaders: options.balanceLeaders }),
+      ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
+      // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
+      limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
+    }, isUnlisted(options), loggerOf)
+  }
+  return {
+    nodeInfo: { name: 'raftmesh' },
+    ...(privateKey === undefined ? {} : { privateKey }),
+    ...(store === undefined ? {} : { datastore: store.datastore }),
+    transports: [tcpByName()],
+    connectionEncrypters: [tunedNoise()],
+    // The window is the only backpressure for reads. If it grew beyond the 4 MiB that a paused stream buffers, the stream would be reset.
+    streamMuxers: [tunedYamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
+    ...(useMdns ? { peerDiscovery: [mdns()] } : {}),
+    ...own,
+    addresses: { listen, ...(announce.length === 0 ? {} : { announce }), ...own.addresses },
+    connectionManager: {
+      // By default, libp2p accepts 5 connections per second from one host, and 10 at a time. With twenty nodes behind one address, only
+      // nine could connect.
+      inboundConnectionThreshold: 256,
+      maxIncomingPendingConnections: 256,
+      addressSorter: signedAddressesFirst,
+      ...own.connectionManager
+    },
+    // libp2p's monitor closes connections whose ping is late. On a busy machine, this cuts off members that are alive. Raft's own links
+    // detect dead peers faster.
+    connectionMonitor: { abortConnectionOnPingFailure: false, ...own.connectionMonitor },
+    services
+  }
+}
+
+class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
+  readonly #dialer: BootstrapDialer
+  #stopped: Promise<void> | undefined
+  // libp2p does not dial the peers that mDNS finds.
+  readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
+    const { id } = event.detail
+    if (this.libp2p.getConnections(id).length > 0) return
+    this.libp2p.dial(id).catch((error: Error) => {
+      this.libp2p.logger.forComponent('raft:node').trace('could not dial discovered peer %p: %s', id, error.message)
+    })
+  }
+
+  constructor (
+    readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, bootstrap: Multiaddr[], invalid: readonly Error[],
+    dialDiscovered: boolean, options: CreateNodeOptions, logger: NodeLogger
+  ) {
+    const log = logger.forComponent('raft:node')
+    super(log)
+    for (const error of invalid) log.error('%s', error.message)
+    this.#dialer = new BootstrapDialer(bootstrap, {
+      connectionManager: {
+        openConnection: async (target, options) => await libp2p.dial(target as Multiaddr, options),
+        getConnections: peer => libp2p.getConnections(peer)
+      },
+      resolve: nameResolver({ ...options.libp2p, log }),
+      events: libp2p,
+      self: libp2p.peerId,
+      clock: systemClock,
+      random: Math.random,
+      log,
+      onChange: status => { this.safeDispatchEvent('bootstrap', { detail: status }) }
+    })
+    this.raft.addEventListener('failed', ({ detail }) => { this.safeDispatchEvent('failed', { detail }) })
+    this.raft.addEventListener('name', ({ detail }) => { this.safeDispatchEvent('name', { detail }) })
+    if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.#onDiscovery)
+    this.#dialer.start()
+  }
+
+  get raft (): Raft { return this.libp2p.services.raft }
+  get peerId (): PeerId { return this.libp2p.peerId }
+  addresses (): Multiaddr[] { return this.libp2p.getMultiaddrs() }
+  bootstrap (): BootstrapStatus[] { return this.#dialer.status() }
+  entryPoints (): EntryPoint[] { return this.#dialer.entryPoints() }
+
+  async join (namespace: string, options?: JoinOptions): Promise<Cluster> { return await this.raft.join(namespace, options) }
+  client (namespace: string, options?: ClientOptions): Client { return this.raft.client(namespace, options) }
+
+  async stop (options: { leave?: boolean } = {}): Promise<void> {
+    warnOfIgnored(options, 'stop', ['leave'])
+    const { leave = false } = options
+    this.#stopped ??= this.#stopOnce(leave)
+    await this.#stopped
+  }
+
+  async #stopOnce (leave: boolean): Promise<void> {
+    const failure = leave ? await this.raft.leaveAll().then(() => undefined, (error: Error) => error) : undefined
+    this.#dialer.stop()
+    this.libp2p.removeEventListener('peer:discovery', this.#onDiscovery)
+    try {
+      await this.libp2p.stop()
+    } finally {
+      endAddressTimer(this.libp2p)
+      // Last, because libp2p writes to its datastore until it has stopped.
+      await this.store?.close()
+    }
+    if (failure !== undefined) throw failure
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
+}
+
+function checkPrivateKey (key: unknown): void {
+  if (key === undefined || key === null || isPrivateKey(key)) return
+  // Only the type is shown, because the value may be a secret.
+  const kind = key instanceof Uint8Array ? 'bytes' : key === '' ? 'an empty string' : `a value of type ${typeof key}`
+  throw new InvalidArgumentError(`privateKey must be a private key of libp2p, got ${kind}: make one with generateKeyPair or ` +
+    'privateKeyFromProtobuf of @libp2p/crypto/keys, or leave the option out')
+}
+
+function listenAddresses ({ dataDir, listen, libp2p }: CreateNodeOptions, bootstrap: readonly Multiaddr[]): string[] {
+  if (listen !== undefined) return checkAddresses(listen, 'listen')
+  if (dataDir === undefined) return []
+  const elsewhere = libp2p?.addresses?.listen === undefined ? bootstrap.find(address => !isLoopback(address)) : undefined
+  if (elsewhere === undefined) return DEFAULT_LISTEN
+  throw new InvalidArgumentError(`The bootstrap address ${elsewhere.toString()} is on another machine, whose nodes cannot reach ` +
+    "this one, because it listens only on loopback: set the option listen, for example to ['/ip4/0.0.0.0/tcp/4001']")
+}
+
+/** Returns a short error if libp2p could not listen. Its own has a stack trace for each address in the message. */
+function listenError (error: unknown): UnavailableError | undefined {
+  if (!(error instanceof Error) || error.name !== 'UnsupportedListenAddressesError') return undefined
+  const [, address, reason = ''] = /^ +(\/\S+): (?:Error: )?(.+)$/m.exec(error.message) ?? []
+  if (address === undefined) return undefined
+  const why = reason.includes('EADDRINUSE') ? 'another program uses this port' : reason
+  return new UnavailableError(`Cannot listen on ${address}: ${why}. Choose another address or port`)
+}

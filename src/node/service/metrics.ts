@@ -1,0 +1,136 @@
+import type { ClusterStats, NodeStats } from '../../api/api.js'
+import type { CounterGroup, Metrics } from '@libp2p/interface'
+
+type Read = (stats: ClusterStats) => number | undefined
+
+/** Metrics of each namespace: the Prometheus name, what it means, and where the value comes from. */
+const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>> = {
+  raft_has_leader: ['1 if this node knows a leader of the group, otherwise 0', ({ leader }) => leader === undefined ? 0 : 1],
+  raft_failed: ['1 if the group has stopped on this node after an error, otherwise 0', ({ state }) => state === 'failed' ? 1 : 0],
+  raft_damaged: [
+    '1 if the data of the group on this node is damaged, or if the members differ without a majority, otherwise 0',
+    ({ damage, dispute }) => damage === undefined && dispute === undefined ? 0 : 1
+  ],
+  raft_repairs_total: ['Number of times that this node has set damaged data aside and joined again', stats => stats.repairs ?? 0],
+  raft_is_leader: ['1 if this node leads the group, otherwise 0', ({ state }) => state === 'leader' ? 1 : 0],
+  raft_voters: ['Number of members that vote', ({ configuration }) => configuration.voters.length],
+  raft_fault_tolerance: [
+    'Number of voters that may fail now. Negative: so many are missing for a majority', stats => stats.faultTolerance
+  ],
+  raft_other_groups: [
+    'Number of other groups with the same namespace that this node knows. It should be 0', stats => stats.otherGroups.length
+  ],
+  raft_term: ['Number of the current term. It rises with every election', stats => stats.term],
+  raft_commit_index: ['Last log entry that this node knows to be committed', stats => stats.commitIndex],
+  raft_applied_index: ['Last log entry that this node has applied', stats => stats.appliedIndex],
+  raft_last_index: ['Last log entry that this node has', stats => stats.lastIndex],
+  raft_log_size_bytes: ["Size of this node's log on disk", stats => stats.logBytes],
+  raft_elections_total: ['Number of times that this node stood for election', stats => stats.elections],
+  raft_leadership_changes_total: ['Number of times that this node got a new leader', stats => stats.leaderChanges],
+  // The name that other Raft systems use.
+  raft_leadership_changes: ['The same as raft_leadership_changes_total', stats => stats.leaderChanges],
+  raft_snapshots_taken_total: ['Number of snapshots that this node has taken', stats => stats.snapshotsTaken],
+  raft_snapshots_installed_total: ['Number of snapshots that this node got because it was far behind', stats => stats.snapshotsInstalled]
+}
+
+/** Whether the metric is a counter, which only rises. The others are gauges. */
+const isCounter = (name: string): boolean => name.endsWith('_total') || name === 'raft_leadership_changes'
+
+export interface MetricSource {
+  /** Returns undefined while the node is stopped. */
+  readonly node: () => NodeStats | undefined
+  readonly namespaces: () => readonly ClusterStats[]
+}
+
+/** A metric with one label. */
+export interface RaftMetric {
+  readonly name: string
+  readonly label: string
+  readonly help: string
+  readonly isCounter: boolean
+  /** Returns the present value for each value of the label. For a counter, that is its total. */
+  readonly read: () => Record<string, number>
+}
+
+/** Returns all metrics of a node. */
+export function raftMetrics (source: MetricSource): RaftMetric[] {
+  const ofNode = (name: string, label: string, part: 'commands' | 'links' | 'used', help: string): RaftMetric => {
+    return { name, label, help, isCounter: false, read: () => numbers(source.node()?.[part] ?? {}) }
+  }
+  return [
+    ofNode('raft_commands', 'what', 'commands', 'Requests from peers: open streams, running requests, and refusals since the start'),
+    ofNode('raft_links', 'what', 'links', 'Links between nodes: number, queued bytes, frames, and messages that were dropped or refused'),
+    ofNode('raft_limits', 'limit', 'used', 'How much of each limit of the node is in use'),
+    ...Object.entries(ofNamespace).map(([name, [help, read]]) => ({
+      name,
+      label: 'namespace',
+      help,
+      isCounter: isCounter(name),
+      read: () => numbers(Object.fromEntries(source.namespaces().map(stats => [stats.namespace, read(stats)])))
+    }))
+  ]
+}
+
+/** The part of a metrics component of libp2p that is used. */
+type MetricGroups = Pick<Metrics, 'registerMetricGroup' | 'registerCounterGroup'>
+
+/** Registers all metrics with libp2p's metrics component. Values are only calculated when they are collected. */
+export function registerMetrics (metrics: MetricGroups, source: MetricSource): void {
+  const isPrometheus = Symbol.toStringTag in metrics && metrics[Symbol.toStringTag] === '@libp2p/metrics-prometheus'
+  if (isPrometheus) for (const metric of raftMetrics(source)) registerReplacing(metrics, metric)
+  else registerIncrementing(metrics, raftMetrics(source))
+}
+
+/**
+ * Replaces all series of a metric at each scrape. `@libp2p/prometheus-metrics` adds the result of `calculate` to a counter, and keeps the
+ * last value of a series that is gone. A namespace that was closed would have a leader for ever.
+ */
+function registerReplacing (metrics: MetricGroups, { name, label, help, isCounter, read }: RaftMetric): void {
+  const register = (options?: object): CounterGroup => {
+    return isCounter ? metrics.registerCounterGroup(name, options) : metrics.registerMetricGroup(name, options)
+  }
+  const calculate = (): Record<string, number> => {
+    group.reset()
+    group.increment(read())
+    return {}
+  }
+  register({ label, help, calculate })
+  // The library returns a calculated metric only when its name is registered again.
+  const group = register()
+}
+
+/**
+ * Registers the metrics with any other component. Components disagree about `calculate` for a counter: `@libp2p/opentelemetry-metrics`
+ * adds its result, and `@libp2p/simple-metrics` takes it as the total. They agree about `increment`, so counters are incremented when the
+ * first gauge is collected.
+ */
+function registerIncrementing (metrics: MetricGroups, all: readonly RaftMetric[]): void {
+  for (const [i, { name, label, help, read }] of all.filter(({ isCounter }) => !isCounter).entries()) {
+    const calculate = (): Record<string, number> => {
+      if (i === 0) for (const update of updates) update()
+      return read()
+    }
+    metrics.registerMetricGroup(name, { label, help, calculate })
+  }
+  const updates = all.filter(({ isCounter }) => isCounter).map(({ name, label, help, read }) => {
+    return counterUpdate(metrics.registerCounterGroup(name, { label, help }), read)
+  })
+}
+
+/** Returns a function that adds to a counter what its totals have gained since the last call. */
+function counterUpdate (counter: CounterGroup, read: RaftMetric['read']): () => void {
+  let before: Record<string, number | undefined> = {}
+  return () => {
+    const totals = read()
+    counter.increment(Object.fromEntries(Object.entries(totals).map(([key, total]) => {
+      const last = before[key] ?? 0
+      // A total starts again at 0 when the namespace is opened again.
+      return [key, total < last ? total : total - last]
+    })))
+    before = totals
+  }
+}
+
+function numbers (stats: object): Record<string, number> {
+  return Object.fromEntries(Object.entries(stats).filter((entry): entry is [string, number] => typeof entry[1] === 'number'))
+}

@@ -1,0 +1,465 @@
+import { randomBytes, timingSafeEqual } from 'node:crypto'
+import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
+import { systemClock } from '../../base/async/clock.js'
+import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { Engine } from '../../engine/index.js'
+import { KvBudgets } from '../../machine/index.js'
+import { openNodeStore } from '../../storage/index.js'
+import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames } from '../../wire/index.js'
+import { FormingSlots, Rendezvous } from '../../formation/index.js'
+import { AddressBook } from '../peers/address-book.js'
+import { AddressNotes } from '../peers/address-notes.js'
+import { Client } from '../client/client.js'
+import { ClientFinder } from '../client/client-finder.js'
+import { serve } from '../member/command-handlers.js'
+import { closeNamespaces } from './close-namespaces.js'
+import { CommandStreams } from './command-port.js'
+import { ControlSocket } from './control-socket.js'
+import { limitConnections } from './connection-limit.js'
+import { guardMuxers } from '../../libp2p/guarded-muxers.js'
+import { Deadlines } from '../../base/async/deadlines.js'
+import { Rounds } from '../../base/async/rounds.js'
+import { Spacing } from '../../base/async/spacing.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
+import { TurnShare } from '../../base/async/turn-share.js'
+import { LeaderBalancer } from '../leader/leader-balancer.js'
+import { FormingNotice } from '../peers/forming-notice.js'
+import { JoinLimit } from '../peers/join-limit.js'
+import { PeerExchange } from '../peers/peer-exchange.js'
+import { checkLeave } from '../member/member-changes.js'
+import { makeLocalClient } from './local-client.js'
+import { NodeLogger, withLogger } from './node-logger.js'
+import { NodeNames } from '../peers/node-names.js'
+import { GuardedEmitter } from '../protocol/guarded-emitter.js'
+import { registerMetrics } from './metrics.js'
+import { promptDialer } from './prompt-dialer.js'
+import { OpenWarning } from './open-warning.js'
+import { NamespaceHost } from '../member/namespace-host.js'
+import { signOwnJoin } from '../peers/own-join.js'
+import { PollLimit, SCANS } from '../peers/poll-limit.js'
+import { Scrubs } from '../peers/scrubs.js'
+import { hasMetPeers } from '../peers/unknown-node.js'
+import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../../api/options.js'
+import { checkNamespace } from '../../api/validate.js'
+import { isTokenName } from '../access/policy.js'
+import type {
+  Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
+} from '../../api/api.js'
+import type { NodeContext, RaftComponents } from '../peers/node-context.js'
+import type { ControlSocketInit } from './control-socket.js'
+import type { ClientInit } from '../client/client-requests.js'
+import type { RequestSender } from '../member/command-handlers.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { NodeStore } from '../../storage/index.js'
+import type { NamespaceKeys, Request } from '../../wire/index.js'
+import type { ComponentLogger, Logger, PeerId, Startable } from '@libp2p/interface'
+
+/** Time between two changes of policy that the groups of a node make by themselves, in ms. Each costs all members some CPU time. */
+const POLICY_SPACING_MS = 1_000
+/** How long requests with many commands or keys are checked in one turn of the event loop, in ms. */
+const CHECKS_MS = 5
+/** How long many keys are read in one turn, in ms. The first responses leave then, and their callers work while this node goes on. */
+const READS_MS = 1
+/** Maximum number of namespaces that are loaded at the same time. */
+const OPENINGS = 32
+/** Maximum number of groups that ask at the same time whether this node was removed. */
+const INQUIRIES = 16
+/** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
+const MEMBER_CHECK_MS = 9 * 60 * 60_000
+
+/** Everything that runs while the service is started. */
+interface Running {
+  readonly node: NodeContext
+  readonly balancer: LeaderBalancer | undefined
+  readonly store: NodeStore | undefined
+  readonly ownStore: boolean
+  readonly links: LinkManager
+  readonly server: CommandServer
+  readonly advertised: AdvertisedNamespaces
+  readonly connections: CommandConnections
+  readonly partial: PartialFrames
+  readonly rendezvous: Rendezvous
+  /** Carries out a request with the rights of its sender. */
+  readonly serve: (request: Omit<Request, 'id'>, sender: RequestSender) => ReturnType<typeof serve>
+}
+
+/** The raft service of a node: the namespaces that it hosts, and its clients. */
+class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable {
+  readonly #init: ReturnType<typeof resolveInit>
+  readonly #log: Logger
+  readonly #hosts = new Map<string, NamespaceHost>()
+  readonly #clients = new Set<Client>()
+  /** Not `#running`: tests use its command port to send requests that no client sends. */
+  running: Running | undefined
+  /** Absent on a node without a data directory, and if the socket could not be opened. */
+  #control: ControlSocket | undefined
+  readonly #openWarning = new OpenWarning()
+  #started = false
+  /** Metrics stay registered while the node is stopped. */
+  #hasMetrics = false
+  readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
+    for (const host of this.#hosts.values()) host.workers.disconnected(peer.toString())
+  }
+
+  constructor (
+    private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean
+  ) {
+    super(components.logger.forComponent('raft'))
+    this.#init = resolveInit(init)
+    this.#log = components.logger.forComponent('raft')
+    // Before there are any connections, because the guard changes only new muxers.
+    guardMuxers(components.upgrader.getStreamMuxers().values())
+    if (init.limits?.connections !== undefined) {
+      limitConnections(components, this.#init.limits.connections, peer => this.running?.links.isMember(peer) === true)
+    }
+  }
+
+  readonly [Symbol.toStringTag] = '@raftmesh/raft'
+  readonly [serviceCapabilities]: string[] = ['@raftmesh/raft']
+  /** Without identify, peers do not learn which nodes run raftmesh, and the DHT gets no routing table. */
+  readonly [serviceDependencies]: string[] = ['@libp2p/identify']
+
+  get failure (): Error | undefined { return this.running?.node.engine?.failure }
+
+  async start (): Promise<void> {
+    if (this.running !== undefined) return
+    const { components } = this
+    const clock = systemClock
+    const random = Math.random
+    const peerId = components.peerId.toString()
+    const store = this.#init.store ?? (this.#init.dataDir === undefined ? undefined : await openNodeStore(this.#init.dataDir))
+    try {
+      await store?.bindPeerId(peerId)
+      const { limits } = this.#init
+      const partial = new PartialFrames(limits.partialBytes)
+      const { events, logger, peerStore, registrar } = components
+      const dialling = { events, logger, peerStore, registrar, peerId: components.peerId, connectionManager: promptDialer(components) }
+      const links = new LinkManager(dialling, {
+        clock, random, partial,
+        maxFrameBytes: limits.frameBytes,
+        maxControlQueueBytes: limits.controlQueueBytes,
+        maxLogQueueBytes: limits.logQueueBytes,
+        maxSnapshotStreams: limits.snapshots
+      })
+      const requests = { clock, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes }
+      const connections = new CommandConnections(dialling, requests)
+      const keys: NamespaceKeys = {
+        ringOf: namespace => this.#hosts.get(namespace)?.options.keys,
+        hosts: namespace => this.#hosts.has(namespace)
+      }
+      const handle = async (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
+        return await serve(this.#hosts, { exchange, balancer }, request, sender)
+      }
+      const serveSelf = async (body: Omit<Request, 'id'>): ReturnType<typeof serve> => await handle(body, { peer: peerId })
+      const deadlines = new Deadlines(clock)
+      const port = new CommandStreams(connections, deadlines, components.peerId, serveSelf, keys.ringOf)
+      const addresses = new AddressNotes(components, clock)
+      const log = this.#log
+      const exchange = new PeerExchange({ components, addresses, port, clock, store: store?.store, log })
+      const rendezvous = new Rendezvous({ routing: components.contentRouting, events, clock, deadlines, random, log })
+      const addressBook = store === undefined
+        ? undefined
+        : new AddressBook({ store: store.store, peerStore, notes: addresses, events, clock, self: components.peerId, log })
+      const engine = store === undefined
+        ? undefined
+        : new Engine({
+          store: store.store, network: links, clock, random, logger: components.logger.forComponent('raft:engine'),
+          onFailure: failure => {
+            // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
+            links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
+            this.safeDispatchEvent('failed', { detail: failure })
+          }
+        })
+      const names = new NodeNames({
+        name: logger.name, components, addressBook, clock, log, onName: detail => { this.safeDispatchEvent('name', { detail }) }
+      })
+      logger.describePeer = names.describe
+      const openings = new TaskLimit(OPENINGS)
+      const balancer = engine === undefined || !this.#init.balanceLeaders
+        ? undefined
+        : new LeaderBalancer({ clock, random, engine, port, openings, log: components.logger.forComponent('raft:leaders') })
+      const node: NodeContext = {
+        self: components.peerId,
+        components,
+        logger: components.logger,
+        clock,
+        random,
+        deadlines,
+        port,
+        engine,
+        balancer,
+        store: store?.store,
+        groupKeys: links.groupKeys,
+        newId: () => randomBytes(8).toString('hex'),
+        entryPoints: this.#init.entryPoints,
+        isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
+        formingNotice: new FormingNotice(deadlines, message => { node.warn?.(message, 'waiting') }),
+        kvBudgets: new KvBudgets(),
+        openings,
+        forming: new FormingSlots(clock),
+        inquiries: new TaskLimit(INQUIRIES),
+        memberChecks: new Rounds(clock, MEMBER_CHECK_MS),
+        scrubs: new Scrubs(clock),
+        warn: logger.warn,
+        names,
+        rendezvous,
+        addresses,
+        addressBook,
+        exchange,
+        joins: new JoinLimit(clock, limits.joins),
+        isOperator: token => isSecret(token, this.#init.operatorToken),
+        polls: new PollLimit(limits.watches),
+        scans: new PollLimit(limits.scans, SCANS),
+        turns: new TurnShare(clock, CHECKS_MS),
+        readTurns: new TurnShare(clock, READS_MS),
+        policyTurns: new Spacing(clock, POLICY_SPACING_MS),
+        makeGuest: (namespace, clusterId, options, trusts) => this.#makeClient(namespace, options, { clusterId, trusts })
+      }
+      const server = new CommandServer(components, handle, { ...requests, partial, keys, maxStreams: limits.streams })
+      const advertised = new AdvertisedNamespaces(this.#init.advertise, [server, links])
+      const ownStore = this.#init.store === undefined
+      this.running = { node, balancer, store, ownStore, links, connections, server, advertised, partial, rendezvous, serve: handle }
+      // The protocols are registered here, so that identify includes them from the beginning. Streams are opened only after the start,
+      // because the other services are starting now, too.
+      if (store !== undefined) {
+        node.engine?.start()
+        await links.start()
+        await server.start()
+        await addressBook?.start()
+        await exchange.start()
+        this.#control = await this.#openControl(store.dataDir, keys, handle)
+      }
+    } catch (error) {
+      this.running = undefined
+      if (this.#init.store === undefined) await store?.close()
+      throw error
+    }
+    components.events.addEventListener('peer:disconnect', this.#onDisconnect)
+    if (components.metrics === undefined || this.#hasMetrics) return
+    this.#hasMetrics = true
+    registerMetrics(components.metrics, {
+      node: () => this.running === undefined ? undefined : this.stats(),
+      namespaces: () => [...this.#hosts.values()].map(host => host.cluster.stats())
+    })
+  }
+
+  afterStart (): void {
+    this.#started = true
+    this.running?.rendezvous.start()
+  }
+
+  /** Closes the namespaces while there are still connections, so that they can hand over their leadership. */
+  async beforeStop (): Promise<void> {
+    this.#started = false
+    // First, or other nodes would hand leadership over to this one while it stops.
+    this.running?.balancer?.stop()
+    await Promise.all([...this.#clients].map(async client => { await client.close() }))
+    if (this.running === undefined) return
+    await closeNamespaces([...this.#hosts.values()], this.running.node.deadlines, error => {
+      this.#log.error('a namespace did not close cleanly: %e', error)
+    })
+  }
+
+  async stop (): Promise<void> {
+    const { running } = this
+    if (running === undefined) return
+    await this.beforeStop()
+    this.components.events.removeEventListener('peer:disconnect', this.#onDisconnect)
+    this.running = undefined
+    const { node, server, connections, links, store, ownStore, rendezvous } = running
+    await this.#control?.close()
+    this.#control = undefined
+    rendezvous.stop()
+    node.exchange.stop()
+    node.names?.stop()
+    await node.addressBook?.stop()
+    node.deadlines.close()
+    await server.close()
+    await connections.close()
+    await node.engine?.stop()
+    await links.close()
+    if (ownStore) await store?.close()
+  }
+
+  /** Opens the socket for the command line. The node also works without it, for example on a file system that has no sockets. */
+  async #openControl (dataDir: string, keys: NamespaceKeys, handle: ControlSocketInit['handle']): Promise<ControlSocket | undefined> {
+    const { peerId, addressManager } = this.components
+    const self = peerId.toString()
+    const greeting = (): ReturnType<ControlSocketInit['greeting']> => {
+      const addresses = addressManager.getAddresses().map(address => address.toString())
+      return { addresses, namespaces: this.namespaces() }
+    }
+    try {
+      return await ControlSocket.open({ dataDir, self, clock: systemClock, log: this.#log, keys, greeting, handle })
+    } catch (error) {
+      this.#log.error('the command line cannot reach this node by its data directory, use --peer: %s', (error as Error).message)
+      return undefined
+    }
+  }
+
+  async join (namespace: string, options?: JoinOptions): Promise<Cluster> {
+    checkNamespace(namespace)
+    const resolved = resolveJoinOptions(options)
+    options?.signal?.throwIfAborted()
+    const { node, advertised } = this.#open()
+    if (node.store === undefined) {
+      throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
+        `give raft() or createNode() one, or use client('${namespace}')`)
+    }
+    if (this.#hosts.has(namespace)) {
+      throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
+        'use the Cluster of the first join, or close it before joining again')
+    }
+    const host = new NamespaceHost(namespace, resolved, node, () => {
+      this.#hosts.delete(namespace)
+      // Another namespace may get the place of this one among the protocols. libp2p stores that on disk, which fails if the disk is full.
+      advertised.remove(namespace).catch((error: Error) => {
+        this.#log.error('%s is closed, but the list of protocols could not be updated: %e', namespace, error)
+      })
+    })
+    this.#hosts.set(namespace, host)
+    this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
+    try {
+      await host.open({ signal: options?.signal })
+      if (resolved.advertise) await advertised.add(namespace)
+    } catch (error) {
+      await host.close()
+      throw error
+    }
+    host.formationEvents.open()
+    return host.cluster
+  }
+
+  async leaveAll (options?: LeaveOptions): Promise<void> {
+    const limits = checkLeave(options)
+    const hosts = [...this.#hosts.values()]
+    const results = await Promise.allSettled(hosts.map(async host => { await host.leave(limits) }))
+    const failures = results.flatMap(result => result.status === 'rejected' ? [result.reason as Error] : [])
+    if (failures.length === 0) return
+    const reasons = failures.map(({ message }) => message).join('; ')
+    throw new MembershipError(`This node could not leave ${failures.length} of its ${hosts.length} groups, so keep its disk: ${reasons}`, {
+      cause: failures[0]
+    })
+  }
+
+  client (namespace: string, options?: ClientOptions): ClientApi {
+    checkNamespace(namespace)
+    return this.#makeClient(namespace, options)
+  }
+
+  /** `guest`: set for the client that a hosted namespace uses while this node is not a member. */
+  #makeClient (
+    namespace: string, options: ClientOptions | undefined, guest?: Required<Pick<ClientInit, 'clusterId' | 'trusts'>>
+  ): Client {
+    const resolved = resolveClientOptions(options)
+    const { node } = this.#open()
+    const client: Client = new Client({
+      namespace,
+      ...guest,
+      options: resolved,
+      // A timeout that the program has chosen also limits the wait for the group.
+      formingNotice: options?.timeouts?.request === undefined ? node.formingNotice : undefined,
+      port: node.port,
+      self: node.self.toString(),
+      clock: node.clock,
+      random: node.random,
+      newId: node.newId,
+      log: node.logger.forComponent(`raft:client:${namespace}`),
+      finder: (routing, group) => {
+        const keys = (): KeyRing | undefined => resolved.keys ?? this.#hosts.get(namespace)?.options.keys
+        const hostsIt = (): boolean => guest === undefined && this.#hosts.has(namespace)
+        return new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt)
+      },
+      signJoin: async (group, incarnation) => {
+        return await signOwnJoin(node, namespace, group, incarnation ?? this.#hosts.get(namespace)?.incarnation)
+      },
+      onClose: () => { this.#clients.delete(client) }
+    })
+    this.#clients.add(client)
+    return client
+  }
+
+  stats (): NodeStats {
+    if (this.running === undefined) throw new UnavailableError('The libp2p node is not started: call node.start() first')
+    const { node, server, links, partial } = this.running
+    const [commands, linked] = [server.stats(), links.stats()]
+    return {
+      commands,
+      links: linked,
+      used: {
+        partialBytes: partial.bytes,
+        partialEvicted: partial.evicted,
+        streams: commands.streams,
+        requests: commands.inflight,
+        queuedBytes: linked.queuedBytes,
+        joinsRefused: node.joins.refused,
+        watches: node.polls.waiting,
+        watchesRefused: node.polls.refused,
+        scans: node.scans.waiting,
+        scansRefused: node.scans.refused
+      }
+    }
+  }
+
+  namespaces (): string[] { return [...this.#hosts.keys()].sort() }
+
+  joined (namespace: string): Cluster | undefined { return this.#hosts.get(namespace)?.cluster }
+
+  clientFor (principal: PeerId | string, namespace: string): ClientApi {
+    checkNamespace(namespace)
+    const { node, serve } = this.#open()
+    const host = this.#hosts.get(namespace)
+    if (host === undefined) throw new UnknownNamespaceError(`This node has not joined ${namespace}: call join('${namespace}') first`)
+    const client: Client = makeLocalClient({
+      node,
+      serve,
+      namespace,
+      principal: isTokenName(principal) ? principal : checkPeer(principal, 'principal').toString(),
+      clusterId: host.member.groupId,
+      onClose: () => { this.#clients.delete(client) }
+    })
+    this.#clients.add(client)
+    return client
+  }
+
+  #open (): Running {
+    if (this.running === undefined || !this.#started) {
+      throw new UnavailableError('The libp2p node is not started: call node.start() first')
+    }
+    return this.running
+  }
+}
+
+/** Compares in constant time, so that the time reveals nothing about the secret. */
+function isSecret (given: string, secret: string | undefined): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(secret ?? '')]
+  return secret !== undefined && a.length === b.length && timingSafeEqual(a, b)
+}
+
+/**
+ * Creates the raft service for a libp2p node of your own. Most programs use `createNode` instead.
+ *
+ * @example
+ *
+ * ```ts
+ * const node = await createLibp2p({ …, services: { identify: identify(), raft: raft({ dataDir: './data' }) } })
+ * const cron = await node.services.raft.join('/raft/cron')
+ * ```
+ *
+ * @throws InvalidArgumentError for a wrong option. If the data directory cannot be used, `node.start()` throws StoreInUseError,
+ * StoreIdentityError or StoreCorruptError
+ */
+export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft {
+  // Copied so that an `init` of null reaches the service's constructor, which throws InvalidArgumentError.
+  return raftService(init, false, base => new NodeLogger(base, { ...init }))
+}
+
+/**
+ * Creates the raft service. `isUnlisted`: the node's options give it no way to find other nodes or to be found. `loggerOf` returns the
+ * node's logger, given that of libp2p.
+ */
+export function raftService (
+  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger
+): (components: RaftComponents) => Raft {
+  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted)
+}

@@ -1,0 +1,88 @@
+import { encodeText, ownPrefix } from '../shared/names.js'
+import type { Row } from '../shared/types.js'
+
+/**
+ * The rows of a project:
+ *
+ *   k<key>                                             the current value, or that the key is deleted. Never removed, so versions continue
+ *   h<length of key, 2 bytes><key><version, 8 bytes>   one row for each version that is kept
+ *
+ * The length separates the history of a key from those of longer keys that begin with it.
+ */
+export interface ConfigKeys {
+  readonly heads: Uint8Array
+  readonly head: (key: string) => Uint8Array
+  readonly history: (key: string) => Uint8Array
+  readonly version: (key: string, version: number) => Uint8Array
+}
+
+/** Fields of a program's own that are stored with a version, such as its author. */
+export type ConfigMetadata = Readonly<Record<string, string>>
+
+/** A version of a key as it is stored. `value` is undefined for a deletion. */
+export interface Stored { readonly value: Uint8Array | undefined, readonly metadata: ConfigMetadata }
+
+/** Maximum length of a key, in bytes. */
+export const MAX_CONFIG_KEY = 1_024
+
+const DELETED = 0
+const SET = 1
+/** Length of what comes before the metadata: the kind, and the length of the metadata in 4 bytes. */
+const HEADER = 5
+
+export function configKeys (project: string): ConfigKeys {
+  const prefix = ownPrefix('config', project)
+  const under = (letter: string, ...parts: Uint8Array[]): Uint8Array => Buffer.concat([prefix, Buffer.from(letter), ...parts])
+  const bytes = (key: string): Uint8Array => encodeText(key, MAX_CONFIG_KEY, 'The key')
+  const history = (key: string): Uint8Array => {
+    const name = bytes(key)
+    return under('h', Uint8Array.of(name.length >> 8, name.length & 0xff), name)
+  }
+  return {
+    heads: under('k'),
+    head: key => under('k', bytes(key)),
+    history,
+    version (key, version) {
+      const number = new DataView(new ArrayBuffer(8))
+      number.setBigUint64(0, BigInt(version))
+      return Buffer.concat([history(key), new Uint8Array(number.buffer)])
+    }
+  }
+}
+
+export function encodeStored ({ value, metadata }: Stored): Uint8Array {
+  const fields = Object.keys(metadata).length === 0 ? Buffer.alloc(0) : Buffer.from(JSON.stringify(metadata))
+  const header = Buffer.alloc(HEADER)
+  header.writeUInt8(value === undefined ? DELETED : SET)
+  header.writeUInt32BE(fields.length, 1)
+  return new Uint8Array(Buffer.concat([header, fields, value ?? Buffer.alloc(0)]))
+}
+
+/** Returns a copy, so that the caller may change it. Bytes that `encodeStored` did not write count as a deletion. */
+export function decodeStored (stored: Uint8Array): Stored {
+  const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength)
+  const end = bytes.length < HEADER ? Infinity : HEADER + bytes.readUInt32BE(1)
+  const metadata = end > bytes.length ? undefined : parseMetadata(bytes.toString('utf8', HEADER, end))
+  if (metadata === undefined) return { value: undefined, metadata: {} }
+  return { value: bytes[0] === SET ? new Uint8Array(bytes.subarray(end)) : undefined, metadata }
+}
+
+/** Returns undefined if the text is not from `encodeStored`. Every client with the right to write can store anything here. */
+function parseMetadata (text: string): ConfigMetadata | undefined {
+  if (text === '') return {}
+  try {
+    const metadata: unknown = JSON.parse(text)
+    return isMetadata(metadata) ? metadata : undefined
+  } catch {
+    return undefined
+  }
+}
+
+export function isMetadata (value: unknown): value is ConfigMetadata {
+  return typeof value === 'object' && value !== null && Object.values(value).every(field => typeof field === 'string')
+}
+
+/** Returns the version of a history row. */
+export function versionOf ({ key }: Row): number {
+  return Number(new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(key.byteLength - 8))
+}

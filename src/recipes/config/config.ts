@@ -1,0 +1,274 @@
+import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
+import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
+import { ConfigWatch } from './config-watch.js'
+import { checkName } from '../shared/names.js'
+import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
+import type { ReadOptions, RecipeContext, Row, TxnOperation, Value, WatchEvent, WriteOptions } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+export interface ConfigOptions {
+  /** Number of versions to keep for each key. Default 100, at most 10,000. Each write trims its key to the number that its writer uses. */
+  history?: number | undefined
+}
+
+/** A key with its current value. */
+export interface ConfigEntry {
+  readonly key: string
+  readonly value: Uint8Array
+  /** Number of writes of the key, from 1. Deletions count, and a key that is created again continues with the next version. */
+  readonly version: number
+  /** Revision of the last write. */
+  readonly revision: number
+  /** Metadata of the last write. Empty if it had none. */
+  readonly metadata: ConfigMetadata
+}
+
+/** An earlier version of a key. `value` is undefined if that version was a deletion. */
+export interface ConfigVersion {
+  readonly version: number
+  readonly revision: number
+  readonly value: Uint8Array | undefined
+  readonly metadata: ConfigMetadata
+}
+
+/** Result of a write: the key's new version, and the revision of the write. */
+export interface ConfigWritten { readonly version: number, readonly revision: number }
+
+export interface ConfigList {
+  /** Sorted by the bytes of their keys. */
+  readonly entries: readonly ConfigEntry[]
+  /** Start a watch at `revision + 1` to get all changes since this list. */
+  readonly revision: number
+}
+
+export type ConfigEvent =
+  | { readonly type: 'set' } & ConfigEntry
+  | { readonly type: 'delete' } & Omit<ConfigEntry, 'value'>
+
+export interface ConfigWriteOptions extends WriteOptions {
+  /** Fields of your own to store with this version, such as its author. Strings only. Default: none. */
+  metadata?: ConfigMetadata | undefined
+}
+export interface UpdateOptions extends ConfigWriteOptions { expectedVersion: number }
+export interface ConfigDeleteOptions extends ConfigWriteOptions { expectedVersion?: number | undefined }
+
+/** One change of a batch. It is subject to the same checks as the method of that name. */
+export type ConfigChange = { key: string, metadata?: ConfigMetadata | undefined } & (
+  | { type: 'create', value: Value }
+  | { type: 'update', value: Value, expectedVersion: number }
+  | { type: 'delete', expectedVersion?: number | undefined }
+)
+
+export interface ConfigWatchOptions extends AbortOptions {
+  prefix?: string | undefined
+  /** First revision to deliver. Default: changes committed after the call. */
+  revision?: number | undefined
+}
+
+const WRITE = ['signal', 'forward']
+
+/** The current value and version of a key. Version 0 means that it was never written. */
+interface Head { readonly version: number, readonly value: Uint8Array | undefined }
+/** A checked change. `check` throws if the key's current version does not allow it. */
+interface Change { readonly key: string, readonly stored: Uint8Array, readonly check: (head: Head) => void }
+
+/**
+ * The configuration of a project: versioned keys with their history. A change names the version that it replaces, and is refused if another
+ * version is current. So nobody overwrites a value that they have not seen.
+ */
+export class Config {
+  readonly project: string
+  readonly #context: RecipeContext
+  readonly #keys: ConfigKeys
+  readonly #history: number
+
+  constructor (context: RecipeContext, project: string, options: ConfigOptions = {}) {
+    checkOptions(options, ['history'], 'the options of a configuration')
+    this.project = checkName(project, 'The name of a project')
+    this.#context = context
+    this.#keys = configKeys(project)
+    this.#history = checkInteger(options.history ?? 100, 1, 10_000, 'history')
+  }
+
+  /** Creates a key. Throws ConflictError if it exists. */
+  async create (key: string, value: Value, options: ConfigWriteOptions = {}): Promise<ConfigWritten> {
+    checkOptions(options, ['metadata', ...WRITE], 'the options of create')
+    const { metadata, ...writing } = options
+    return await this.#writeOne({ type: 'create', key, value, metadata }, writing)
+  }
+
+  /**
+   * Replaces a value. Throws ConflictError if the key has another version than `expectedVersion`, and NotFoundError if it does not exist.
+   */
+  async update (key: string, value: Value, changing: UpdateOptions): Promise<ConfigWritten> {
+    checkOptions(changing, ['expectedVersion', 'metadata', ...WRITE], 'the options of update')
+    // JavaScript callers may omit the argument. The check of the change then throws a helpful error.
+    const { expectedVersion, metadata, ...options }: Partial<UpdateOptions> = changing ?? {}
+    return await this.#writeOne({ type: 'update', key, value, expectedVersion: expectedVersion as number, metadata }, options)
+  }
+
+  /** Deletes a key, whatever its version unless `expectedVersion` is given. The deletion is a version of its own. Throws like `update`. */
+  async delete (key: string, deleting: ConfigDeleteOptions = {}): Promise<ConfigWritten> {
+    checkOptions(deleting, ['expectedVersion', 'metadata', ...WRITE], 'the options of delete')
+    const { expectedVersion, metadata, ...options } = deleting
+    return await this.#writeOne({ type: 'delete', key, expectedVersion, metadata }, options)
+  }
+
+  /**
+   * Makes several changes together, each to another key. If one of them is refused, none is made, and the error is the same as for that
+   * change alone. Resolves with the new version of each key, in the same order.
+   */
+  async batch (changes: readonly ConfigChange[], options: WriteOptions = {}): Promise<ConfigWritten[]> {
+    checkOptions(options, WRITE, 'the options of batch')
+    if (!Array.isArray(changes) || changes.length === 0) throw new InvalidArgumentError('A batch must be an array with at least one change')
+    const checked = changes.map((change: ConfigChange) => this.#change(change))
+    const keys = new Set(checked.map(({ key }) => key))
+    if (keys.size < checked.length) throw new InvalidArgumentError('A batch may change each key only once')
+    return await this.#write(checked, options)
+  }
+
+  async get (key: string, options?: ReadOptions): Promise<ConfigEntry | undefined> {
+    const { row } = await this.#context.kv.read(this.#keys.head(key), options)
+    return row === undefined ? undefined : this.#entry(row)
+  }
+
+  async list ({ prefix = '', ...options }: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
+    const entries: ConfigEntry[] = []
+    let revision: number | undefined
+    for (let after: Uint8Array | undefined; ;) {
+      const page = await this.#context.kv.scan({ ...options, prefix: this.#heads(prefix), after })
+      // Each page has its own revision, and stale reads may go to different members. Only changes after the lowest revision are certainly
+      // not included.
+      revision = Math.min(revision ?? page.revision, page.revision)
+      for (const row of page.rows) {
+        const entry = this.#entry(row)
+        if (entry !== undefined) entries.push(entry)
+      }
+      after = page.next
+      if (after === undefined) return { entries, revision }
+    }
+  }
+
+  /** Returns the versions that are kept, newest first. Also works for deleted keys. */
+  async history (
+    key: string, { limit = Infinity, ...options }: { limit?: number | undefined } & ReadOptions = {}
+  ): Promise<ConfigVersion[]> {
+    if (limit !== Infinity) checkInteger(limit, 1, Number.MAX_SAFE_INTEGER, 'limit')
+    const versions: ConfigVersion[] = []
+    const rows = this.#context.kv.rows({ ...options, prefix: this.#keys.history(key), reverse: true, limit: Math.min(limit, 1_000) })
+    for await (const row of rows) {
+      versions.push({ version: versionOf(row), revision: row.modRevision, ...decodeStored(row.value) })
+      if (versions.length >= limit) break
+    }
+    return versions
+  }
+
+  /** Returns one version. Throws NotFoundError if it does not exist or is no longer kept. */
+  async getVersion (key: string, version: number, options?: ReadOptions): Promise<ConfigVersion> {
+    checkInteger(version, 1, Number.MAX_SAFE_INTEGER, 'version')
+    const { row } = await this.#context.kv.read(this.#keys.version(key, version), options)
+    if (row === undefined) {
+      throw new NotFoundError(`${this.#name(key)} has no version ${version}, or not any more: only the last ${this.#history} are kept`)
+    }
+    return { version, revision: row.modRevision, ...decodeStored(row.value) }
+  }
+
+  /**
+   * Watches all changes, in order and without gaps. Resolves when its first revision is fixed. Throws CompactedError like `KeyValue.watch`.
+   */
+  async watch (options: ConfigWatchOptions = {}): Promise<AsyncIterableIterator<ConfigEvent>> {
+    checkOptions(options, ['prefix', 'revision', 'signal'], 'the options of watch')
+    const { prefix = '', revision, signal } = options
+    return new ConfigWatch(await this.#context.kv.watch({ prefix: this.#heads(prefix), revision, signal }), event => this.#eventOf(event))
+  }
+
+  /** Checks the arguments of a change. */
+  #change (change: ConfigChange): Change {
+    checkOptions(change ?? null, ['type', 'key', 'value', 'expectedVersion', 'metadata'], 'a change')
+    checkOneOf(change.type, ['create', 'update', 'delete'], undefined, 'The type of a change')
+    const { key, type, metadata = {} } = change
+    checkMetadata(metadata)
+    const value = type === 'delete' ? undefined : toBytes(change.value, 'The value')
+    const stored = encodeStored({ value, metadata })
+    if (type === 'create') return { key, stored, check: head => { this.#checkNew(key, head) } }
+    const { expectedVersion } = change
+    if (type === 'update' || expectedVersion !== undefined) checkInteger(expectedVersion, 1, Number.MAX_SAFE_INTEGER, 'expectedVersion')
+    return { key, stored, check: head => { this.#checkAt(key, head, expectedVersion) } }
+  }
+
+  async #writeOne (change: ConfigChange, options: WriteOptions): Promise<ConfigWritten> {
+    const [written] = await this.#write([this.#change(change)], options)
+    return written
+  }
+
+  async #write (changes: readonly Change[], options: WriteOptions): Promise<ConfigWritten[]> {
+    for (;;) {
+      const heads = await Promise.all(changes.map(async ({ key }) => await this.#head(key, options.signal)))
+      for (const [i, { check }] of changes.entries()) check(heads[i])
+      const { succeeded, revision } = await this.#context.kv.txn({
+        compare: changes.map(({ key }, i) => ({ key: this.#keys.head(key), version: heads[i].version })),
+        then: changes.flatMap(({ key, stored }, i) => this.#newVersion(key, heads[i].version + 1, stored))
+      }, options)
+      if (succeeded) return heads.map(({ version }) => ({ version: version + 1, revision }))
+      // Another writer was faster. Read the keys again and check whether these changes are still allowed.
+    }
+  }
+
+  async #head (key: string, signal: AbortSignal | undefined): Promise<Head> {
+    const { row } = await this.#context.kv.read(this.#keys.head(key), { signal })
+    return row === undefined ? { version: 0, value: undefined } : { version: row.version, value: decodeStored(row.value).value }
+  }
+
+  #newVersion (key: string, version: number, stored: Uint8Array): TxnOperation[] {
+    return [
+      { type: 'set', key: this.#keys.head(key), value: stored },
+      { type: 'set', key: this.#keys.version(key, version), value: stored },
+      // Limited, because a writer may keep far fewer versions than the previous one. Later writes delete the rest.
+      {
+        type: 'deleteRange',
+        from: this.#keys.version(key, 0),
+        to: this.#keys.version(key, Math.max(0, version - this.#history + 1)),
+        limit: 1_000
+      }
+    ]
+  }
+
+  #checkNew (key: string, { version, value }: Head): void {
+    if (value !== undefined) throw new ConflictError(`${this.#name(key)} already exists, at version ${version}: use update`)
+  }
+
+  #checkAt (key: string, { version, value }: Head, expected: number | undefined): void {
+    if (value === undefined) throw new NotFoundError(`${this.#name(key)} does not exist`)
+    if (expected !== undefined && version !== expected) {
+      throw new ConflictError(`${this.#name(key)} is at version ${version}, not ${expected}: read it again`)
+    }
+  }
+
+  #entry (row: Row): ConfigEntry | undefined {
+    const { value, metadata } = decodeStored(row.value)
+    if (value === undefined) return undefined
+    return { key: this.#keyOf(row.key), value, version: row.version, revision: row.modRevision, metadata }
+  }
+
+  #eventOf ({ row, revision }: WatchEvent): ConfigEvent | undefined {
+    if (row === undefined) return undefined
+    const entry = this.#entry(row)
+    if (entry !== undefined) return { type: 'set', ...entry }
+    return { type: 'delete', key: this.#keyOf(row.key), version: row.version, revision, metadata: decodeStored(row.value).metadata }
+  }
+
+  #heads (prefix: unknown): Uint8Array {
+    if (typeof prefix !== 'string') throw new InvalidArgumentError(`prefix must be a string, got ${typeof prefix}`)
+    return prefix === '' ? this.#keys.heads : this.#keys.head(prefix)
+  }
+
+  #keyOf (key: Uint8Array): string { return new TextDecoder('utf-8', { ignoreBOM: true }).decode(key.subarray(this.#keys.heads.length)) }
+
+  #name (key: string): string { return `${key} of project ${this.project}` }
+}
+
+function checkMetadata (metadata: unknown): void {
+  if (isMetadata(metadata)) return
+  throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
+}

@@ -1,0 +1,63 @@
+import { TooLargeError } from '../../errors.js'
+import { toBytes } from '../../base/arguments.js'
+import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { KeyValue, Value } from '../shared/types.js'
+
+export interface ImportedEntry { readonly key: string | Uint8Array, readonly value: Value }
+
+export interface ImportOptions extends AbortOptions {
+  /** Called after each batch with the number of entries that are written so far. */
+  readonly onProgress?: ((written: number) => void) | undefined
+}
+
+/** Limits of a batch. It is small enough that other writes need not wait long. */
+const BATCH_ENTRIES = 500
+const BATCH_BYTES = 512 * 1024
+
+/**
+ * Writes existing data into a namespace, in batches. These are ordinary writes, so an import that was interrupted can simply be repeated.
+ * Resolves with the number of entries.
+ *
+ * @example
+ *
+ * ```ts
+ * await pipe(createReadStream('data.jsonl'), parseEntries, async entries => await importEntries(cluster, entries))
+ * ```
+ */
+export async function importEntries (
+  target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }: ImportOptions = {}
+): Promise<number> {
+  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array }> = []
+  let bytes = 0
+  let written = 0
+  const write = async (): Promise<void> => {
+    if (batch.length === 0) return
+    await target.batch(batch, { signal }).catch((cause: unknown) => {
+      if (!(cause instanceof TooLargeError)) throw cause
+      const which = batch.length === 1 ? `entry ${written + 1}` : `entries ${written + 1} to ${written + batch.length}`
+      throw new TooLargeError(`Cannot import ${which}: ${cause.message}. ${written} entries were written before`, { cause })
+    })
+    written += batch.length
+    batch = []
+    bytes = 0
+    onProgress?.(written)
+  }
+  for await (const entry of entries) {
+    const size = sizeOf(entry.key) + sizeOf(entry.value)
+    if (size > MAX_COMMAND_BYTES) {
+      await write()
+      throw new TooLargeError(`Cannot import entry ${written + 1}: it has ${size} bytes, and no namespace accepts more than ` +
+        `${MAX_COMMAND_BYTES}. ${written} entries were written before`)
+    }
+    const [key, value] = [toBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
+    if (batch.length === BATCH_ENTRIES || bytes + size > BATCH_BYTES) await write()
+    batch.push({ type: 'set', key, value })
+    bytes += size
+  }
+  await write()
+  return written
+}
+
+/** Returns the number of bytes without copying them, or 0 for a value that `toBytes` refuses. */
+function sizeOf (value: unknown): number { return typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0 }

@@ -1,0 +1,126 @@
+import { ConflictError, LockLostError } from '../../errors.js'
+import { checkInteger, checkOptions } from '../../base/arguments.js'
+import { equalBytes } from '../../base/bytes.js'
+import { Line } from './line.js'
+import { ownPrefix } from '../shared/names.js'
+import { giveUpOnError } from './place.js'
+import { retryTransient } from '../shared/waiting.js'
+import { LinkedSignal } from '../../base/async/signals.js'
+import type { LineView } from './line.js'
+import type { Place } from './place.js'
+import type { LeaseOptions, RecipeContext, Row } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+export const MAX_COUNT = 1_000
+
+/**
+ * Makes `count` participants start together and finish together. Each participant takes a place in a line. The last of the first `count`
+ * waiting participants starts a round, by writing it into all their places in one transaction. Others wait for the next round. A
+ * participant that dies loses its place when its lease ends.
+ */
+export interface DoubleBarrier {
+  readonly name: string
+  readonly count: number
+  /**
+   * Waits until `count` participants have entered. The returned signal aborts if this one loses its place: the others may then leave
+   * without it.
+   */
+  enter: (options?: LeaseOptions) => Promise<AbortSignal>
+  /** Waits until all participants of the round have left or have died. */
+  leave: (options?: AbortOptions) => Promise<void>
+}
+
+/** Creates a handle for one participant. */
+export function doubleBarrier (context: RecipeContext, name: string, count: number): DoubleBarrier {
+  return new LineDoubleBarrier(context, name, checkInteger(count, 1, MAX_COUNT, 'count'))
+}
+
+class LineDoubleBarrier implements DoubleBarrier {
+  readonly #line: Line
+  #entering = false
+  #entered: { readonly place: Place, readonly round: Uint8Array } | undefined
+
+  constructor (private readonly context: RecipeContext, readonly name: string, readonly count: number) {
+    this.#line = new Line(context, `The double barrier "${String(name)}"`, ownPrefix('barrier/all', name))
+  }
+
+  async enter (options: LeaseOptions = {}): Promise<AbortSignal> {
+    checkOptions(options, ['ttl', 'signal'], 'the options of enter')
+    if (this.#entering) {
+      throw new ConflictError(
+        `${this.#line.what} was already entered with this object: leave first, or create another object for a second participant`
+      )
+    }
+    this.#entering = true
+    try {
+      const place = await this.#line.join(new TextEncoder().encode(String(this.count)), options)
+      const round = await giveUpOnError(place, options.signal, async () => await this.#waitForRound(place, options.signal))
+      this.#entered = { place, round }
+      return place.signal
+    } catch (error) {
+      this.#entering = false
+      throw error
+    }
+  }
+
+  async leave (options: AbortOptions = {}): Promise<void> {
+    checkOptions(options, ['signal'], 'the options of leave')
+    if (this.#entered === undefined) throw new ConflictError(`${this.#line.what} was not entered: call enter first`)
+    const { place, round } = this.#entered
+    const signal = options.signal ?? this.context.signal
+    await retryTransient(this.context, signal, async () => { await place.leave({ signal }) })
+    await this.#waitFor(signal, ({ places }) => places.some(({ value }) => equalBytes(value, round)) ? undefined : round)
+    this.#entered = undefined
+    this.#entering = false
+  }
+
+  /** Waits until the place belongs to a round, and returns the round. */
+  async #waitForRound (place: Place, caller: AbortSignal | undefined): Promise<Uint8Array> {
+    using linked = new LinkedSignal([caller, place.signal])
+    return await this.#waitFor(linked.signal, async ({ places }) => {
+      const mine = places.find(row => row.createRevision === place.token)
+      if (mine === undefined) throw new LockLostError(`${this.#line.what}: the place is lost, because its lease has ended`)
+      if (!isWaiting(mine)) return mine.value
+      const waiting = places.filter(isWaiting)
+      // The first participant determines the count.
+      this.#checkCounts(waiting.slice(0, waiting.indexOf(mine)))
+      const group = waiting.slice(0, this.count)
+      // Only the last one of the group starts the round. If it dies before that, the next participant becomes the last one.
+      if (group.length === this.count && group.at(-1) === mine) await this.#startRound(group, linked.signal)
+      return undefined
+    })
+  }
+
+  /** Starts a round for the whole group or, if one of its participants has died in the meantime, for nobody. */
+  async #startRound (group: readonly Row[], signal: AbortSignal): Promise<void> {
+    const round = `round ${String(group.at(-1)?.createRevision)}`
+    await this.context.kv.txn({
+      compare: group.map(({ key, createRevision }) => ({ key, createRevision, version: 1 })),
+      then: group.map(({ key, lease }) => ({ type: 'set', key, value: round, lease }))
+    }, { signal })
+  }
+
+  #checkCounts (ahead: readonly Row[]): void {
+    for (const { value } of ahead) {
+      const theirs = Number(new TextDecoder().decode(value))
+      if (theirs !== this.count) {
+        throw new ConflictError(`${this.#line.what} waits for ${theirs} participants, not ${this.count}: all must pass the same count`)
+      }
+    }
+  }
+
+  /** Reads the line after every change until `find` returns a result. */
+  async #waitFor<T> (signal: AbortSignal, find: (view: LineView) => T | undefined | Promise<T | undefined>): Promise<T> {
+    for (;;) {
+      const { found, revision } = await retryTransient(this.context, signal, async () => {
+        const view = await this.#line.read({ signal })
+        return { found: await find(view), revision: view.revision }
+      })
+      if (found !== undefined) return found
+      await this.#line.waitForChange(revision, signal)
+    }
+  }
+}
+
+/** A participant writes its place once when it joins. The second write starts its round. */
+function isWaiting ({ version }: Row): boolean { return version === 1 }

@@ -1,0 +1,168 @@
+import { raceSignal } from 'race-signal'
+import { LockLostError } from '../../errors.js'
+import { checkOptions, toBytes, warnOfIgnored } from '../../base/arguments.js'
+import { byteString, copyOf, equalBytes } from '../../base/bytes.js'
+import { ClosableIterator } from '../shared/closable-iterator.js'
+import { Line } from './line.js'
+import { ownPrefix } from '../shared/names.js'
+import { HeldPlace } from './place.js'
+import { takeTurn } from './turns.js'
+import { handleWatchError, retryTransient } from '../shared/waiting.js'
+import { LinkedSignal } from '../../base/async/signals.js'
+import type { Held, Place } from './place.js'
+import type { TurnOptions } from './turns.js'
+import type { RecipeContext, Row, Value, WatchEvent } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+/** The current leader: the value that it proclaims, and the token of its leadership. */
+export interface Leader { readonly value: Uint8Array, readonly token: number }
+
+/** A leadership that this process holds. See {@link Held}. */
+export interface Leadership extends Held {
+  /** Changes the value that observers see. Throws LockLostError if the leadership is lost. */
+  proclaim: (value: Value, options?: AbortOptions) => Promise<void>
+  /** Ends the leadership, so that the next candidate leads. Does nothing if it is already lost. */
+  resign: (options?: AbortOptions) => Promise<void>
+}
+
+export interface Election {
+  readonly name: string
+  /** Waits until all earlier candidates are gone, then leads. Observers see `value`: an address or a name, for example. */
+  campaign: (value: Value, options?: TurnOptions) => Promise<Leadership>
+  leader: (options?: AbortOptions) => Promise<Leader | undefined>
+  /**
+   * Yields the current leader (undefined if there is none), then every change of leader or value, in order. If history is compacted before
+   * the reader gets to it, changes are skipped, and the current leader comes next.
+   */
+  observe: (options?: AbortOptions) => AsyncIterableIterator<Leader | undefined>
+}
+
+export function election (context: RecipeContext, name: string): Election {
+  const line = new Line(context, `The leadership of "${String(name)}"`, ownPrefix('election', name))
+  return {
+    name,
+    async campaign (value, options = {}) {
+      checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a campaign')
+      const bytes = toBytes(value, 'The value of a leader')
+      return new HeldLeadership(context, name, await takeTurn(context, line, { value: bytes, permits: 1 }, options))
+    },
+    async leader (options = {}) {
+      return leaderOf((await line.read(options)).places)
+    },
+    observe (options = {}) {
+      checkOptions(options, ['signal'], 'the options of observe')
+      return new ClosableIterator(left => observe(context, line, [options.signal, left]))
+    }
+  }
+}
+
+class HeldLeadership extends HeldPlace implements Leadership {
+  /** Revision of the last write to our key. Nobody else writes it. */
+  #written: number
+  #proclaiming: Promise<unknown> = Promise.resolve()
+
+  constructor (private readonly own: RecipeContext, name: string, place: Place) {
+    super(own, name, place)
+    this.#written = place.token
+  }
+
+  async proclaim (value: Value, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'proclaim')
+    const bytes = toBytes(value, 'The value of a leader')
+    // Proclamations are written one after the other, because each one compares the revision of the previous write.
+    const writing = this.#proclaiming.then(async () => { await this.#write(bytes, options?.signal) })
+    this.#proclaiming = writing.catch(() => { /* reported to its caller */ })
+    // A caller that gives up does not wait for earlier proclamations. Its own is skipped when its turn comes.
+    await raceSignal(writing, options?.signal)
+  }
+
+  async resign (options?: AbortOptions): Promise<void> { await this.release(options) }
+
+  /**
+   * Writes a value, and retries if the response is lost. The transaction compares the revision of the previous write, so a delayed request
+   * changes nothing, and an older value never comes back.
+   */
+  async #write (value: Uint8Array, caller: AbortSignal | undefined): Promise<void> {
+    const { key, place: { lease } } = this
+    using linked = new LinkedSignal([caller, this.signal])
+    await retryTransient(this.own, linked.signal, async () => {
+      const { succeeded, revision, results: [found] } = await this.own.kv.txn({
+        compare: [{ ...this.fence(), modRevision: this.#written }],
+        then: [{ type: 'set', key, value, lease: lease.id }],
+        else: [{ type: 'get', key }]
+      }, { signal: linked.signal })
+      const row = found?.type === 'get' ? found.row : undefined
+      if (succeeded) this.#written = revision
+      else if (row === undefined || row.createRevision !== this.token) {
+        throw new LockLostError(`${this.place.what} is lost, because its lease has ended`)
+      } else {
+        // An earlier proclamation was written although its caller had given up. Continue from its revision.
+        this.#written = row.modRevision
+        if (!equalBytes(row.value, value)) return await this.#write(value, linked.signal)
+      }
+    })
+  }
+}
+
+/** See {@link Election.observe}. */
+async function * observe (
+  context: RecipeContext, line: Line, until: ReadonlyArray<AbortSignal | undefined>
+): AsyncGenerator<Leader | undefined, void, undefined> {
+  using linked = new LinkedSignal([context.signal, ...until])
+  const { signal } = linked
+  let reported: { leader: Leader | undefined } | undefined
+  const isNews = (leader: Leader | undefined): boolean => {
+    const isSame = reported !== undefined && sameLeader(reported.leader, leader)
+    reported = { leader }
+    return !isSame
+  }
+  for (;;) {
+    const { places, revision } = await retryTransient(context, signal, async () => await line.read({ signal }))
+    const candidates = new Map(places.map(row => [byteString(row.key), row]))
+    const now = leaderOf(places)
+    if (isNews(now)) yield copyOfLeader(now)
+    try {
+      await using watch = await context.kv.watch({ prefix: line.prefix, revision: revision + 1, signal })
+      for (;;) {
+        for (const events of byRevision(await watch.nextBatch())) {
+          for (const { key, row } of events) {
+            if (row === undefined) candidates.delete(byteString(key))
+            // A read of several pages may already have returned a later value.
+            else if (row.modRevision >= (candidates.get(byteString(key))?.modRevision ?? 0)) candidates.set(byteString(key), row)
+          }
+          const next = leaderOf(candidates.values())
+          if (isNews(next)) yield copyOfLeader(next)
+        }
+      }
+    } catch (error) {
+      await handleWatchError(context, error, signal)
+    }
+  }
+}
+
+/** Groups events by revision, so that a leader that led for a single revision is reported, too. */
+function byRevision (events: readonly WatchEvent[]): Iterable<WatchEvent[]> {
+  const revisions = new Map<number, WatchEvent[]>()
+  for (const event of events) {
+    const before = revisions.get(event.revision)
+    if (before === undefined) revisions.set(event.revision, [event])
+    else before.push(event)
+  }
+  return revisions.values()
+}
+
+function leaderOf (rows: Iterable<Row>): Leader | undefined {
+  let first: Row | undefined
+  for (const row of rows) if (first === undefined || row.createRevision < first.createRevision) first = row
+  return first === undefined ? undefined : { value: first.value, token: first.createRevision }
+}
+
+/** The observer compares later values with the original, and the program may write into its own. */
+function copyOfLeader (leader: Leader | undefined): Leader | undefined {
+  return leader === undefined ? undefined : { value: copyOf(leader.value), token: leader.token }
+}
+
+function sameLeader (a: Leader | undefined, b: Leader | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
+  return a.token === b.token && equalBytes(a.value, b.value)
+}

@@ -1,0 +1,40 @@
+import { checkOptions } from '../../base/arguments.js'
+import { Line } from './line.js'
+import { ownPrefix } from '../shared/names.js'
+import { HeldPlace } from './place.js'
+import { takeIfFree, takeTurn } from './turns.js'
+import type { Held } from './place.js'
+import type { TurnRequest, TurnOptions } from './turns.js'
+import type { LeaseOptions, RecipeContext } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+export type LockOptions = TurnOptions
+
+/** A lock that this process holds. See {@link Held}. */
+export interface Lock extends Held {
+  /** Releases the lock to the next in line. Does nothing if the lock is already lost. */
+  release: (options?: AbortOptions) => Promise<void>
+}
+
+/** A lock has a single holder, whose place needs no value. */
+const TURN: TurnRequest = { value: new Uint8Array(0), permits: 1 }
+
+/**
+ * Waits for its turn, then holds the lock until it is released or its lease is lost. First come, first served. The token is the revision at
+ * which the holder joined the line, so each holder's token is greater than all previous ones.
+ */
+export async function lock (context: RecipeContext, name: string, options: LockOptions = {}): Promise<Lock> {
+  checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a lock')
+  return new HeldPlace(context, name, await takeTurn(context, lineOf(context, name), TURN, options))
+}
+
+/** Acquires the lock if nobody holds it or waits for it. Otherwise returns undefined. */
+export async function tryLock (context: RecipeContext, name: string, options: LeaseOptions = {}): Promise<Lock | undefined> {
+  checkOptions(options, ['ttl', 'signal'], 'the options of a lock')
+  const place = await takeIfFree(lineOf(context, name), TURN, options)
+  return place === undefined ? undefined : new HeldPlace(context, name, place)
+}
+
+function lineOf (context: RecipeContext, name: string): Line {
+  return new Line(context, `The lock "${String(name)}"`, ownPrefix('lock', name))
+}

@@ -1,0 +1,139 @@
+import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
+import { copyOf } from '../../base/bytes.js'
+import type { Comparison, Lease, RecipeContext } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+/** How long to wait for the response when a lease is revoked. Without a response, the lease ends after its ttl. */
+const REVOKE_TIMEOUT_MS = 1_000
+
+/** Something that is held until it is released or lost: a lock, a permit or a leadership. */
+export interface Held extends AsyncDisposable {
+  readonly name: string
+  /** Key in the namespace that exists exactly as long as this is held. */
+  readonly key: Uint8Array
+  /**
+   * Fencing token, greater than the tokens of all previous holders. Send it with every write to another system (a disk, another service),
+   * and have that system refuse tokens lower than the highest that it has seen.
+   */
+  readonly token: number
+  /** Aborts with LockLostError when this was released or lost, or may have been lost. */
+  readonly signal: AbortSignal
+  /**
+   * Returns a comparison for `txn` in the same namespace. It holds only while this holder really holds, even if the holder's clock is
+   * wrong.
+   */
+  fence: () => Comparison
+}
+
+/** A place in a line: a key and the lease that it is deleted with. */
+export class Place {
+  readonly #ended = new AbortController()
+  #leaving: Promise<void> | undefined
+  #lost = false
+
+  constructor (
+    private readonly context: RecipeContext, readonly what: string, readonly lease: Lease, readonly key: Uint8Array, readonly token: number
+  ) {
+    const lost = (): void => {
+      this.#lost = true
+      const { reason } = lease.signal
+      this.#end(new LockLostError(`${what} is lost: ${describe(reason)}. Another process may hold it now`, { cause: reason }))
+    }
+    if (lease.signal.aborted) lost()
+    else {
+      lease.signal.addEventListener('abort', lost, { once: true })
+      this.#ended.signal.addEventListener('abort', () => { lease.signal.removeEventListener('abort', lost) }, { once: true })
+    }
+  }
+
+  /** Reading the lease's signal makes the lease check the clock. After a pause of the process, its timer may not have fired yet. */
+  get signal (): AbortSignal {
+    void this.lease.signal
+    return this.#ended.signal
+  }
+
+  fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
+
+  /**
+   * Gives up the place. Rejects if the group cannot be reached. The lease is no longer kept alive, so the place then ends after its ttl.
+   */
+  async leave (options?: AbortOptions): Promise<void> {
+    if (this.#lost) return
+    this.#end(new LockLostError(`${this.what} was released`))
+    this.#leaving ??= this.lease.revoke(options).catch((error: unknown) => {
+      this.#leaving = undefined
+      throw error
+    })
+    await this.#leaving
+  }
+
+  /** Like `leave`, but waits for a second at most and never rejects. */
+  async giveUp (): Promise<void> {
+    this.#end(new LockLostError(`${this.what} was given up`))
+    await revokeSoon(this.context, this.lease)
+  }
+
+  #end (reason: Error): void { this.#ended.abort(reason) }
+}
+
+/** Waits for something that the place is needed for. If that fails, gives up the place and throws the reason. */
+export async function giveUpOnError<T> (place: Place, caller: AbortSignal | undefined, wait: () => Promise<T>): Promise<T> {
+  try {
+    return await wait()
+  } catch (error) {
+    const reason = failureReason(error, caller, place.signal, place.what)
+    await place.giveUp()
+    throw reason
+  }
+}
+
+/** Returns the reason to report for an error: the caller's abort reason, the loss of the place, or the error itself. */
+export function failureReason (error: unknown, caller: AbortSignal | undefined, held: AbortSignal, what: string): unknown {
+  if (caller?.aborted === true) return caller.reason
+  // The group may notice that a lease has ended before its holder does.
+  if (error instanceof LeaseNotFoundError) {
+    return new LockLostError(`${what}: the place in the line is lost, because its lease has ended`, { cause: error })
+  }
+  if (!held.aborted) return error
+  if (held.reason instanceof LockLostError) return held.reason
+  return new LockLostError(`${what}: the place in the line is lost: ${describe(held.reason)}`, { cause: held.reason })
+}
+
+/** Revokes a lease. Waits for a second at most and never rejects. */
+export async function revokeSoon ({ clock, log }: RecipeContext, lease: Lease): Promise<void> {
+  await new Promise<void>(resolve => {
+    const timer = clock.setTimer(REVOKE_TIMEOUT_MS, resolve)
+    lease.revoke().catch((error: unknown) => {
+      log('lease %d was not revoked and ends after its ttl: %s', lease.id, describe(error))
+    }).finally(() => {
+      timer.cancel()
+      resolve()
+    })
+  })
+}
+
+/** A place whose turn has come. */
+export class HeldPlace implements Held {
+  constructor (private readonly context: RecipeContext, readonly name: string, protected readonly place: Place) {}
+
+  get key (): Uint8Array { return copyOf(this.place.key) }
+  get token (): number { return this.place.token }
+  get signal (): AbortSignal { return this.place.signal }
+  fence (): Comparison { return this.place.fence() }
+
+  async release (options?: AbortOptions): Promise<void> { await this.place.leave(options) }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    try {
+      await this.place.leave()
+    } catch (error) {
+      // The lease ends by itself. An error thrown here would hide the one that the `using` block threw.
+      if (!(error instanceof RaftMeshError)) throw error
+      this.context.log('%s was not released and ends after its ttl: %s', this.place.what, error.message)
+    }
+  }
+}
+
+function describe (reason: unknown): string {
+  return reason instanceof Error ? reason.message : String(reason)
+}

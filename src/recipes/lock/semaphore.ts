@@ -1,0 +1,65 @@
+import { ConflictError } from '../../errors.js'
+import { checkInteger, checkOptions } from '../../base/arguments.js'
+import { Line } from './line.js'
+import { ownPrefix } from '../shared/names.js'
+import { HeldPlace } from './place.js'
+import { takeIfFree, takeTurn } from './turns.js'
+import type { Held } from './place.js'
+import type { TurnRequest, TurnOptions } from './turns.js'
+import type { LeaseOptions, RecipeContext, Row } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+export const MAX_PERMITS = 10_000
+
+/**
+ * A permit that this process holds. See {@link Held}. Its token is greater than those of all earlier holders, some of which may still hold
+ * theirs.
+ */
+export interface Permit extends Held {
+  /** Releases the permit to the next in line. Does nothing if the permit is already lost. */
+  release: (options?: AbortOptions) => Promise<void>
+}
+
+/** A lock that up to `permits` holders share. */
+export interface Semaphore {
+  readonly name: string
+  readonly permits: number
+  /** Waits for its turn and acquires a permit. First come, first served. */
+  acquire: (options?: TurnOptions) => Promise<Permit>
+  /** Acquires a permit if one is free. Otherwise returns undefined. */
+  tryAcquire: (options?: LeaseOptions) => Promise<Permit | undefined>
+}
+
+/**
+ * Creates a semaphore. Each place in the line contains the number of permits, and nobody may join behind a place with another number. So
+ * all current users agree on it, and an unused semaphore leaves no data. To change the number, all users must release first.
+ */
+export function semaphore (context: RecipeContext, name: string, permits: number): Semaphore {
+  const what = `The semaphore "${String(name)}"`
+  const prefix = ownPrefix('sem', name)
+  const value = new TextEncoder().encode(String(checkInteger(permits, 1, MAX_PERMITS, 'permits')))
+  const turn: TurnRequest = { value, permits, check: others => { checkSameNumber(what, permits, others) } }
+  const line = new Line(context, what, prefix)
+  return {
+    name,
+    permits,
+    async acquire (options = {}) {
+      checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a permit')
+      return new HeldPlace(context, name, await takeTurn(context, line, turn, options))
+    },
+    async tryAcquire (options = {}) {
+      checkOptions(options, ['ttl', 'signal'], 'the options of a permit')
+      const place = await takeIfFree(line, turn, options)
+      return place === undefined ? undefined : new HeldPlace(context, name, place)
+    }
+  }
+}
+
+function checkSameNumber (what: string, permits: number, others: readonly Row[]): void {
+  for (const { value } of others) {
+    const theirs = Number(new TextDecoder().decode(value))
+    if (theirs !== permits) {
+      throw new ConflictError(`${what} is in use with ${theirs} permits, not ${permits}: all users must pass the same number`)
+    }
+  }
+}

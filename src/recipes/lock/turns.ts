@@ -1,0 +1,65 @@
+import { UnavailableError } from '../../errors.js'
+import { giveUpOnError } from './place.js'
+import { LinkedSignal } from '../../base/async/signals.js'
+import { checkWait } from '../../base/arguments.js'
+import type { CheckPlaces, Line } from './line.js'
+import type { Place } from './place.js'
+import type { LeaseOptions, RecipeContext } from '../shared/types.js'
+import type { Duration } from '../../base/values.js'
+
+export interface TurnOptions extends LeaseOptions {
+  /**
+   * Maximum time in ms to wait for those ahead, then UnavailableError is thrown. Counts from when it is known that others are ahead, so a
+   * free lock is acquired even with `wait: 0`. Default: no limit.
+   */
+  wait?: Duration | undefined
+}
+
+/** Minimum time to join the line and read it. Even a caller with a short `wait` must be able to get a free lock. */
+const JOIN_TIMEOUT_MS = 10_000
+
+/** `wait` is over because others were ahead. Tells this case apart from a group that could not be reached. */
+export class WaitOverError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
+
+/**
+ * The value that a participant writes into its place, how many participants may hold at a time, and an optional check of the places ahead.
+ */
+export interface TurnRequest { readonly value: Uint8Array, readonly permits: number, readonly check?: CheckPlaces }
+
+/** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the place is given up. */
+export async function takeTurn (
+  { clock }: RecipeContext, line: Line, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
+): Promise<Place> {
+  const wait = given === undefined ? undefined : checkWait(given, 'wait')
+  signal?.throwIfAborted()
+  const { what } = line
+  const { value, permits, check } = turn
+  const limit = (linked: LinkedSignal, ms: number, late: () => Error): void => {
+    if (wait !== undefined && Number.isFinite(wait)) linked.limit(clock, ms, late)
+  }
+
+  using joining = new LinkedSignal([signal])
+  limit(joining, Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => new UnavailableError(
+    `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
+  ))
+  const place = await line.join(value, { ttl, signal: joining.signal })
+  const isFirst = async (): Promise<boolean> => await line.isTurn(place, permits, joining.signal, check)
+  if (wait !== undefined && await giveUpOnError(place, joining.signal, isFirst)) return place
+
+  using waiting = new LinkedSignal([signal])
+  limit(waiting, wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
+  await giveUpOnError(place, waiting.signal, async () => { await line.waitForTurn(place, permits, waiting.signal, check) })
+  return place
+}
+
+/** Like `takeTurn`, but returns undefined if it is not this participant's turn at once. */
+export async function takeIfFree (line: Line, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Place | undefined> {
+  signal?.throwIfAborted()
+  // Reading costs no log entry, and most refused attempts end here.
+  if (!await line.hasRoom(turn.permits, { signal }, turn.check)) return undefined
+  const place = await line.join(turn.value, { ttl, signal })
+  const first = await giveUpOnError(place, signal, async () => await line.isTurn(place, turn.permits, signal, turn.check))
+  if (first) return place
+  await place.giveUp()
+  return undefined
+}

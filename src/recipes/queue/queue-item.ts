@@ -1,0 +1,215 @@
+import { raceSignal } from 'race-signal'
+import { setMaxListeners } from 'node:events'
+import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
+import { checkDuration, checkOptions } from '../../base/arguments.js'
+import { isTransient } from '../shared/waiting.js'
+import { pause } from '../../base/async/signals.js'
+import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
+import type { RecipeContext } from '../shared/types.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+export interface ReleaseOptions extends AbortOptions {
+  /** The item was not tried, so this attempt does not count. */
+  untried?: boolean | undefined
+}
+
+const ACK_RETRY_MS = 100
+
+/**
+ * An item of a queue. `sequence` is its permanent position, and `attempts` the number of times that it was taken.
+ */
+export interface QueueEntry {
+  readonly sequence: number
+  readonly id: string | undefined
+  readonly value: Uint8Array
+  readonly attempts: number
+}
+
+/** An item that this consumer isHeld until it is acknowledged or released, or until its visibility ends. */
+export interface QueueItem extends QueueEntry {
+  /** Fencing token, greater than the tokens of all previous holders of the item. Items that were taken together have the same token. */
+  readonly token: number
+  /** Aborts with LockLostError when the visibility has ended or may have ended, so that another consumer may have the item. */
+  readonly signal: AbortSignal
+  /**
+   * Acknowledges the item, which deletes it from the queue. If the response is lost, retries while the item is certainly still held, even
+   * if the caller gives up waiting. Throws LockLostError if the item is no longer held: then it was handled again, or will be.
+   */
+  ack: (options?: AbortOptions) => Promise<void>
+  /** Holds the item, and those that were taken with it, for another `visibility` ms. */
+  extend: (options?: AbortOptions) => Promise<void>
+  /** Returns the item to its place in the queue for the next consumer. Does nothing if it is already lost. */
+  release: (options?: ReleaseOptions) => Promise<void>
+}
+
+/**
+ * The lease under which items were taken. Its holder counts from the sending of the request, and the leader from its arrival, so the holder
+ * stops first.
+ */
+export class VisibilityLease {
+  readonly #lost = new AbortController()
+  readonly #open = new Set<number>()
+  #deadline: number
+  #timer: Timer | undefined
+  #extending: Promise<void> | undefined
+
+  constructor (
+    readonly context: RecipeContext, readonly queue: string, readonly lease: number, readonly ttl: number, sent: number,
+    items: readonly StoredItem[]
+  ) {
+    for (const { sequence } of items) this.#open.add(sequence)
+    this.#deadline = sent + ttl
+    // Each item adds at least one listener.
+    setMaxListeners(0, this.#lost.signal)
+    this.#arm()
+  }
+
+  /** Checks the clock, because after a pause of the process the timer may not have fired yet. */
+  get signal (): AbortSignal {
+    if (this.#open.size > 0 && this.context.clock.now() >= this.#deadline) this.lose()
+    return this.#lost.signal
+  }
+
+  /** Whether the items are certainly still held, by this process's clock. */
+  get isSurelyHeld (): boolean { return !this.#lost.signal.aborted && this.context.clock.now() < this.#deadline }
+
+  isOpen (sequence: number): boolean { return this.#open.has(sequence) }
+
+  /** Marks an item as done. After the last one, the lease is no longer needed. */
+  settle (sequence: number): void {
+    this.#open.delete(sequence)
+    if (this.#open.size === 0) this.#timer?.cancel()
+  }
+
+  /** Renews the lease for all its items. Concurrent calls share one keep-alive. */
+  async extend (options?: AbortOptions): Promise<void> {
+    this.signal.throwIfAborted()
+    this.#extending ??= this.#extendOnce().finally(() => { this.#extending = undefined })
+    await raceSignal(this.#extending, options?.signal)
+  }
+
+  lose (cause?: unknown): void {
+    this.#timer?.cancel()
+    const message = `The items taken from queue ${this.queue} may be lost: their visibility has ended`
+    this.#lost.abort(new LockLostError(message, { cause }))
+  }
+
+  async #extendOnce (): Promise<void> {
+    const sent = this.context.clock.now()
+    try {
+      await this.context.kv.leases.keepAlive(this.lease, { signal: this.context.signal })
+    } catch (error) {
+      if (error instanceof LeaseNotFoundError) this.lose(error)
+      this.signal.throwIfAborted()
+      throw error
+    }
+    this.signal.throwIfAborted()
+    this.#deadline = Math.max(this.#deadline, sent + this.ttl)
+    this.#arm()
+  }
+
+  #arm (): void {
+    this.#timer?.cancel()
+    if (this.#open.size === 0) return
+    this.#timer = this.context.clock.setTimer(Math.max(0, this.#deadline - this.context.clock.now()), () => { this.lose() })
+  }
+}
+
+/** See {@link QueueItem}. */
+export class TakenItem implements QueueItem {
+  readonly #context: RecipeContext
+  readonly #visibility: VisibilityLease
+  /** Set once the item was acknowledged or released. */
+  #end: 'acked' | 'released' | undefined
+  #acking: Promise<void> | undefined
+  /** Whether an acknowledgement was sent whose outcome is unknown. */
+  #isOutcomeUnknown = false
+
+  constructor (
+    visibility: VisibilityLease, readonly sequence: number, readonly id: string | undefined, readonly value: Uint8Array,
+    readonly attempts: number
+  ) {
+    this.#context = visibility.context
+    this.#visibility = visibility
+  }
+
+  get #name (): string { return `item ${this.sequence} of queue ${this.#visibility.queue}` }
+  get token (): number { return this.#visibility.lease }
+  get signal (): AbortSignal { return this.#visibility.signal }
+
+  async ack (options?: AbortOptions): Promise<void> {
+    checkOptions(options, ['signal'], 'the options of ack')
+    options?.signal?.throwIfAborted()
+    if (this.#end === 'acked') return
+    this.#checkNotEnded()
+    // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
+    this.#acking ??= this.#ackOnce(this.#context.signal).finally(() => { this.#acking = undefined })
+    await raceSignal(this.#acking, options?.signal)
+  }
+
+  async extend (options?: AbortOptions): Promise<void> {
+    checkOptions(options, ['signal'], 'the options of extend')
+    this.#checkNotEnded()
+    await this.#visibility.extend(options)
+  }
+
+  async release (options: ReleaseOptions = {}): Promise<void> {
+    checkOptions(options, ['untried', 'signal'], 'the options of release')
+    // A pending acknowledgement may succeed, even if its response is lost.
+    if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), options.signal)
+    if (this.#end !== undefined) return
+    try {
+      await this.#send({ type: 'queue-release', untried: options.untried }, options.signal)
+    } catch (error) {
+      if (!(error instanceof LockLostError)) throw error
+    }
+    this.#finish('released')
+  }
+
+  async #ackOnce (signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        await this.#send({ type: 'queue-ack' }, signal)
+        this.#finish('acked')
+        return
+      } catch (error) {
+        const isHeld = this.#visibility.isSurelyHeld
+        // The item is certainly still held, so nobody else took it: an earlier acknowledgement succeeded, and its response was lost.
+        if (error instanceof LockLostError && this.#isOutcomeUnknown && isHeld) {
+          this.#finish('acked')
+          return
+        }
+        this.#isOutcomeUnknown ||= error instanceof RaftMeshError && error.outcome === 'unknown'
+        if (this.#isOutcomeUnknown && !isHeld) {
+          throw new UnknownOutcomeError(
+            `The acknowledgement of ${this.#name} got no response in time: the item is done, or will be handled again`, { cause: error }
+          )
+        }
+        if (!isTransient(error) || !isHeld) throw error
+        await pause(this.#context.clock, ACK_RETRY_MS * (0.5 + this.#context.random()), signal)
+      }
+    }
+  }
+
+  async #send (
+    how: { type: 'queue-ack' } | { type: 'queue-release', untried: boolean | undefined }, signal: AbortSignal | undefined
+  ): Promise<void> {
+    await this.#context.run({ ...how, queue: this.#visibility.queue, lease: this.token, items: [this.sequence] }, { signal })
+  }
+
+  #checkNotEnded (): void {
+    if (this.#end !== undefined) throw new LockLostError(`The ${this.#name} was already ${this.#end}`)
+  }
+
+  #finish (end: 'acked' | 'released'): void {
+    this.#end = end
+    this.#visibility.settle(this.sequence)
+  }
+}
+
+/** Checks the option `visibility`, and returns it in ms. */
+export function checkVisibility (visibility: unknown): number {
+  return checkDuration(visibility ?? undefined, 30_000, 'visibility', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
+}

@@ -1,0 +1,27 @@
+import { RaftMeshError } from '../../errors.js'
+import type { LeaseOperations, RecipeContext } from './types.js'
+
+/** A lease that the group has granted, and the time at which its holder asked for it. */
+export interface Grant { readonly id: number, readonly ttl: number, readonly sentAt: number }
+
+type GrantContext = Pick<RecipeContext, 'clock' | 'log'> & { readonly leases: Pick<LeaseOperations, 'keepAlive'> }
+
+/**
+ * Returns the time from which the holder of a new lease counts its ttl. The leader always starts to count later.
+ *
+ * A request may wait for a group or a leader for longer than the ttl. So a lease whose grant took half of its ttl is renewed first, and the
+ * holder counts from the sending of that request.
+ */
+export async function startOfLease ({ clock, leases, log }: GrantContext, grant: Grant, signal?: AbortSignal): Promise<number> {
+  const now = clock.now()
+  if (now - grant.sentAt < grant.ttl / 2) return grant.sentAt
+  try {
+    await leases.keepAlive(grant.id, { signal })
+    return now
+  } catch (error) {
+    if (signal?.aborted === true || !(error instanceof RaftMeshError)) throw error
+    // The earlier time is safe: the holder sees the lease as lost when that ttl is over.
+    log('lease %d was granted late and could not be renewed: %s', grant.id, error.message)
+    return grant.sentAt
+  }
+}

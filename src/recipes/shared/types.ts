@@ -1,0 +1,330 @@
+import type { Clock } from '../../base/async/clock.js'
+import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
+import type { JsonKeyValue, StandardSchema } from '../json-types.js'
+import type { Recipes } from '../recipes.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { Duration } from '../../base/values.js'
+import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/** A key: bytes, or a string for its UTF-8 bytes. Keys that begin with a zero byte are reserved: the recipes keep their state there. */
+export type Key = string | Uint8Array
+/** A value: bytes, or a string for its UTF-8 bytes. */
+export type Value = string | Uint8Array
+
+/**
+ * How fresh the result of a read must be.
+ *
+ * - `linearizable` (default): includes every write that was acknowledged anywhere before the call, on followers too (ReadIndex, Ongaro
+ *   §6.4).
+ * - `lease`: the same, but only while clocks run at nearly the same rate. Needs the namespace's option `leaseReads`; without it, the read
+ *   is `linearizable`.
+ * - `bounded`: this member's state, if a leader has confirmed within the last `maxAge` ms that it was complete. Otherwise `linearizable`.
+ * - `stale`: this member's state, without asking anyone. `ReadResult.age` tells how old it may be.
+ */
+export type Consistency = 'linearizable' | 'lease' | 'bounded' | 'stale'
+
+/**
+ * All properties of `T`, none of them optional or undefined.
+ * `Required` leaves an explicit undefined where a program has `exactOptionalPropertyTypes`.
+ */
+export type Complete<T> = { [K in keyof T]-?: Exclude<T[K], undefined> }
+/** Some properties of `T`. Those that are missing or undefined stay as they are. */
+export type Changes<T> = { [K in keyof T]?: T[K] | undefined }
+
+export interface WriteOptions extends AbortOptions {
+  /** On a follower: `true` (default) forwards the write to the leader, `false` throws NotLeaderError, which names the leader. */
+  forward?: boolean | undefined
+  /** The member that a client sends the write to, and that forwards it to the leader: see {@link ReadOptions.peer}. */
+  peer?: PeerId | Multiaddr | string | undefined
+}
+
+export interface ReadOptions extends AbortOptions {
+  consistency?: Consistency | undefined
+  /** Maximum age in ms for `bounded` reads. Default 1,000. */
+  maxAge?: Duration | undefined
+  /**
+   * `true`: the member first applies everything that was committed before the call, so the read is `linearizable` whatever `consistency`
+   * says. A duration does the same, and is the timeout of the read. `false` or 0 (default): `consistency` decides.
+   */
+  barrier?: boolean | Duration | undefined
+  /**
+   * The member that a client asks, as a peer id or as an address that ends in `/p2p/<peer id>`. No other member is tried. Members, and
+   * the writes of recipes, refuse this option. Default: the client chooses, usually the leader.
+   */
+  peer?: PeerId | Multiaddr | string | undefined
+}
+
+/**
+ * A set of keys: `key` alone, all keys with `prefix`, or those from `from` (inclusive) to `to` (exclusive). An empty range means all keys
+ * except the reserved ones.
+ */
+export interface KeyRange { key?: Key | undefined, prefix?: Key | undefined, from?: Key | undefined, to?: Key | undefined }
+
+/** A key with its value and metadata. Revisions are indexes of the group's log, so they order all writes of the group. */
+export interface Row {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  /** Revision of the write that created the key. Setting a deleted key creates it anew. */
+  readonly createRevision: number
+  /** Revision of the last write. */
+  readonly modRevision: number
+  /** Number of writes since the key was created, from 1. */
+  readonly version: number
+  /** Id of the lease that the key is deleted with; 0 for none. */
+  readonly lease: number
+}
+
+export interface ReadResult {
+  readonly row: Row | undefined
+  /** The result includes all writes up to this revision. */
+  readonly revision: number
+  /**
+   * Maximum age of the result in ms: it contains everything that was committed before that time. 0 for linearizable reads, Infinity if no
+   * leader has confirmed this member's state yet.
+   */
+  readonly age: number
+}
+
+export interface KeysOptions extends ReadOptions { prefix?: Key | undefined, after?: Key | undefined, limit?: number | undefined }
+
+export interface ScanOptions extends ReadOptions, KeyRange {
+  /** Returns only keys after this one, in the order of the scan. Pass `next` of the previous page. */
+  after?: Key | undefined
+  /** Maximum number of rows in a page. Default 1,000, at most 10,000. A page also ends at 1 MiB. */
+  limit?: number | undefined
+  /** Returns empty values, with all other fields of the rows. */
+  keysOnly?: boolean | undefined
+  reverse?: boolean | undefined
+}
+
+/** One page of a scan: rows in byte order of their keys. Each page is read at its own revision. */
+export interface Page {
+  readonly rows: readonly Row[]
+  readonly revision: number
+  readonly age: number
+  /** Pass it as `after` to get the next page. Undefined on the last page. */
+  readonly next: Uint8Array | undefined
+}
+
+/** Result of a write. `revision` is its place in the order of all writes. A write that has changed nothing returns the last revision. */
+export interface Written { readonly revision: number }
+export interface Deleted extends Written { readonly deleted: number }
+
+export interface SetOptions extends WriteOptions {
+  /** Writes only if the key is at this version; 0 means that it does not exist. Otherwise ConflictError is thrown. */
+  version?: number | undefined
+  /** Id of a lease: the key is deleted when the lease ends. A set without `lease` detaches the key from its lease. */
+  lease?: number | undefined
+}
+export interface DeleteOptions extends WriteOptions { version?: number | undefined }
+export interface DeleteRangeOptions extends WriteOptions, KeyRange {
+  /**
+   * Deletes only this many keys, the first ones. Without a limit, a range of more than 10,000 keys throws TooLargeError and deletes
+   * nothing.
+   */
+  limit?: number | undefined
+}
+
+export type BatchOperation = { type: 'set', key: Key, value: Value, lease?: number | undefined } | { type: 'delete', key: Key }
+
+/** An exact number, or limits for it, which must all hold. */
+export type Condition = number | { is?: number, not?: number, above?: number, below?: number }
+
+/** A condition on one key. All given fields must hold. For a key that does not exist, all numbers are 0, and no `value` matches. */
+export interface Comparison {
+  key: Key
+  exists?: boolean | undefined
+  version?: Condition | undefined
+  createRevision?: Condition | undefined
+  modRevision?: Condition | undefined
+  lease?: Condition | undefined
+  value?: Value | undefined
+}
+
+export type TxnOperation = BatchOperation
+  | { type: 'get', key: Key }
+  | { type: 'deleteRange', limit?: number | undefined } & KeyRange
+  /**
+   * Creates a key that sorts after all keys that were appended under `prefix` before. The key is `prefix`, the revision (8 bytes) and the
+   * position of the operation (2 bytes).
+   */
+  | { type: 'append', prefix: Key, value: Value, lease?: number | undefined }
+
+export type TxnOperationResult =
+  | { readonly type: 'set' }
+  | { readonly type: 'delete' | 'deleteRange', readonly deleted: number }
+  | { readonly type: 'get', readonly row: Row | undefined }
+  | { readonly type: 'append', readonly key: Uint8Array }
+
+/**
+ * A transaction: `then` is executed if every comparison holds, otherwise `else`. It is atomic and has one revision. Each operation sees the
+ * effects of those before it.
+ */
+export interface Txn {
+  compare?: readonly Comparison[] | undefined, then?: readonly TxnOperation[] | undefined, else?: readonly TxnOperation[] | undefined
+}
+export interface TxnResult extends Written {
+  /** Whether all comparisons held, so that `then` was executed. */
+  readonly succeeded: boolean
+  readonly results: readonly TxnOperationResult[]
+}
+
+/**
+ * A change of one key. Events of the same revision are delivered together, in the order of their operations. A key changes at most once in
+ * a revision.
+ */
+export type WatchEvent =
+  | { readonly type: 'set', readonly revision: number, readonly key: Uint8Array, readonly row: Row }
+  | { readonly type: 'delete', readonly revision: number, readonly key: Uint8Array, readonly row?: undefined }
+
+export interface WatchOptions extends AbortOptions, KeyRange {
+  /**
+   * First revision to deliver. Default: all changes committed after `watch()` has resolved. Changes committed during the call may be
+   * missing.
+   */
+  revision?: number | undefined
+}
+
+/**
+ * Delivers changes in the order of their revisions, without gaps or duplicates, even when the connection moves to another member. Nothing
+ * is buffered for a slow reader: a watch that falls behind the compacted history ends with CompactedError.
+ */
+export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
+  /** All matching events before this revision have been delivered. */
+  readonly revision: number
+  /** Resolves with all events of one or more revisions. Waits until there is at least one event. */
+  nextBatch: () => Promise<readonly WatchEvent[]>
+}
+
+export interface LeaseOptions extends AbortOptions {
+  /** Time to live in ms: how long the lease lasts without a keep-alive. Default 10,000; from 100 to 24 hours. */
+  ttl?: Duration | undefined
+}
+
+/** A lease that this process keeps alive until it is revoked or lost. Keys attached to it are deleted when it ends. */
+export interface Lease extends AsyncDisposable {
+  readonly id: number
+  readonly ttl: number
+  /** Aborts with LeaseLostError when the lease has ended, or may have ended because no keep-alive succeeded in time. */
+  readonly signal: AbortSignal
+  /**
+   * Returns for how many ms the lease is certain to last, by this process's clock. Counts from the sending of the last successful
+   * keep-alive.
+   */
+  remaining: () => number
+  /** Ends the lease and deletes its keys. Does nothing if the lease has already ended. */
+  revoke: (options?: AbortOptions) => Promise<void>
+}
+
+export interface LeaseStatus {
+  readonly id: number
+  readonly ttl: number
+  /** Remaining time in ms, by the leader's clock. */
+  readonly remaining: number
+  readonly keys: readonly Uint8Array[]
+}
+
+/** Low-level operations for programs that keep their leases alive themselves. */
+export interface LeaseOperations {
+  grant: (options?: LeaseOptions) => Promise<{ id: number, ttl: number }>
+  /** Renews the lease, once a majority confirms it. Throws LeaseNotFoundError if the lease has expired or was revoked. */
+  keepAlive: (id: number, options?: AbortOptions) => Promise<{ ttl: number }>
+  revoke: (id: number, options?: AbortOptions) => Promise<void>
+  timeToLive: (id: number, options?: AbortOptions) => Promise<LeaseStatus>
+  list: (options?: AbortOptions) => Promise<Array<{ id: number, ttl: number }>>
+}
+
+export interface SessionOptions extends AbortOptions {
+  /** How long the session lasts without a keep-alive, in ms. Default 10,000; from 100 to 24 hours. */
+  ttl?: Duration | undefined
+}
+
+/**
+ * A handle whose writes are done exactly once. Each write has a number, and the group remembers its result. So if a response is lost, the
+ * session safely sends the same write again. The session lasts as long as its lease.
+ */
+export interface Session extends KeyValue, Pick<Recipes, 'config' | 'eventLog'>, AsyncDisposable {
+  /** Id of the session's lease. Set keys with this lease to have them deleted when the session ends. */
+  readonly id: number
+  /** Aborts with SessionExpiredError when the session has ended or may have ended. */
+  readonly signal: AbortSignal
+  /** Returns a view of this session in which values are JSON; see {@link Recipes.json}. */
+  json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonKeyValue<T, Input>
+  /** Ends the session and deletes the keys of its lease. Other writes of the session stay. */
+  close: (options?: AbortOptions) => Promise<void>
+}
+
+/** A message that was published to a topic. It is neither stored nor replicated. `publisher` is the peer id of the sender. */
+export interface LiveEvent { readonly topic: string, readonly data: Uint8Array, readonly publisher: string }
+
+/** Operations of members and clients on a namespace with the built-in key-value state machine. */
+export interface KeyValue {
+  readonly namespace: string
+  set: (key: Key, value: Value, options?: SetOptions) => Promise<Written>
+  /**
+   * Writes a value as `JSON.stringify` encodes it.
+   *
+   * @throws InvalidArgumentError if JSON has no form for the value, as for undefined, a function, a bigint or a cycle
+   */
+  setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>
+  get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>
+  /** Returns the value decoded as UTF-8, or undefined if there is no such key. */
+  getText: (key: Key, options?: ReadOptions) => Promise<string | undefined>
+  /**
+   * Returns the value parsed as JSON, or undefined if there is no such key. `T` is not checked at run time.
+   *
+   * @throws InvalidArgumentError if the value is not JSON
+   */
+  getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>
+  /** Like `get`, but also returns the key's metadata and how fresh the result is. */
+  read: (key: Key, options?: ReadOptions) => Promise<ReadResult>
+  delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>
+  deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>
+  /** Returns keys in byte order, as strings (UTF-8). Returns all of them unless `limit` is given. */
+  keys: (options?: KeysOptions) => Promise<string[]>
+  scan: (options?: ScanOptions) => Promise<Page>
+  /** Iterates over the rows of all pages of a scan. */
+  rows: (options?: ScanOptions) => AsyncIterableIterator<Row>
+  /** Executes all operations atomically, at one revision. */
+  batch: (operations: readonly BatchOperation[], options?: WriteOptions) => Promise<Written>
+  txn: (txn: Txn, options?: WriteOptions) => Promise<TxnResult>
+  /** Starts a watch. Resolves when its first revision is fixed, so no later change is missed. */
+  watch: (options?: WatchOptions) => Promise<Watch>
+  /** Deletes the history up to `revision`, so that no watch can start there. Current values stay. */
+  compact: (revision: number, options?: WriteOptions) => Promise<Written>
+  lease: (options?: LeaseOptions) => Promise<Lease>
+  readonly leases: LeaseOperations
+  /**
+   * Sends a message to everyone who is subscribed to `topic` now, through the leader. Messages arrive at most once, and all subscribers get
+   * them in the same order. Resolves with the number of subscribers that got it or will get it with their next request.
+   */
+  publish: (topic: string, data: Value, options?: AbortOptions) => Promise<number>
+  /** Resolves when the subscription is active. Messages are lost while the leader changes and when the reader is too slow: see `missed`. */
+  subscribe: (topic: string, options?: AbortOptions) => Promise<LiveSubscription>
+}
+
+export interface LiveSubscription extends AsyncIterableIterator<LiveEvent>, AsyncDisposable {
+  /** Number of times that messages may have been lost. */
+  readonly missed: number
+}
+
+/** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
+export interface RecipeContext {
+  readonly kv: KeyValue
+  /** Proposes a queue command, for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
+  readonly run: (command: QueueCommand, options?: WriteOptions) => Promise<KvAnswer>
+  /**
+   * `publish` and `subscribe` for topics of recipes. Such a topic is an `ownPrefix`, so the access rights for the recipe's keys apply to
+   * it, and it never collides with a program's own topic.
+   */
+  readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
+  /** Peer id of this node, if known. */
+  readonly self?: string
+  readonly clock: Clock
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  readonly log: (format: string, ...args: unknown[]) => void
+  /** Aborts when the handle is closed. */
+  readonly signal: AbortSignal
+}

@@ -1,0 +1,62 @@
+import {
+  BusyError, CompactedError, GroupFailedError, NoLeaderError, NotLeaderError, RaftMeshError, StorePoisonedError, UnavailableError,
+  UnknownNamespaceError
+} from '../../errors.js'
+import { backoffMs } from '../../base/async/backoff.js'
+import { pause } from '../../base/async/signals.js'
+import type { KeyRange, RecipeContext, WatchEvent } from './types.js'
+
+const RETRY = { minMs: 20, maxMs: 1_000 }
+/** Pause before the state is read again after a watch ended early. */
+const READ_AGAIN_MS = 100
+
+/** Returns whether a retry may help: the group has no leader for a while, the member has just left the group, or the response was lost. */
+export function isTransient (error: unknown): error is RaftMeshError {
+  // These errors also have an unknown outcome. But they mean that this very member has failed, and only a restart helps.
+  if (error instanceof GroupFailedError || error instanceof StorePoisonedError) return false
+  const transient = [UnavailableError, NoLeaderError, NotLeaderError, BusyError, UnknownNamespaceError]
+  return transient.some(type => error instanceof type) ||
+    // A RequestLostError has a known outcome: the request was never sent.
+    (error instanceof RaftMeshError && (error.outcome === 'unknown' || error.name === 'RequestLostError'))
+}
+
+/** Retries an operation after transient errors, until `signal` aborts. Only for operations that may safely be executed twice. */
+export async function retryTransient<T> (
+  { clock, random, log }: RecipeContext, signal: AbortSignal, operation: () => Promise<T>
+): Promise<T> {
+  for (let tries = 0; ; tries++) {
+    signal.throwIfAborted()
+    try {
+      return await operation()
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!isTransient(error)) throw error
+      log('retries after: %s', error.message)
+      await pause(clock, backoffMs(tries, RETRY, random), signal)
+    }
+  }
+}
+
+/**
+ * Watches for changes after `revision` until `isDone` accepts a batch of them. Returns false if the watch ended early: then only reading
+ * the state again tells what has changed.
+ */
+export async function watchUntil (
+  context: RecipeContext, range: KeyRange, revision: number, signal: AbortSignal, isDone: (batch: readonly WatchEvent[]) => boolean
+): Promise<boolean> {
+  try {
+    await using watch = await context.kv.watch({ ...range, revision: revision + 1, signal })
+    while (!isDone(await watch.nextBatch()));
+    return true
+  } catch (error) {
+    await handleWatchError(context, error, signal)
+    return false
+  }
+}
+
+/** Pauses before the state is read again and a new watch is started. Throws the error if that would not help. */
+export async function handleWatchError ({ clock }: RecipeContext, error: unknown, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted()
+  if (!(error instanceof CompactedError) && !isTransient(error)) throw error
+  await pause(clock, READ_AGAIN_MS, signal)
+}

@@ -1,0 +1,45 @@
+import { counterNonce } from '../../crypto/index.js'
+import { CodecError, Reader, readU32, writeU32 } from '../codec.js'
+import type { SealedBox } from '../../crypto/index.js'
+
+/**
+ * A sealed record: format, epoch (4 bytes), nonce (16), ciphertext, tag (16).
+ *
+ * Inside is the record as it would be without encryption, with its own checksum. A frame of the log refers to the previous frame by that
+ * checksum, so it must stay the same when the frame is sealed again.
+ *
+ * Formats of unencrypted records are always below 128, so the first byte tells the two apart.
+ */
+const SEALED = 0x82
+const NONCE_BYTES = 16
+/** Format of earlier versions. It has a counter of 8 bytes instead of the nonce. */
+const SEALED_BY_COUNTER = 0x81
+const COUNTER_NONCE_BYTES = 12
+const COUNTER_BYTES = 8
+
+const EPOCH_END = 5
+
+export interface SealedRecord extends SealedBox { readonly epoch: number }
+
+export const isSealed = (stored: Uint8Array): boolean => stored[0] === SEALED || stored[0] === SEALED_BY_COUNTER
+
+/** Returns the epoch of a stored record, or 0 if it is not sealed. Epochs begin at 1. */
+export const epochOf = (stored: Uint8Array): number => isSealed(stored) && stored.length >= EPOCH_END ? readU32(stored, 1) : 0
+
+export function encodeSealed ({ epoch, nonce, box }: SealedRecord): Uint8Array {
+  const byCounter = nonce.length === COUNTER_NONCE_BYTES
+  const written = byCounter ? nonce.subarray(-COUNTER_BYTES) : nonce
+  const out = new Uint8Array(EPOCH_END + written.length + box.length)
+  out[0] = byCounter ? SEALED_BY_COUNTER : SEALED
+  writeU32(out, 1, epoch)
+  out.set(written, EPOCH_END)
+  out.set(box, EPOCH_END + written.length)
+  return out
+}
+
+export function decodeSealed (stored: Uint8Array): SealedRecord {
+  const input = new Reader(stored)
+  const format = input.u8()
+  if (format !== SEALED && format !== SEALED_BY_COUNTER) throw new CodecError(`it has format ${format}, and a sealed record has ${SEALED}`)
+  return { epoch: input.u32(), nonce: format === SEALED ? input.raw(NONCE_BYTES) : counterNonce(input.u64()), box: input.raw(input.left) }
+}

@@ -1,0 +1,39 @@
+import { readdirSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join, resolve, sep } from 'node:path'
+import { describe } from '../../base/arguments.js'
+import { InvalidArgumentError } from '../../errors.js'
+import { warnOnce } from '../../base/warn.js'
+
+/** Files that only a store has. A damaged store may lack some of them. */
+const STORE_FILE = /^(CURRENT|MANIFEST-\d+|journal-\d+)$/
+
+/**
+ * Returns the path that a user means by `dataDir`: a leading `~` stands for the home directory. If the literal path already holds a store,
+ * it stays in use, because the node would otherwise start without its identity and its votes.
+ *
+ * @throws InvalidArgumentError if it is empty or no string
+ */
+export function dataPath (dataDir: unknown): string {
+  if (typeof dataDir !== 'string') throw new InvalidArgumentError(`dataDir must be a path, got ${describe(dataDir)}`)
+  const isEmpty = dataDir.trim() === ''
+  if (!isEmpty && dataDir !== '~' && !dataDir.startsWith('~/') && !dataDir.startsWith(`~${sep}`)) return dataDir
+  const literal = resolve(dataDir)
+  const meant = isEmpty ? undefined : join(homedir(), dataDir.slice(1))
+  if (literal !== meant && holdsStore(literal)) {
+    warnOnce('RAFTMESH_DATA_DIR', `The data directory "${dataDir}" is ${literal}, because that holds a store already. Name it by that ` +
+      `path${meant === undefined ? '' : `, or stop the node and move it to ${meant}`}`)
+    return literal
+  }
+  if (meant !== undefined) return meant
+  throw new InvalidArgumentError('The path of the data directory is empty, perhaps because a variable is not set: name one, such as ./data')
+}
+
+function holdsStore (path: string): boolean {
+  try {
+    return readdirSync(path).some(name => STORE_FILE.test(name))
+  } catch (error) {
+    // A directory that cannot be read may hold a store. Opening it reports the reason.
+    return !['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')
+  }
+}

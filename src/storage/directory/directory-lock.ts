@@ -1,0 +1,89 @@
+import { once } from 'node:events'
+import { constants } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { Level } from 'level'
+import { StoreInUseError } from '../../errors.js'
+import { directoryName } from './directory-name.js'
+import { diskError, levelCode } from './disk-errors.js'
+
+/** The exclusive right to use a data directory. The operating system ends it with its process or thread, also after `kill -9`. */
+export interface DirectoryLock extends AsyncDisposable {
+  /** Further calls do nothing. */
+  release: () => Promise<void>
+}
+
+type Release = () => Promise<void>
+
+/** Flag of `open` on macOS and the BSDs that takes a `flock`. Node has no constant for it. */
+const O_EXLOCK = 0x20
+/** Length of the address of a Unix socket on Linux. Some versions of Node fill shorter names up to it, and others do not. */
+const SOCKET_NAME_LENGTH = 107
+
+/**
+ * Locks a data directory, which must exist. Take this lock before LevelDB opens the directory, and before anything else opens its file
+ * `LOCK`. Release it after LevelDB has closed.
+ *
+ * LevelDB's own lock is an `fcntl` lock, which belongs to the whole process. It does not exclude another path to the directory or another
+ * copy of LevelDB in the process. And the process loses it when it closes any descriptor of `LOCK`, as LevelDB's refused attempt does.
+ * LevelDB's lock is still needed against older versions of raftmesh, and against processes in another network namespace.
+ *
+ * @throws StoreInUseError if another node or command has the lock; the errors of {@link diskError}
+ */
+export async function lockDirectory (path: string): Promise<DirectoryLock> {
+  let unlock: Release
+  try {
+    unlock = await lock(path)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    throw code === 'EADDRINUSE' || code === 'EAGAIN' ? inUseError(path, error) : diskError(path, error)
+  }
+  let released: Promise<void> | undefined
+  const release = async (): Promise<void> => { await (released ??= unlock()) }
+  return { release, [Symbol.asyncDispose]: release }
+}
+
+/**
+ * Throws if another process has LevelDB's lock on the directory. The caller must have the lock of {@link lockDirectory}, and the database
+ * must be closed. No data is read or changed.
+ *
+ * @throws StoreInUseError
+ */
+export async function assertLevelUnlocked (path: string): Promise<void> {
+  // LevelDB takes its lock first. With these options, it then gives up, whether the database exists or not.
+  const level = new Level(path, { createIfMissing: false, errorIfExists: true })
+  const refusal = await level.open().then(async () => { await level.close() }, (error: unknown) => error)
+  if (refusal !== undefined && levelCode(refusal) === 'LEVEL_LOCKED') throw inUseError(path, refusal)
+}
+
+/** Returns the error for a directory that somebody else has locked. */
+export function inUseError (path: string, cause: unknown): StoreInUseError {
+  return new StoreInUseError(
+    `Another node is using the data directory ${path}, in this process or another one: stop that node, or choose another directory`,
+    { cause })
+}
+
+async function lock (path: string): Promise<Release> {
+  if (process.platform === 'win32') return await bindName(`\\\\.\\pipe\\${await directoryName(path)}`)
+  const hasAbstractSockets = process.platform === 'linux' || process.platform === 'android'
+  // While the directory is open, no new directory gets its inode number, even if this one is deleted.
+  const directory = await open(path, hasAbstractSockets ? constants.O_RDONLY : constants.O_RDONLY | constants.O_NONBLOCK | O_EXLOCK)
+  try {
+    const unbind = hasAbstractSockets ? await bindName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
+    return async () => {
+      await unbind?.()
+      await directory.close()
+    }
+  } catch (error) {
+    await directory.close()
+    throw error
+  }
+}
+
+/** Binds a name that only one socket can have, and that has no file. The socket serves nothing. */
+async function bindName (name: string): Promise<Release> {
+  const server = createServer(socket => { socket.destroy() }).unref()
+  // Without `exclusive`, the workers of Node's cluster module would share one socket.
+  await once(server.listen({ path: name, exclusive: true }), 'listening')
+  return async () => { await once(server.close(), 'close') }
+}

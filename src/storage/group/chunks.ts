@@ -1,0 +1,142 @@
+import { createHash } from 'node:crypto'
+import { promisify } from 'node:util'
+import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
+import { MalformedFrameError } from '../../errors.js'
+import { CodecError } from '../codec.js'
+import { equalBytes } from '../../base/bytes.js'
+import type { SnapshotChunk, SnapshotManifest } from '../types.js'
+
+/**
+ * Bytes in a chunk before compression. Small enough to hold a few chunks in memory for each group, and large enough that a gigabyte is only
+ * a few thousand values.
+ */
+export const CHUNK_BYTES = 256 * 1024
+/** Maximum bytes of a stored chunk. Deflate adds a few bytes to data that it cannot shrink. */
+export const MAX_STORED_CHUNK = CHUNK_BYTES + 1024
+/**
+ * Maximum number of chunks in a snapshot, which is 256 GiB before compression. It limits what a peer may announce, and is far more than a
+ * replicated state should have.
+ */
+export const MAX_CHUNKS = 1024 * 1024
+
+const FORMAT = 1
+const HASH_BYTES = 32
+
+/** Chunks up to this size are compressed on this thread, because a trip to the thread pool takes longer. */
+const SMALL_BYTES = 4 * 1024
+const LEVEL = { level: 1 }
+const BOUND = { maxOutputLength: CHUNK_BYTES }
+
+const deflate = promisify(deflateRaw)
+const inflate = promisify(inflateRaw)
+
+export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash('sha256').update(bytes).digest())
+
+/**
+ * Compresses a chunk. Level 1 is faster than the disk and the network. Each chunk is compressed by itself, so that a transfer can resume at
+ * any chunk.
+ */
+export async function compress (raw: Uint8Array): Promise<Uint8Array> {
+  return raw.length <= SMALL_BYTES ? deflateRawSync(raw, LEVEL) : await deflate(raw, LEVEL)
+}
+
+/**
+ * Decompresses a chunk. It refuses more than {@link CHUNK_BYTES}, because a few bytes from a peer could otherwise expand to gigabytes.
+ *
+ * @throws CodecError
+ */
+export async function decompress (data: Uint8Array): Promise<Uint8Array> {
+  try {
+    return data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await inflate(data, BOUND)
+  } catch (error) {
+    throw new CodecError(`a chunk cannot be decompressed (${(error as Error).message})`)
+  }
+}
+
+/** A compressed chunk, and the length that it had before. */
+export interface CompressedChunk { readonly hash: Uint8Array, readonly data: Uint8Array, readonly rawBytes: number }
+
+/** Compresses each piece of {@link rechunk} when the next chunk is requested. */
+export async function * compressChunks (pieces: AsyncIterable<Uint8Array>): AsyncGenerator<CompressedChunk> {
+  for await (const raw of pieces) {
+    const data = await compress(raw)
+    yield { hash: sha256(data), data, rawBytes: raw.length }
+  }
+}
+
+export function encodeChunk ({ hash, data }: { hash: Uint8Array, data: Uint8Array }): Uint8Array {
+  const out = new Uint8Array(1 + HASH_BYTES + data.length)
+  out[0] = FORMAT
+  out.set(hash, 1)
+  out.set(data, 1 + HASH_BYTES)
+  return out
+}
+
+export function decodeChunk (seq: number, bytes: Uint8Array): SnapshotChunk {
+  if (bytes.length < 1 + HASH_BYTES) throw new CodecError(`chunk ${seq} has ${bytes.length} bytes`)
+  if (bytes[0] !== FORMAT) throw new CodecError(`chunk ${seq} has format ${bytes[0]}`)
+  const hash = bytes.subarray(1, 1 + HASH_BYTES)
+  const data = bytes.subarray(1 + HASH_BYTES)
+  if (!equalBytes(sha256(data), hash)) throw new CodecError(`chunk ${seq} does not match its hash`)
+  return { seq, hash, data }
+}
+
+/** Adds up the chunks of a snapshot, in order, to compare them with its manifest. The digest is SHA-256 over the chunks' hashes. */
+export class ChunkTally {
+  readonly #digest = createHash('sha256')
+  chunks = 0
+  storedBytes = 0
+
+  add ({ hash, data }: { hash: Uint8Array, data: Uint8Array }): void {
+    this.#digest.update(hash)
+    this.chunks++
+    this.storedBytes += data.length
+  }
+
+  digest (): Uint8Array { return new Uint8Array(this.#digest.copy().digest()) }
+
+  matches (manifest: SnapshotManifest): boolean {
+    return this.chunks === manifest.chunks && this.storedBytes === manifest.storedBytes && equalBytes(this.digest(), manifest.digest)
+  }
+}
+
+/**
+ * Checks the numbers in a manifest from a peer, before anything is stored for it.
+ *
+ * @throws MalformedFrameError
+ */
+export function checkManifest (manifest: SnapshotManifest): void {
+  const { id, chunks, bytes, storedBytes, digest, meta } = manifest
+  const whole = [chunks, bytes, storedBytes, meta.index, meta.term, meta.time, meta.configurationIndex].every(
+    n => Number.isSafeInteger(n) && n >= 0)
+  if (!whole || !/^[0-9a-f]{16}$/.test(id) || digest.length !== HASH_BYTES || meta.index === 0 || meta.configurationIndex > meta.index) {
+    throw new MalformedFrameError('A snapshot manifest has invalid fields: request another snapshot')
+  }
+  if (chunks > MAX_CHUNKS || chunks !== Math.ceil(bytes / CHUNK_BYTES) || storedBytes > chunks * MAX_STORED_CHUNK) {
+    throw new MalformedFrameError(
+      `A snapshot manifest contradicts itself (${chunks} chunks, ${bytes} bytes, ${storedBytes} stored bytes): request another snapshot`)
+  }
+}
+
+/**
+ * Cuts a stream into pieces of exactly {@link CHUNK_BYTES}; the last one may be shorter. It holds one piece at a time, and never reuses a
+ * piece's memory.
+ */
+export async function * rechunk (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let piece = new Uint8Array(CHUNK_BYTES)
+  let used = 0
+  for await (const part of source) {
+    for (let offset = 0; offset < part.length;) {
+      const take = Math.min(part.length - offset, CHUNK_BYTES - used)
+      piece.set(part.subarray(offset, offset + take), used)
+      used += take
+      offset += take
+      if (used === CHUNK_BYTES) {
+        yield piece
+        piece = new Uint8Array(CHUNK_BYTES)
+        used = 0
+      }
+    }
+  }
+  if (used > 0) yield piece.subarray(0, used)
+}

@@ -1,0 +1,319 @@
+import { blockHeader, decodeBlock, encodeBlock } from '../../raft/block.js'
+import { handOver } from '../../base/memory/free.js'
+import { decodeConfiguration } from '../../raft/configuration.js'
+import { allocateShared, prefixRange } from '../../base/bytes.js'
+import { allocateBody, readU32, readU64, sealInPlace, unseal, writeU32 } from '../codec.js'
+import { corruptError, decodeStored } from '../damage.js'
+import { deleteRange } from '../delete-range.js'
+import { FrameIndex } from './frame-index.js'
+import { decodeLogStart, encodeLogStart } from './records.js'
+import type { Frame } from './frame-index.js'
+import type { GroupKeys } from '../keys.js'
+import type { Vault } from '../vault.js'
+import type { LogStart } from './records.js'
+import type { OrderedStore, StoreOp } from '../types.js'
+import type { Configuration, Entry } from '../../raft/types.js'
+
+/** Format 1 did not include the checksum of the previous frame. */
+const FRAME = 2
+
+/** Index and term of the entry before the log's first. */
+export interface LogPosition { readonly index: number, readonly term: number }
+
+/**
+ * Returns the data that a frame's checksum covers besides its block: the frame's key, and the checksum of the previous frame. Without the
+ * latter, a frame that replaced the end of the log could vanish unnoticed and bring the old end back, because no entry would be missing.
+ */
+function context (key: Uint8Array, previousChecksum: number): Uint8Array {
+  const bytes = allocateShared(key.length + 4)
+  bytes.set(key)
+  writeU32(bytes, key.length, previousChecksum)
+  return bytes
+}
+
+const lastOf = (frame: Frame): number => frame.first + frame.count - 1
+
+/** Facts that a scan of the log collects besides the frames. */
+export interface LogContents {
+  /** First index and term of each run of entries with the same term. */
+  readonly terms: Array<{ index: number, term: number }>
+  readonly configurations: Array<{ index: number, configuration: Configuration }>
+}
+
+/**
+ * The log of a group. Each append is one value in the store, because a batch costs by its number of operations and hardly by its bytes. The
+ * index of frames is in memory, so a read needs no scan.
+ *
+ * A truncation rewrites nothing. The frame that replaces the end of the log starts inside an older frame, and from then on the older frame
+ * ends where the newer one begins. Frames that are replaced as a whole are deleted in the same batch. So "truncate and append" writes one
+ * value, and is atomic.
+ */
+export class FrameLog {
+  readonly #store: OrderedStore
+  readonly #keys: GroupKeys
+  readonly #namespace: string
+  readonly #vault: Vault
+  readonly #frames = new FrameIndex()
+  /** The frames up to this first index are known to be in the store. The batches of later ones may still be on their way. */
+  #landed = 0
+  #start: LogStart = { index: 0, term: 0, frame: 1, previousChecksum: 0 }
+  #lastTerm = 0
+  /** Position of the first frame's start. */
+  #from = 0
+  /** Incremented when frames are removed. A read that began earlier must not mistake a removed frame for damage. */
+  #epoch = 0
+
+  private constructor (store: OrderedStore, keys: GroupKeys, namespace: string, vault: Vault) {
+    this.#store = store
+    this.#vault = vault
+    this.#keys = keys
+    this.#namespace = namespace
+  }
+
+  /**
+   * Reads the whole log once.
+   *
+   * @throws StoreCorruptError unless every frame is intact and continues the previous one
+   */
+  static async load (
+    store: OrderedStore, keys: GroupKeys, namespace: string, vault: Vault
+  ): Promise<{ log: FrameLog, contents: LogContents }> {
+    const log = new FrameLog(store, keys, namespace, vault)
+    const contents: LogContents = { terms: [], configurations: [] }
+    const start = await store.get(keys.logStart)
+    if (start !== undefined) {
+      log.#start = decodeStored(namespace, 'the record of where the log begins',
+        () => decodeLogStart(keys.logStart, vault.open(keys.logStart, start)))
+    }
+    log.#lastTerm = log.#start.term
+    const first = keys.frame(log.#start.frame)
+    let hasOlder = false
+    for await (const page of store.range(prefixRange(keys.log))) {
+      for (const [key, stored] of page) {
+        if (Buffer.compare(key, first) < 0) hasOlder = true
+        else log.#addStoredFrame(key, stored, contents)
+      }
+    }
+    // A power cut has undone a compaction.
+    if (hasOlder) await deleteRange(store, { gte: keys.log, lt: first }, { sync: false })
+    return { log, contents }
+  }
+
+  get start (): LogStart { return this.#start }
+  get lastTerm (): number { return this.#lastTerm }
+  get bytes (): number { return this.#end - this.#from }
+  get isEmpty (): boolean { return this.#frames.length === 0 }
+
+  get lastIndex (): number {
+    const frame = this.#frames.last
+    return frame !== undefined ? lastOf(frame) : this.#start.index
+  }
+
+  /**
+   * Adds entries to the log with one put, whatever their number. Entries from the same index on are replaced. Returns whether there were
+   * any.
+   */
+  append (ops: StoreOp[], entries: readonly Entry[]): boolean {
+    const first = entries[0].index
+    if (first > this.lastIndex + 1 || first <= this.#start.index) {
+      throw new Error(
+        `Entries from ${first} on do not fit the log of ${this.#namespace}, ` +
+        `which has entries ${this.#start.index + 1} to ${this.lastIndex}`)
+    }
+    const truncates = first <= this.lastIndex
+    if (truncates) this.#truncate(ops, first)
+    const key = this.#keys.frame(first)
+    const value = sealInPlace(FRAME, context(key, this.#lastChecksum), encodeBlock(entries, allocateBody))
+    ops.push(this.#vault.put(key, handOver(value)))
+    this.#frames.push({ first, count: entries.length, end: this.#end + value.length, checksum: readU32(value, 1) })
+    this.#lastTerm = entries[entries.length - 1].term
+    return truncates
+  }
+
+  /** Replaces the whole log, because a snapshot was installed. */
+  reset (ops: StoreOp[], start: LogPosition): void {
+    for (const frame of this.#frames.removeFrom(0)) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
+    this.#landed = 0
+    this.#from = 0
+    this.#epoch++
+    this.#lastTerm = start.term
+    this.#setStart(ops, start, 0)
+  }
+
+  /**
+   * Deletes frames whose entries are all at or below `start.index`. A frame that continues beyond it stays until all of its entries may be
+   * deleted.
+   *
+   * The batch need not be synced. If a power cut undoes it, deleted frames return, and the next compaction's record of the log's start
+   * tells which ones are valid. Without that record, a returned frame could bring back entries that a newer frame had replaced, if that
+   * newer frame was deleted too.
+   */
+  compact (ops: StoreOp[], start: LogPosition): void {
+    if (start.index <= this.#start.index) return
+    if (start.index > this.lastIndex) {
+      throw new Error(
+        `Cannot compact up to index ${start.index}, which is beyond the log of ${this.#namespace}, which ends at ${this.lastIndex}`)
+    }
+    let { previousChecksum } = this.#start
+    for (const frame of this.#frames.removeBefore(this.#frames.placeOf(start.index + 1))) {
+      ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
+      this.#from = frame.end
+      previousChecksum = frame.checksum
+    }
+    this.#epoch++
+    this.#setStart(ops, start, previousChecksum)
+  }
+
+  /**
+   * Returns entries from `from` on: up to `maxBytes` of data, and at least one. Returns none if `from` is compacted or after the end. Read
+   * only from an index that is durable: a frame that is still on its way to the store ends the result early.
+   */
+  async read (from: number, maxBytes: number): Promise<Entry[]> {
+    const entries: Entry[] = []
+    let bytes = 0
+    const epoch = this.#epoch
+    if (from <= this.#start.index) return entries
+    for (let place = this.#frames.placeOf(from); place < this.#frames.length; place++) {
+      const frame = this.#frames.at(place) as Frame
+      const block = await this.#load(frame, this.#checksumBefore(place))
+      // Some of the entries may just have been replaced by another leader's. The mixture would be a log that no member has.
+      if (epoch !== this.#epoch) return await this.read(from, maxBytes)
+      if (block === undefined) break
+      for (const entry of block.slice(Math.max(from - frame.first, 0), frame.count)) {
+        if (entries.length > 0 && bytes + entry.data.length > maxBytes) return entries
+        entries.push(entry)
+        bytes += entry.data.length
+      }
+    }
+    return entries
+  }
+
+  /** Returns the size of the frames that have entries after `index`. */
+  bytesAfter (index: number): number { return this.#end - this.#startOf(this.#frames.placeOf(index + 1)) }
+
+  /**
+   * Returns the first index from which the entries up to `latest` take at most `maxBytes` on disk. Counts whole frames, also the one that
+   * has `latest`. Returns `latest` itself if no frame fits, and the first index of the log if `latest` is compacted.
+   */
+  tailStart (latest: number, maxBytes: number): number {
+    let place = this.#frames.placeOf(latest)
+    const end = this.#frames.at(place)?.end ?? this.#end
+    while (place > 0 && end - this.#startOf(place - 1) <= maxBytes) place--
+    const frame = this.#frames.at(place)
+    return frame === undefined ? latest : Math.max(Math.min(frame.first, latest), this.#start.index + 1)
+  }
+
+  /** Checksum of the last frame. The next frame refers to it. */
+  get #lastChecksum (): number { return this.#checksumBefore(this.#frames.length) }
+
+  /** Returns the checksum of the frame before a place, or 0; see {@link context}. */
+  #checksumBefore (place: number): number { return this.#frames.at(place - 1)?.checksum ?? this.#start.previousChecksum }
+
+  /** Position of the log's end. */
+  get #end (): number { return this.#frames.last?.end ?? this.#from }
+
+  /** Returns the position where a frame starts. */
+  #startOf (place: number): number { return this.#frames.at(place - 1)?.end ?? this.#from }
+
+  /** @param previousChecksum - checksum of the frame before the oldest one that is left */
+  #setStart (ops: StoreOp[], { index, term }: LogPosition, previousChecksum: number): void {
+    this.#start = { index, term, frame: this.#frames.at(0)?.first ?? index + 1, previousChecksum }
+    ops.push(this.#vault.put(this.#keys.logStart, encodeLogStart(this.#keys.logStart, this.#start)))
+  }
+
+  /** Removes the frames that begin at or after `from`. The frame before them is cut off when the next one is added. */
+  #truncate (ops: StoreOp[], from: number): void {
+    const place = this.#frames.placeOf(from)
+    const cut = this.#frames.at(place) as Frame
+    // A frame that begins at `from` is also overwritten under its own key. Deleting it first is harmless, and needs no special case.
+    const gone = this.#frames.removeFrom(cut.first < from ? place + 1 : place)
+    this.#landed = Math.min(this.#landed, from - 1)
+    for (const frame of gone) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })
+    this.#epoch++
+  }
+
+  /** Returns all entries of the frame's block. Undefined if the frame was removed meanwhile, or is not in the store yet. */
+  async #load (frame: Frame, previousChecksum: number): Promise<Entry[] | undefined> {
+    const epoch = this.#epoch
+    const key = this.#keys.frame(frame.first)
+    const stored = await this.#store.get(key)
+    const value = stored === undefined ? undefined : decodeStored(this.#namespace, `the log at index ${frame.first}`,
+      () => this.#vault.open(key, stored))
+    if (value !== undefined && value.length >= 5 && readU32(value, 1) === frame.checksum) {
+      if (epoch === this.#epoch) this.#landed = Math.max(this.#landed, frame.first)
+      return decodeStored(this.#namespace, `the log at index ${frame.first}`,
+        () => decodeBlock(unseal(FRAME, context(key, previousChecksum), value)))
+    }
+    if (epoch !== this.#epoch || frame.first > this.#landed) return undefined
+    throw corruptError(this.#namespace, `the log at index ${frame.first} ${value === undefined ? 'is missing' : 'has changed on disk'}`)
+  }
+
+  #addStoredFrame (key: Uint8Array, stored: Uint8Array, contents: LogContents): void {
+    const at = decodeStored(this.#namespace, 'a key of the log', () => {
+      if (key.length !== this.#keys.log.length + 8) throw new Error(`it has ${key.length} bytes`)
+      return readU64(key, this.#keys.log.length)
+    })
+    const expected = this.lastIndex + 1
+    if (at > expected) {
+      throw corruptError(this.#namespace, `entries ${expected} to ${at - 1} are missing from the log, which continues at ${at}`)
+    }
+    const previousChecksum = this.#lastChecksum
+    const { value, entries } = decodeStored(this.#namespace, `the log at index ${at}`, () => {
+      const value = this.#vault.open(key, stored)
+      const block = unseal(FRAME, context(key, previousChecksum), value)
+      const header = blockHeader(block)
+      const entries = decodeBlock(block)
+      if (header.firstIndex !== at || header.count !== entries.length || entries.length === 0) {
+        throw new Error(`its block has ${entries.length} entries from ${header.firstIndex} on`)
+      }
+      return { value, entries }
+    })
+    const frame: Frame = { first: at, count: entries.length, end: this.#end + value.length, checksum: readU32(value, 1) }
+    if (lastOf(frame) <= this.#start.index) {
+      throw corruptError(this.#namespace,
+        `entries ${at} to ${lastOf(frame)} are compacted, but their frame is still valid: the log begins after index ${this.#start.index}`)
+    }
+    if (at < expected) this.#cut(at, contents)
+    this.#frames.push(frame)
+    this.#landed = at
+    for (const entry of entries) this.#addToContents(entry, contents)
+  }
+
+  /** Forgets the contents from index `at` on, because the next frame replaces them. */
+  #cut (at: number, contents: LogContents): void {
+    if (!this.isEmpty && at <= this.#start.index) {
+      throw corruptError(this.#namespace,
+        `the log was replaced from ${at} on, but that part is compacted (it begins after ${this.#start.index})`)
+    }
+    const { terms, configurations } = contents
+    while (terms.length > 0 && (terms.at(-1)?.index ?? 0) >= at) terms.pop()
+    while (configurations.length > 0 && (configurations.at(-1)?.index ?? 0) >= at) configurations.pop()
+    this.#lastTerm = terms.at(-1)?.term ?? this.#start.term
+  }
+
+  #addToContents (entry: Entry, { terms, configurations }: LogContents): void {
+    if (entry.index <= this.#start.index) return
+    if (entry.term < this.#lastTerm) {
+      throw corruptError(this.#namespace, `term ${entry.term} at index ${entry.index} follows term ${this.#lastTerm}`)
+    }
+    if (terms.at(-1)?.term !== entry.term) terms.push({ index: entry.index, term: entry.term })
+    this.#lastTerm = entry.term
+    if (entry.kind === 'config') {
+      const configuration = decodeStored(this.#namespace, `the configuration at index ${entry.index}`,
+        () => decodeConfiguration(entry.data))
+      configurations.push({ index: entry.index, configuration })
+    }
+  }
+}
+
+/** Returns the term of `index` in a log that begins after `start`. Undefined if the log does not have that entry. */
+export function termAt (contents: LogContents, start: LogPosition, lastIndex: number, index: number): number | undefined {
+  if (index === start.index) return start.term
+  if (index < start.index || index > lastIndex) return undefined
+  let term: number | undefined
+  for (const run of contents.terms) {
+    if (run.index > index) break
+    term = run.term
+  }
+  return term
+}

@@ -1,0 +1,348 @@
+import { randomBytes } from 'node:crypto'
+import { hex, keyAfter } from '../../base/bytes.js'
+import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
+import { StoreCorruptError } from '../../errors.js'
+import { corruptError, decodeStored } from '../damage.js'
+import { deleteRange } from '../delete-range.js'
+import { FrameLog, termAt } from './frame-log.js'
+import { GroupKeys } from '../keys.js'
+import { decodeHardState, decodeIdentity, decodeNamed, encodeHardState, encodeIdentity, encodeNamed } from './records.js'
+import { refuseSealed, SealedVault } from '../at-rest/sealed-vault.js'
+import { SetAsideData } from './set-aside-data.js'
+import { Slots } from './slots.js'
+import { Snapshots } from './snapshots.js'
+import { NOT_ENCRYPTED, plainVault } from '../vault.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { LogContents } from './frame-log.js'
+import type { HardStateRecord } from './records.js'
+import type { VaultLog } from '../at-rest/sealed-vault.js'
+import type { AtRest, Vault } from '../vault.js'
+import type {
+  GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp
+} from '../types.js'
+import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../../raft/types.js'
+
+export interface GroupStorageOptions {
+  /** Number of snapshots to keep when one arrives from a peer. Default 3. */
+  readonly retain?: number
+  /** Returns 16 random hex digits, for snapshot ids and incarnations. Default: the system's randomness. A simulator provides its own. */
+  readonly randomId?: () => string
+  /** Turns encryption at rest on. New records are sealed with the ring's current key. */
+  readonly keys?: KeyRing
+  readonly log?: VaultLog
+  /** Opens slot 0 of a namespace that is not migrated yet. Only for the migration, which fills it. */
+  readonly migrating?: boolean
+}
+
+/**
+ * Opens this node's storage of a group and checks it. The log must have no gaps, intact checksums, and all entries that the vote, the
+ * commit index and the newest snapshot refer to. Every snapshot must have all its chunks. After `setAside` with a group to rejoin, this
+ * creates the new incarnation.
+ *
+ * Damaged frames are never cut off here. A crash can only tear a batch that was not acknowledged yet, and LevelDB drops that batch as a
+ * whole. So a frame in the store was once written completely, and its entries may have been acknowledged.
+ *
+ * @throws StoreCorruptError with the namespace and the damage
+ * @throws EncryptionKeyError if the data needs a key that the ring does not have
+ */
+export async function openGroupStorage (store: OrderedStore, namespace: string, options: GroupStorageOptions = {}): Promise<GroupStorage> {
+  return await LevelGroupStorage.open(store, namespace, options)
+}
+
+/** The part of a group's storage that works although its data is damaged. It is enough to set that data aside. */
+export interface DamagedStorage extends Pick<GroupStorage,
+  'atRest' | 'close' | 'dropSetAside' | 'getStable' | 'identity' | 'namespace' | 'putStable' | 'setAside' | 'setAsideData'> {
+  /** The last configuration that can be read, if any can. */
+  readonly storedConfiguration: Configuration | undefined
+}
+
+/**
+ * Opens a group's storage without checking it, and without starting any work on it.
+ *
+ * @throws StoreCorruptError if not even the identity can be read
+ */
+export async function openDamagedStorage (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DamagedStorage> {
+  return await LevelGroupStorage.openDamaged(store, namespace, options)
+}
+
+/**
+ * Reads the records of a namespace in advance if they are few, as those of most are. Opening its storage and its state machine is then much
+ * cheaper. Call the returned function after that.
+ */
+export async function preloadGroup (store: OrderedStore, namespace: string): Promise<() => void> {
+  const { slot } = await new Slots(store, namespace).current()
+  return await store.preload(new GroupKeys(namespace, slot).all)
+}
+
+const silent: VaultLog = Object.assign(() => {}, { error: () => {} })
+
+class LevelGroupStorage implements GroupStorage, DamagedStorage {
+  /** Set only by `openDamaged`. */
+  storedConfiguration: Configuration | undefined
+  readonly #store: OrderedStore
+  readonly #keys: GroupKeys
+  readonly #snapshotOptions: { retain: number, randomId: () => string }
+  /** Undefined without encryption. */
+  #sealed: SealedVault | undefined
+  #identity: GroupIdentity | undefined
+  #setAside!: SetAsideData
+  #log!: FrameLog
+  #snapshots!: Snapshots
+  #hard: HardStateRecord | undefined
+  /** Result of the scan at open. Undefined after the first append. */
+  #contents: LogContents | undefined
+
+  private constructor (store: OrderedStore, readonly namespace: string, readonly slot: number, options: GroupStorageOptions) {
+    this.#store = store
+    this.#keys = new GroupKeys(namespace, slot)
+    this.#snapshotOptions = { retain: options.retain ?? 3, randomId: options.randomId ?? (() => randomBytes(8).toString('hex')) }
+  }
+
+  static async open (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<LevelGroupStorage> {
+    const slots = new Slots(store, namespace)
+    const { slot, rejoin } = options.migrating === true ? { slot: 0, rejoin: undefined } : await slots.current()
+    const storage = new LevelGroupStorage(store, namespace, slot, options)
+    await storage.#finishDestroy()
+    await storage.#openVault(options)
+    await storage.#load()
+    const { randomId } = storage.#snapshotOptions
+    if (storage.#identity === undefined && rejoin !== undefined) await storage.create({ clusterId: rejoin, incarnation: randomId() })
+    await storage.#openSetAside(slots, options)
+    storage.#sealed?.start()
+    return storage
+  }
+
+  static async openDamaged (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DamagedStorage> {
+    const slots = new Slots(store, namespace)
+    const storage = new LevelGroupStorage(store, namespace, (await slots.current()).slot, options)
+    await storage.#openVault(options)
+    await storage.#loadIdentity()
+    const parts = [store, storage.#keys, namespace, storage.vault] as const
+    const inLog = (await unlessDamaged(FrameLog.load(...parts)))?.contents.configurations.at(-1)
+    const inSnapshot = (await unlessDamaged(Snapshots.load(...parts, storage.#snapshotOptions)))?.base
+    storage.storedConfiguration = (inLog ?? inSnapshot)?.configuration
+    await storage.#openSetAside(slots, options)
+    return storage
+  }
+
+  get identity (): GroupIdentity | undefined { return this.#identity }
+  get base (): SnapshotMeta | undefined { return this.#snapshots.base }
+  get logBytes (): number { return this.#log.bytes }
+  logBytesAfter (index: number): number { return this.#log.bytesAfter(index) }
+  logTailStart (latest: number, maxBytes: number): number { return this.#log.tailStart(latest, maxBytes) }
+  get vault (): Vault { return this.#sealed ?? plainVault }
+  get atRest (): AtRest { return this.#sealed === undefined ? NOT_ENCRYPTED : this.#setAside.status(this.#sealed.status) }
+  get setAsideData (): readonly SetAside[] { return this.#setAside.list }
+
+  async initial (applied: number): Promise<InitialState> {
+    const hard = this.#hard
+    const contents = this.#contents
+    if (hard === undefined || contents === undefined) {
+      throw new Error(`Call initial() of ${this.namespace} after the group was created or found, and before its first append`)
+    }
+    const { start, lastIndex } = this.#log
+    const snapshot = this.base
+    if (applied > lastIndex) throw this.#corrupt(`its state machine has applied index ${applied}, but its log ends at ${lastIndex}`)
+    if (applied < start.index) {
+      throw this.#corrupt(
+        `its state machine has applied index ${applied}, but its log begins after ${start.index}: entries between them are missing`)
+    }
+    const entries = await this.#log.read(this.#log.tailStart(applied, 0), Number.MAX_SAFE_INTEGER)
+    const known = snapshot !== undefined ? [{ index: snapshot.configurationIndex, configuration: snapshot.configuration }] : []
+    return {
+      // The commit index on disk may be old. Entries that are applied, or in a snapshot, were committed.
+      hardState: { ...hard.hardState, commit: Math.max(hard.hardState.commit, applied, snapshot?.index ?? 0) },
+      snapshot,
+      prevIndex: start.index,
+      prevTerm: start.term,
+      entries,
+      terms: contents.terms,
+      lastIndex,
+      configurations: [...known, ...contents.configurations.filter(({ index }) => index > (snapshot?.configurationIndex ?? 0))],
+      applied
+    }
+  }
+
+  async create (identity: GroupIdentity, genesis?: Entry): Promise<void> {
+    if (this.#identity !== undefined) {
+      throw new Error(`${this.namespace} already exists on this node, as incarnation ${this.#identity.incarnation}`)
+    }
+    if (genesis !== undefined && genesis.index !== 1) throw new Error(`A genesis entry has index 1, not ${genesis.index}`)
+    const ops: StoreOp[] = [this.vault.put(this.#keys.identity, encodeIdentity(this.#keys.identity, identity))]
+    if (genesis !== undefined) this.#log.append(ops, [genesis])
+    // All founders have agreed on the same genesis entry before there is a log, so it is committed.
+    const hard = {
+      hardState: { term: genesis?.term ?? 0, commit: genesis?.index ?? 0 }, lastIndex: this.#log.lastIndex, lastTerm: this.#log.lastTerm
+    }
+    ops.push(this.vault.put(this.#keys.hardState, encodeHardState(this.#keys.hardState, hard)))
+    await this.#store.batch(ops, { sync: true })
+    await this.#load()
+  }
+
+  refound (ops: StoreOp[], identity: GroupIdentity, write: Pick<StorageWrite, 'snapshot' | 'entries' | 'hardState'>): void {
+    this.#identity = identity
+    this.#hard ??= { hardState: { term: 0, commit: 0 }, lastIndex: 0, lastTerm: 0 }
+    ops.push(this.vault.put(this.#keys.identity, encodeIdentity(this.#keys.identity, identity)))
+    this.append(ops, write)
+  }
+
+  append (ops: StoreOp[], write: Pick<StorageWrite, 'snapshot' | 'entries' | 'hardState'>): void {
+    const { snapshot, entries, hardState } = write
+    const stored = this.#hard
+    if (stored === undefined) throw new Error(`${this.namespace} does not exist on this node yet: create it first`)
+    this.#contents = undefined
+    if (snapshot !== undefined) this.#log.reset(ops, { index: snapshot.index, term: snapshot.term })
+    const truncated = entries.length > 0 && this.#log.append(ops, entries)
+    // The stored hard state names the last entry of the log, so it must be written again whenever the log gets shorter.
+    if (hardState === undefined && snapshot === undefined && !truncated) return
+    this.#hard = { hardState: hardState ?? stored.hardState, lastIndex: this.#log.lastIndex, lastTerm: this.#log.lastTerm }
+    ops.push(this.vault.put(this.#keys.hardState, encodeHardState(this.#keys.hardState, this.#hard)))
+  }
+
+  async read (from: number, maxBytes: number): Promise<Entry[]> {
+    return await this.#log.read(from, maxBytes)
+  }
+
+  compact (ops: StoreOp[], prevIndex: number, prevTerm: number): void {
+    this.#contents = undefined
+    this.#log.compact(ops, { index: prevIndex, term: prevTerm })
+  }
+
+  async getStable (name: string): Promise<Uint8Array | undefined> {
+    const key = this.#keys.named(name)
+    const stored = await this.#store.get(key)
+    return stored === undefined ? undefined : decodeStored(this.namespace, `the value kept as '${name}'`,
+      () => decodeNamed(key, this.vault.open(key, stored)))
+  }
+
+  putStable (ops: StoreOp[], name: string, value: Uint8Array | undefined): void {
+    const key = this.#keys.named(name)
+    ops.push(value !== undefined ? this.vault.put(key, encodeNamed(key, value)) : { type: 'del', key })
+  }
+
+  async saveSnapshot (
+    meta: SnapshotMeta, source: AsyncIterable<Uint8Array>, options: { retain: number, signal?: AbortSignal }
+  ): Promise<SnapshotManifest> {
+    return await this.#snapshots.save(meta, source, options)
+  }
+
+  async saveCheckpoint (meta: SnapshotMeta, { keepFrom }: { keepFrom: number }): Promise<void> {
+    await this.#snapshots.saveCheckpoint(meta, keepFrom)
+  }
+
+  snapshots (): SnapshotManifest[] { return this.#snapshots.list() }
+
+  holdSnapshot (manifest: SnapshotManifest): () => void { return this.#snapshots.hold(manifest) }
+
+  chunks (manifest: SnapshotManifest, from: number): AsyncIterable<SnapshotChunk> { return this.#snapshots.chunks(manifest, from) }
+
+  openSnapshot (manifest: SnapshotManifest): AsyncIterable<Uint8Array> { return this.#snapshots.bytes(manifest) }
+
+  async stage (manifest: SnapshotManifest): Promise<SnapshotStaging> { return await this.#snapshots.stage(manifest) }
+
+  openStaged (manifest: SnapshotManifest): AsyncIterable<Uint8Array> { return this.#snapshots.bytes(manifest) }
+
+  promoteStaged (ops: StoreOp[], manifest: SnapshotManifest): () => void { return this.#snapshots.promote(ops, manifest) }
+
+  async discardStaged (): Promise<void> { await this.#snapshots.discard() }
+
+  async setAside ({ reason, at, rejoin }: { reason: string, at: number, rejoin?: Uint8Array }): Promise<void> {
+    const identity = this.#identity
+    if (identity === undefined) throw new Error(`${this.namespace} does not exist on this node: there is no data to set aside`)
+    this.#identity = undefined
+    // The next storage that is opened will seal this data, and two vaults must not work on it.
+    await this.#sealed?.close()
+    await this.#setAside.add(this.slot, { clusterId: hex(identity.clusterId), incarnation: identity.incarnation, at, reason }, rejoin)
+  }
+
+  async dropSetAside (incarnation?: string): Promise<void> { await this.#setAside.drop(incarnation) }
+
+  async close (): Promise<void> {
+    await this.#sealed?.close()
+    await this.#setAside.close()
+  }
+
+  async #openVault ({ keys: ring, log }: GroupStorageOptions): Promise<void> {
+    const { namespace } = this
+    if (ring === undefined) await refuseSealed(this.#store, namespace, this.#keys)
+    else this.#sealed = await SealedVault.open(
+      { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log: log ?? silent })
+  }
+
+  async #openSetAside (slots: Slots, { keys: ring, log = silent }: GroupStorageOptions): Promise<void> {
+    const { randomId } = this.#snapshotOptions
+    this.#setAside = await SetAsideData.open({ store: this.#store, namespace: this.namespace, slots, ring, randomId, log }, this.slot)
+  }
+
+  /** Finishes a deletion that a crash interrupted. Earlier versions wrote a mark, and then deleted a removed member's data in place. */
+  async #finishDestroy (): Promise<void> {
+    const { all: { gte, lt }, destroying } = this.#keys
+    if (await this.#store.get(destroying) === undefined) return
+    // Synced, because data that returned after a power cut would be taken for the next incarnation's.
+    await deleteRange(this.#store, { gte, lt: destroying }, { sync: true })
+    await deleteRange(this.#store, { gte: keyAfter(destroying), lt }, { sync: true })
+    await this.#store.batch([{ type: 'del', key: destroying }], { sync: true })
+  }
+
+  async #load (): Promise<void> {
+    const { log, contents } = await FrameLog.load(this.#store, this.#keys, this.namespace, this.vault)
+    const [hard] = await Promise.all([this.#store.get(this.#keys.hardState), this.#loadIdentity()])
+    this.#log = log
+    this.#contents = contents
+    this.#hard = hard === undefined ? undefined : decodeStored(this.namespace, 'its vote',
+      () => decodeHardState(this.#keys.hardState, this.vault.open(this.#keys.hardState, hard)))
+    this.#snapshots = await Snapshots.load(this.#store, this.#keys, this.namespace, this.vault, this.#snapshotOptions)
+    this.#check(contents)
+    const { configuration } = contents.configurations.at(-1) ?? this.base ?? {}
+    if (configuration !== undefined) checkCommandSet(commandSetOf(configuration))
+  }
+
+  async #loadIdentity (): Promise<void> {
+    const key = this.#keys.identity
+    const stored = await this.#store.get(key)
+    this.#identity = stored && decodeStored(this.namespace, 'its identity', () => decodeIdentity(key, this.vault.open(key, stored)))
+  }
+
+  #check (contents: LogContents): void {
+    const { start, lastIndex, isEmpty } = this.#log
+    const hard = this.#hard
+    if (this.#identity === undefined || hard === undefined) {
+      if (this.#identity === undefined && hard === undefined && isEmpty && start.index === 0 && this.base === undefined) return
+      throw this.#corrupt(`its ${this.#identity === undefined ? 'identity' : 'vote'} is missing, but other data is there`)
+    }
+    const term = (index: number): number | undefined => termAt(contents, start, lastIndex, index)
+    if (hard.lastIndex > lastIndex) throw this.#corrupt(`its log ends at index ${lastIndex}, but reached ${hard.lastIndex} before`)
+    if (hard.lastIndex >= start.index && term(hard.lastIndex) !== hard.lastTerm) {
+      throw this.#corrupt(`index ${hard.lastIndex} of its log has term ${term(hard.lastIndex)}, but had ${hard.lastTerm} before`)
+    }
+    if (hard.hardState.commit > lastIndex) {
+      throw this.#corrupt(`its log ends at index ${lastIndex}, but was committed up to ${hard.hardState.commit}`)
+    }
+    if (this.#log.lastTerm > hard.hardState.term) {
+      throw this.#corrupt(`its log has entries of term ${this.#log.lastTerm}, but its vote is of term ${hard.hardState.term}`)
+    }
+    const newest = this.base
+    if (newest === undefined) {
+      if (start.index > 0) throw this.#corrupt(`its log begins after index ${start.index}, but there is no snapshot of the entries before`)
+      return
+    }
+    if (newest.index < start.index) {
+      throw this.#corrupt(`its newest snapshot is of index ${newest.index}, but its log begins after ${start.index}`)
+    }
+    if (newest.index > lastIndex) throw this.#corrupt(`its newest snapshot is of index ${newest.index}, but its log ends at ${lastIndex}`)
+    if (term(newest.index) !== newest.term) {
+      throw this.#corrupt(`index ${newest.index} has term ${newest.term} in the snapshot, but ${term(newest.index)} in the log`)
+    }
+  }
+
+  #corrupt (what: string): Error { return corruptError(this.namespace, what) }
+}
+
+async function unlessDamaged<T> (loading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await loading
+  } catch (error) {
+    if (error instanceof StoreCorruptError) return undefined
+    throw error
+  }
+}

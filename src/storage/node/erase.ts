@@ -1,0 +1,105 @@
+import type { ByteRange } from '../../base/bytes.js'
+
+/** The operations of a LevelDB database that {@link erase} needs. */
+export interface ErasableLevel {
+  /** Returns LevelDB's own list of its table files: the property `leveldb.sstables`. */
+  readonly listTables: () => string
+  /** Flushes the memory table, deletes files that nothing refers to, and merges the range's files into the deepest level that has one. */
+  readonly compactRange: (range: ByteRange) => Promise<void>
+  /** Writes a key again with the value that it has, or deletes it again if it has none. */
+  readonly touch: (key: Uint8Array) => Promise<void>
+  /** Resolves when every iterator, snapshot and read that is open now has ended. */
+  readonly readsEnded: () => Promise<void>
+}
+
+/** A table file. `first` and `last` are its first and last key, as LevelDB prints them. */
+interface Table { readonly number: number, readonly level: number, readonly first: string, readonly last: string }
+
+/** A range without any keys of raftmesh or libp2p. Compacting it only flushes the memory table and deletes unused files. */
+const EMPTY_RANGE: ByteRange = { gte: Uint8Array.of(0xff), lt: Uint8Array.of(0xff) }
+
+/** LevelDB has 7 levels. One round is enough unless LevelDB moves files to a deeper level meanwhile. */
+const MAX_ROUNDS = 10
+
+/**
+ * Removes from the disk every value of the range that was replaced or deleted before the call. LevelDB's own `CompactRange` does not
+ * promise that:
+ *
+ * - While a snapshot or an iterator is open, a compaction keeps the old values that it can see. So this function first waits until the open
+ *   ones are closed.
+ * - `CompactRange` merges files into the deepest level, and does not change a file that is there already. Such a file can hold old values:
+ *   a compaction under an open snapshot wrote them, or a flush did, which writes all versions of a key. So one key in each file is written
+ *   again. The compaction that moves this key down has to merge the file.
+ * - A merged file stays on disk while an older read still refers to it, and LevelDB looks for such files only after the next flush or
+ *   compaction. So this function waits for the reads once more, and then flushes.
+ */
+export async function erase (level: ErasableLevel, range: ByteRange): Promise<void> {
+  await level.readsEnded()
+  // This also waits for a running compaction, which may have begun under one of those reads.
+  await level.compactRange(EMPTY_RANGE)
+  const old = new Set(tablesIn(level, range).map(({ number }) => number))
+  for (let round = 1; ; round++) {
+    const before = tablesIn(level, range)
+    for (const { number, first } of before) {
+      if (!old.has(number)) continue
+      const [key, ...others] = possibleKeys(first)
+      await level.touch(Buffer.compare(key, range.gte) < 0 ? range.gte : key)
+      // The file is still there, so `key` was not a key in it.
+      if (round > 1) for (const other of others) await level.touch(other)
+    }
+    await level.compactRange(range)
+    const after = tablesIn(level, range)
+    // LevelDB chooses the deepest level when a compaction begins. If it moved a file further down since, newer values may not have reached
+    // that file.
+    if (deepest(after) <= deepest(before) && !after.some(({ number }) => old.has(number))) break
+    if (round === MAX_ROUNDS) {
+      throw new Error(`LevelDB still has files with replaced values after ${round} compactions: restart the node to try again`)
+    }
+  }
+  await level.readsEnded()
+  await level.compactRange(EMPTY_RANGE)
+}
+
+const deepest = (tables: readonly Table[]): number => Math.max(0, ...tables.map(({ level }) => level))
+
+function tablesIn (level: ErasableLevel, { gte, lt }: ByteRange): Table[] {
+  return parseTables(level.listTables()).filter(({ first, last }) => {
+    const [from, to] = [possibleKeys(first)[0], possibleKeys(last)[0]].sort(Buffer.compare)
+    return Buffer.compare(to, gte) >= 0 && Buffer.compare(from, lt) < 0
+  })
+}
+
+const LEVEL = /^--- level (\d+) ---$/
+/**
+ * One table: number, size, first and last key with their sequence numbers and types. A key that contains the whole separator is not parsed
+ * correctly. `erase` then fails.
+ */
+const TABLE = /^ (\d+):\d+\['(.*)' @ \d+ : \d+ \.\. '(.*)' @ \d+ : \d+\]$/
+
+function parseTables (list: string): Table[] {
+  const tables: Table[] = []
+  let level = 0
+  for (const line of list.split('\n')) {
+    const [, header] = LEVEL.exec(line) ?? []
+    const [, number, first, last] = TABLE.exec(line) ?? []
+    if (header !== undefined) level = Number(header)
+    else if (number !== undefined) tables.push({ number: Number(number), level, first, last })
+    else if (line !== '') throw new Error(`LevelDB lists a table file in an unknown form: ${line}`)
+  }
+  return tables
+}
+
+/**
+ * Returns the keys that LevelDB may have printed like this, the most likely first. LevelDB prints a byte that is not printable ASCII as
+ * \xNN, but does not escape a backslash. So the text `\xNN` in a program's key looks like such a byte. The part of the key that raftmesh
+ * adds never contains that text.
+ */
+function possibleKeys (printed: string): Uint8Array[] {
+  const parts = printed.split(/(\\x(?:[0189a-f][0-9a-f]|7f))/)
+  const bytes = parts.map((part, i) => i % 2 === 1 ? String.fromCharCode(parseInt(part.slice(2), 16)) : part)
+  const keys: Uint8Array[] = []
+  for (let read = parts.length; read > 0; read -= 2) {
+    keys.push(Buffer.from([...bytes.slice(0, read), ...parts.slice(read)].join(''), 'latin1'))
+  }
+  return keys
+}

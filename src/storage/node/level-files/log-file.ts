@@ -1,0 +1,58 @@
+import { concat } from '../../../base/bytes.js'
+import { CodecError } from '../../codec.js'
+import { CRC_32C, differInOneBit, hasBlankSector, hasFlippedBit } from '../../flipped-bit.js'
+import { levelChecksum, unmask } from './checksum.js'
+
+/** A record is split into fragments, so that none crosses the end of a block. */
+const BLOCK = 32 * 1024
+/** Before each fragment: checksum (4 bytes), length (2), type (1). The checksum covers the type and the data. */
+const HEADER = 7
+const LENGTH_OFFSET = 4
+const TYPE_OFFSET = 6
+const [FULL, LAST] = [1, 4]
+
+/**
+ * Returns the records of a file in LevelDB's log format, which the `.log` files and the MANIFEST have. LevelDB itself skips a damaged
+ * record of a `.log` file, and the rest of its block, without an error.
+ *
+ * @param mayBeTorn - whether a crash may have interrupted a write. The records end before such a write
+ * @throws CodecError if a record is damaged
+ */
+export function * readLogFile (file: Buffer, mayBeTorn: boolean): Generator<Uint8Array> {
+  let fragments: Uint8Array[] = []
+  for (let at = 0; at < file.length;) {
+    const room = BLOCK - at % BLOCK
+    if (room < HEADER) {
+      at += room
+      continue
+    }
+    const length = at + HEADER <= file.length ? file.readUInt16LE(at + LENGTH_OFFSET) : undefined
+    if (length === undefined || !isIntact(file, at, length)) {
+      if (mayBeTorn && (length === undefined || isTorn(file, at, length))) return
+      throw new CodecError(`the record at offset ${at} cannot be read`)
+    }
+    const type = file[at + TYPE_OFFSET]
+    fragments.push(file.subarray(at + HEADER, at + HEADER + length))
+    at += HEADER + length
+    if (type !== FULL && type !== LAST) continue
+    yield fragments.length === 1 ? fragments[0] : concat(...fragments)
+    fragments = []
+  }
+}
+
+function isIntact (file: Buffer, at: number, length: number): boolean {
+  const end = at + HEADER + length
+  return end <= file.length && file.readUInt32LE(at) === levelChecksum(file.subarray(at + TYPE_OFFSET, end))
+}
+
+/** Returns whether a crash explains an unreadable fragment: the file ends within it, or one of its sectors was never written. */
+function isTorn (file: Buffer, at: number, length: number): boolean {
+  if (at % BLOCK + HEADER + length > BLOCK) return false
+  const end = at + HEADER + length
+  for (let bit = 0; bit < 16; bit++) if (isIntact(file, at, length ^ (1 << bit))) return false
+  if (end > file.length) return true
+  const from = at + TYPE_OFFSET
+  const [stored, computed] = [file.readUInt32LE(at), levelChecksum(file.subarray(from, end))]
+  if (differInOneBit(stored, computed) || hasFlippedBit(file, { from, end }, unmask(stored) ^ unmask(computed), CRC_32C)) return false
+  return hasBlankSector(file, { from: at, end })
+}

@@ -1,0 +1,436 @@
+import { ClosedError } from '../../errors.js'
+import { isBefore, keyAfter } from '../../base/bytes.js'
+import { checkOps } from './check-ops.js'
+import { corruptError } from '../damage.js'
+import { describe, diskError, levelCode, poisonedError } from '../directory/disk-errors.js'
+import { erase } from './erase.js'
+import { LevelBatchPool } from './level-batch.js'
+import { lostError, namespaceOf } from './level-files/damaged-rows.js'
+import { OpenReads } from './open-reads.js'
+import { Preloads } from './preloads.js'
+import { freeHandedOver } from '../../base/memory/free.js'
+import type { ByteRange } from '../../base/bytes.js'
+import type { StorePoisonedError } from '../../errors.js'
+import type { LevelBatch } from './level-batch.js'
+import type { DamagedRows } from './level-files/damaged-rows.js'
+import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
+import type { Level } from 'level'
+
+export type RootLevel = Level<Uint8Array, Uint8Array>
+type LevelSnapshot = ReturnType<RootLevel['snapshot']>
+/** Methods that only the Node.js implementation of Level has. */
+interface CompactableLevel {
+  compactRange: (start: Uint8Array, end: Uint8Array, options: { keyEncoding: 'view' }) => Promise<void>
+  getProperty: (name: string) => string
+}
+
+/** Maximum bytes of one page of a range, which a slow reader holds in memory. */
+const PAGE_BYTES = 256 * 1024
+const PAGE_ENTRIES = 1024
+/** A range with this many entries is not kept in memory. */
+const PRELOAD_ENTRIES = 128
+/** Number of operations, and of bytes, that a large batch takes without a pause, which takes a ms or two. */
+const PART_OPS = 256
+const PART_BYTES = 1024 * 1024
+/** A write of this size takes no further batches, so that one sync does not wait for megabytes of another group's snapshot. */
+const GATHER_BYTES = 4 * 1024 * 1024
+
+/** Batches that are gathered while another write is running. They become one LevelDB write with one sync. */
+interface Gathered {
+  readonly chain: LevelBatch
+  /** Adds the operations to the chain just before it is written. */
+  readonly fill?: () => void
+  /** Whether other batches may join this write. */
+  isOpen: boolean
+  sync: boolean
+  readonly done: Promise<void>
+  readonly resolve: () => void
+  readonly reject: (error: Error) => void
+}
+
+class LevelStoreSnapshot implements StoreSnapshot {
+  constructor (readonly inner: LevelSnapshot, readonly ended: () => void) {}
+  async close (): Promise<void> {
+    await this.inner.close().finally(this.ended)
+  }
+}
+
+/**
+ * An ordered store in a LevelDB database.
+ *
+ * Only one write runs at a time. classic-level runs writes on a pool of threads, so two writes could land in either order, and a vote could
+ * overtake the entries before it. Batches that arrive meanwhile are gathered into the next write, which costs one sync for all of them.
+ *
+ * `{ sync: true }` makes this batch durable, but not every earlier unsynced batch. When LevelDB's log file is full, LevelDB starts another
+ * one and closes the old one without a sync (db_impl.cc, MakeRoomForWrite). So a power cut can lose the unsynced end of the old file and
+ * keep a later synced batch. Data that must not have gaps needs `sync` for every batch.
+ *
+ * Operations are copied into LevelDB's own buffer during the call.
+ */
+export class LevelOrderedStore implements OrderedStore {
+  readonly #level: RootLevel
+  readonly #batches: LevelBatchPool
+  /** A pool of its own, so that only one batch keeps megabytes of memory. */
+  readonly #largeBatches: LevelBatchPool
+  readonly #listeners: Array<(error: Error) => void> = []
+  #failure: StorePoisonedError | undefined
+  #closed = false
+  #queue: Gathered[] = []
+  #writing = false
+  /** Open iterators, snapshots and reads on the thread pool. Synchronous reads end before anything could wait for them. */
+  readonly #reads = new OpenReads()
+  readonly #preloads = new Preloads()
+  #compacted: Promise<void> = Promise.resolve()
+  /** Resolves when the search for a damaged block has ended. Undefined if none is running. */
+  #searching: Promise<void> | undefined
+
+  /** @param damage - ranges that must not be read. Without it, damaged blocks are neither isolated nor remembered */
+  constructor (level: RootLevel, private readonly damage?: DamagedRows) {
+    this.#level = level
+    this.#batches = new LevelBatchPool(level, 2)
+    this.#largeBatches = new LevelBatchPool(level, 1)
+  }
+
+  get failure (): Error | undefined { return this.#failure }
+
+  onFailure (listener: (error: Error) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  batch (ops: readonly StoreOp[], { sync }: { sync: boolean }): Promise<void> {
+    try {
+      this.#assertUsable()
+      checkOps(ops)
+      this.#preloads.changed(ops)
+      const gathered = this.#gather()
+      gathered.chain.add(ops)
+      gathered.isOpen = gathered.chain.bytes < GATHER_BYTES
+      gathered.sync ||= sync
+      // An empty batch has nothing that LevelDB could sync, so this adds the deletion of a key that never exists.
+      if (gathered.sync && gathered.chain.bytes === 0) gathered.chain.del(SYNC_MARK)
+      if (!this.#writing) void this.#writeAll()
+      return gathered.done
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
+  }
+
+  async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
+    this.#assertUsable()
+    const chain = this.#largeBatches.take()
+    let [partOps, partStart] = [0, 0]
+    try {
+      for (const op of ops) {
+        checkOps([op])
+        chain.add([op])
+        if (op.type === 'put') freeHandedOver(op.value)
+        if (++partOps < PART_OPS && chain.bytes - partStart < PART_BYTES) continue
+        partOps = 0
+        partStart = chain.bytes
+        await pause()
+        this.#assertUsable()
+      }
+    } catch (error) {
+      await chain.release()
+      throw error
+    }
+    // Cheaper than to remember all keys of the batch.
+    this.#preloads.clear()
+    const gathered = this.#push(chain)
+    gathered.sync = sync
+    if (!this.#writing) void this.#writeAll()
+    await gathered.done
+  }
+
+  rewrite (
+    keys: readonly Uint8Array[], change: (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined, { sync }: { sync: boolean }
+  ): Promise<void> {
+    this.#preloads.changed(keys.map(key => ({ key })))
+    return this.#inTurn(chain => {
+      for (const key of keys) {
+        const value = this.#level.getSync(key)
+        const changed = value === undefined ? undefined : change(key, asUint8Array(value))
+        if (changed !== undefined) chain.put(key, changed)
+      }
+    }, { sync })
+  }
+
+  async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
+    this.#assertReadable(key)
+    try {
+      // Synchronous on purpose: it takes 3 µs instead of 24 µs, and most values are in LevelDB's or the operating system's cache.
+      const value = options?.snapshot !== undefined
+        ? this.#level.getSync(key, { snapshot: levelSnapshotOf(options.snapshot), ...VIEWS })
+        : this.#level.getSync(key)
+      return value === undefined ? undefined : asUint8Array(value)
+    } catch (error) {
+      throw this.#readError(error, rangeOf(key))
+    }
+  }
+
+  getNow (key: Uint8Array): Uint8Array | undefined {
+    this.#assertReadable(key)
+    try {
+      const value = this.#level.getSync(key)
+      return value === undefined ? undefined : asUint8Array(value)
+    } catch (error) {
+      throw this.#readError(error, rangeOf(key))
+    }
+  }
+
+  range (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    return this.damage?.isEmpty === false && options.skipDamaged !== true ? this.#pagesUpToDamage(options) : this.#pages(options)
+  }
+
+  /** Returns the pages before the first lost range, and throws if the reader needs more. */
+  async * #pagesUpToDamage (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    const all = this.damage?.overlapping(options) ?? []
+    if (all.length === 0) return yield * this.#pages(options)
+    const lost = options.reverse === true ? all.reduce((a, b) => isBefore(a.lt, b.lt) ? b : a) : all[0]
+    const intact = options.reverse === true ? { ...options, gte: lost.lt } : { ...options, lt: lost.gte }
+    let left = options.limit ?? Infinity
+    for await (const page of isBefore(intact.gte, intact.lt) ? this.#pages(intact) : []) {
+      left -= page.length
+      yield page
+    }
+    if (left > 0) throw lostError(lost)
+  }
+
+  async * #pages (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    const { gte, lt, reverse, limit, snapshot, keysOnly, signal } = options
+    this.#assertUsable()
+    signal?.throwIfAborted()
+    const known = this.#preloads.find(options)
+    if (known !== undefined) {
+      if (known.length > 0) yield known
+      return
+    }
+    const iterator = this.#level.iterator({
+      gte,
+      lt,
+      reverse,
+      limit: limit ?? -1,
+      values: keysOnly !== true,
+      highWaterMarkBytes: PAGE_BYTES,
+      // A scan of cold data must not push hot data out of the cache.
+      fillCache: limit !== undefined,
+      snapshot: snapshot !== undefined ? levelSnapshotOf(snapshot) : undefined,
+      ...VIEWS
+    })
+    const ended = this.#reads.begin()
+    try {
+      while (true) {
+        const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw this.#readError(error, options) })
+        // A block may have been emptied since this read began.
+        if (options.skipDamaged !== true) this.#assertIntact(options)
+        if (page.length === 0) return
+        yield page.map(([key, value]) => [asUint8Array(key), keysOnly === true ? EMPTY : asUint8Array(value)])
+        signal?.throwIfAborted()
+        this.#assertUsable()
+      }
+    } finally {
+      await iterator.close().finally(ended)
+    }
+  }
+
+  async preload (range: ByteRange): Promise<() => void> {
+    if (this.damage?.overlapping(range).at(0) !== undefined) return () => {}
+    // A batch that was accepted before may still be on its way.
+    await Promise.allSettled(this.#queue.map(async ({ done }) => { await done }))
+    const { loaded, forget } = this.#preloads.begin(range)
+    try {
+      const pages: Array<Array<[Uint8Array, Uint8Array]>> = []
+      for await (const page of this.range({ ...range, limit: PRELOAD_ENTRIES })) if (pages.push(page) > 1) break
+      const [entries = []] = pages
+      if (pages.length < 2 && entries.length < PRELOAD_ENTRIES) loaded(entries)
+    } catch (error) {
+      forget()
+      throw error
+    }
+    return forget
+  }
+
+  snapshot (): StoreSnapshot {
+    this.#assertUsable()
+    return new LevelStoreSnapshot(this.#level.snapshot(), this.#reads.begin())
+  }
+
+  async compact (range: ByteRange, { signal }: { signal: AbortSignal }): Promise<void> {
+    const level = this.#level as unknown as CompactableLevel
+    const usable = (): void => {
+      signal.throwIfAborted()
+      this.#assertUsable()
+    }
+    await erase({
+      listTables: () => {
+        usable()
+        return level.getProperty('leveldb.sstables')
+      },
+      compactRange: async ({ gte, lt }) => {
+        // LevelDB runs one compaction at a time. A second one would wait inside LevelDB, and block a thread of the pool that writes need.
+        const done = this.#compacted.then(async () => {
+          usable()
+          await level.compactRange(gte, lt, VIEWS)
+        })
+        this.#compacted = done.catch(() => {})
+        await done
+      },
+      touch: async key => {
+        usable()
+        await this.#inTurn(chain => {
+          const value = this.#level.getSync(key)
+          if (value === undefined) chain.del(key)
+          else chain.put(key, value)
+        }, { sync: false })
+      },
+      readsEnded: async () => { await this.#reads.ended(signal) }
+    }, range)
+    await this.damage?.erase(range)
+  }
+
+  async forgetDamage (range: ByteRange): Promise<void> { await this.damage?.forget(range) }
+
+  /** Writes all batches that were accepted before the call, then closes the database. */
+  async close (): Promise<void> {
+    this.#closed = true
+    // The callers of batch() get the errors. This only waits until the writes are over.
+    await Promise.allSettled(this.#queue.map(async gathered => { await gathered.done }))
+    await this.#searching
+    await this.#level.close()
+  }
+
+  /** Writes the operations that `fill` adds to the chain, after all earlier batches have landed. */
+  #inTurn (fill: (chain: LevelBatch) => void, { sync }: { sync: boolean }): Promise<void> {
+    try {
+      this.#assertUsable()
+      const gathered = this.#push(undefined, fill)
+      gathered.sync = sync
+      if (!this.#writing) void this.#writeAll()
+      return gathered.done
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
+  }
+
+  #gather (): Gathered {
+    // While #writing, the first in the queue is being written, and only the others accept operations.
+    const last = this.#queue.length > (this.#writing ? 1 : 0) ? this.#queue[this.#queue.length - 1] : undefined
+    return last?.isOpen === true ? last : this.#push()
+  }
+
+  #push (chain = this.#batches.take(), fill?: (chain: LevelBatch) => void): Gathered {
+    let resolve: () => void = () => {}
+    let reject: (error: Error) => void = () => {}
+    const done = new Promise<void>((_resolve, _reject) => { resolve = _resolve; reject = _reject })
+    const gathered: Gathered = {
+      chain, isOpen: false, sync: false, done, resolve, reject, ...(fill !== undefined ? { fill: () => { fill(chain) } } : {})
+    }
+    this.#queue.push(gathered)
+    return gathered
+  }
+
+  async #writeAll (): Promise<void> {
+    this.#writing = true
+    while (this.#queue.length > 0) {
+      const gathered = this.#queue[0]
+      if (!isFilled(this.#level.location, gathered)) {
+        await gathered.chain.release()
+        this.#queue.shift()
+        continue
+      }
+      try {
+        await gathered.chain.write({ sync: gathered.sync })
+      } catch (error) {
+        if (levelCode(error) === 'LEVEL_CORRUPTION') this.#suspect()
+        this.#poison(error as Error)
+        return
+      }
+      await gathered.chain.release()
+      this.#queue.shift()
+      gathered.resolve()
+    }
+    this.#writing = false
+  }
+
+  /**
+   * Ends all writing. After a failed fsync the kernel may drop the dirty pages and report success the next time (fsyncgate), so a failed
+   * write is never retried.
+   */
+  #poison (cause: Error): void {
+    if (this.#failure !== undefined) return
+    this.#failure = poisonedError(this.#level.location, cause)
+    const failed = this.#queue
+    this.#queue = []
+    this.#writing = false
+    for (const gathered of failed) gathered.reject(this.#failure)
+    for (const listener of this.#listeners) listener(this.#failure)
+  }
+
+  /** Returns the error for a failed read. If LevelDB has met damage, this begins to isolate it, before a compaction fails on it. */
+  #readError (error: unknown, range: ByteRange): unknown {
+    if (levelCode(error) !== 'LEVEL_CORRUPTION') return readError(this.#level.location, error)
+    this.#suspect()
+    this.#searching ??= this.damage?.search(range)
+      .catch((failure: Error) => { this.#poison(failure) })
+      .finally(() => { this.#searching = undefined })
+    const namespace = namespaceOf({ gte: range.gte, lt: range.gte })
+    return namespace === undefined
+      ? readError(this.#level.location, error)
+      : corruptError(namespace, `a block of its rows cannot be read (${describe(error)})`, error)
+  }
+
+  #suspect (): void {
+    try {
+      this.damage?.suspect()
+    } catch (error) {
+      this.#poison(error as Error)
+    }
+  }
+
+  #assertReadable (key: Uint8Array): void {
+    this.#assertUsable()
+    if (this.damage?.isEmpty === false) this.#assertIntact(rangeOf(key))
+  }
+
+  #assertIntact (range: ByteRange): void {
+    const lost = this.damage?.overlapping(range).at(0)
+    if (lost !== undefined) throw lostError(lost)
+  }
+
+  #assertUsable (): void {
+    if (this.#failure !== undefined) throw this.#failure
+    if (this.#closed) throw new ClosedError(`The store in ${this.#level.location} is closed: open the node again`)
+  }
+}
+
+/** Fills the chain of a write, if it has a `fill`. Returns false if there is nothing to write. The caller's promise is settled by then. */
+function isFilled (path: string, { fill, chain, resolve, reject }: Gathered): boolean {
+  if (fill === undefined) return true
+  try {
+    fill()
+    if (chain.bytes > 0) return true
+    resolve()
+  } catch (error) {
+    reject(readError(path, error) as Error)
+  }
+  return false
+}
+
+const VIEWS = { keyEncoding: 'view', valueEncoding: 'view' } as const
+const EMPTY = new Uint8Array(0)
+const SYNC_MARK = new TextEncoder().encode('n/sync')
+
+const rangeOf = (key: Uint8Array): ByteRange => ({ gte: key, lt: keyAfter(key) })
+
+const levelSnapshotOf = (snapshot: StoreSnapshot): LevelSnapshot => {
+  if (!(snapshot instanceof LevelStoreSnapshot)) throw new TypeError('This snapshot belongs to another kind of store')
+  return snapshot.inner
+}
+
+/** Converts a Buffer from LevelDB without copying. A Buffer's `slice` returns a view, where a Uint8Array's returns a copy. */
+const asUint8Array = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+
+function readError (path: string, error: unknown): unknown {
+  if (levelCode(error) === 'LEVEL_DATABASE_NOT_OPEN') return new ClosedError('The store is closed: open the node again', { cause: error })
+  return diskError(path, error)
+}

@@ -1,0 +1,237 @@
+import { ClosedError, StorePoisonedError } from '../../errors.js'
+import { byteString, copyOf, lowerBound } from '../../base/bytes.js'
+import { checkOps } from './check-ops.js'
+import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
+
+/** Number of operations that a large batch takes without a pause. */
+const PART_OPS = 256
+
+/** A batch as {@link MemoryOrderedStore.history} keeps it. */
+export interface RecordedBatch { readonly ops: readonly StoreOp[], readonly sync: boolean }
+
+export interface MemoryStoreOptions {
+  /** Runs before each batch lands, in order. A promise delays this batch and those after it. A throw makes the write fail. */
+  beforeWrite?: (batch: RecordedBatch, number: number) => void | Promise<void>
+  /** Whether `history` keeps every batch, for tests that crash after each of them. */
+  record?: boolean
+  /** Number of entries in one page of a range. Default 64. */
+  pageEntries?: number
+}
+
+interface Row { readonly key: Uint8Array, readonly value: Uint8Array }
+
+class Rows {
+  constructor (readonly keys: string[] = [], readonly byKey = new Map<string, Row>()) {}
+
+  clone (): Rows { return new Rows([...this.keys], new Map(this.byKey)) }
+
+  /** Returns the position of the first key at or after `key`. */
+  place (key: string): number { return lowerBound(this.keys, key) }
+
+  set (key: string, row: Row | undefined): void {
+    const known = this.byKey.has(key)
+    if (row !== undefined) {
+      if (!known) this.keys.splice(this.place(key), 0, key)
+      this.byKey.set(key, row)
+    } else if (known) {
+      this.keys.splice(this.place(key), 1)
+      this.byKey.delete(key)
+    }
+  }
+
+  slice ({ gte, lt, reverse, limit }: RangeOptions): Row[] {
+    const keys = this.keys.slice(this.place(byteString(gte)), this.place(byteString(lt)))
+    if (reverse === true) keys.reverse()
+    return keys.slice(0, limit ?? keys.length).map(key => this.byKey.get(key) as Row)
+  }
+}
+
+class MemorySnapshot implements StoreSnapshot {
+  #closed = false
+  readonly #rows: Rows
+  constructor (rows: Rows) { this.#rows = rows }
+  get rows (): Rows {
+    if (this.#closed) throw new ClosedError('This snapshot of the store is closed')
+    return this.#rows
+  }
+
+  async close (): Promise<void> { this.#closed = true }
+}
+
+/**
+ * An ordered store in memory, for tests and the simulator. It is deterministic, can lose unsynced batches in a crash, and can fail writes.
+ * `crash` simulates a process that dies. {@link MemoryOrderedStore.replay} builds any state that a power cut may leave.
+ */
+export class MemoryOrderedStore implements OrderedStore {
+  readonly #options: MemoryStoreOptions
+  readonly #listeners: Array<(error: Error) => void> = []
+  readonly history: RecordedBatch[] = []
+  #rows = new Rows()
+  /** Whether a snapshot refers to `#rows`, which must then be cloned before the next change. */
+  #shared = false
+  /** The previous rows of each batch since the last sync, to undo it in a crash. */
+  #undo: Array<Array<[string, Row | undefined]>> = []
+  #tail: Promise<void> = Promise.resolve()
+  #written = 0
+  #failure: StorePoisonedError | undefined
+  #closed: string | undefined
+
+  constructor (options: MemoryStoreOptions = {}) {
+    this.#options = options
+  }
+
+  /** Returns a store in which these batches are durable. */
+  static replay (batches: Iterable<RecordedBatch>, options?: MemoryStoreOptions): MemoryOrderedStore {
+    const store = new MemoryOrderedStore(options)
+    for (const batch of batches) store.#land(batch)
+    store.#undo = []
+    return store
+  }
+
+  get failure (): Error | undefined { return this.#failure }
+  /** Number of batches that a crash would undo. */
+  get unsynced (): number { return this.#undo.length }
+  get size (): number { return this.#rows.keys.length }
+
+  onFailure (listener: (error: Error) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /**
+   * Returns the store as it is after the process or the machine dies: with all synced batches, and the first `keep` of the unsynced ones
+   * after them. This store is closed from then on, and writes that are still running have no effect.
+   */
+  crash (keep = 0): MemoryOrderedStore {
+    const next = new MemoryOrderedStore(this.#options)
+    next.#rows = this.#rows.clone()
+    for (const undo of this.#undo.slice(keep).reverse()) {
+      for (const [key, row] of undo.slice().reverse()) next.#rows.set(key, row)
+    }
+    this.#closed = 'This store crashed: use the one that crash() returned'
+    return next
+  }
+
+  async batch (ops: readonly StoreOp[], { sync }: { sync: boolean }): Promise<void> {
+    this.#assertUsable()
+    checkOps(ops)
+    const batch = {
+      sync, ops: ops.map(op => op.type === 'put' ? { ...op, key: copyOf(op.key), value: copyOf(op.value) } : { ...op, key: copyOf(op.key) })
+    }
+    await this.#inTurn(async () => { await this.#write(batch) })
+  }
+
+  async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
+    const taken: StoreOp[] = []
+    for (const op of ops) if (taken.push(op) % PART_OPS === 0) await pause()
+    await this.batch(taken, { sync })
+  }
+
+  async rewrite (
+    keys: readonly Uint8Array[], change: (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined, { sync }: { sync: boolean }
+  ): Promise<void> {
+    this.#assertUsable()
+    await this.#inTurn(async () => {
+      const ops: StoreOp[] = []
+      for (const key of keys) {
+        const row = this.#rows.byKey.get(byteString(key))
+        const value = row === undefined ? undefined : change(key, copyOf(row.value))
+        if (value !== undefined) ops.push({ type: 'put', key: copyOf(key), value: copyOf(value) })
+      }
+      if (ops.length > 0) await this.#write({ sync, ops })
+    })
+  }
+
+  async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
+    this.#assertUsable()
+    const row = this.#view(options?.snapshot).byKey.get(byteString(key))
+    return row === undefined ? undefined : copyOf(row.value)
+  }
+
+  getNow (key: Uint8Array): Uint8Array | undefined {
+    this.#assertUsable()
+    const row = this.#rows.byKey.get(byteString(key))
+    return row === undefined ? undefined : copyOf(row.value)
+  }
+
+  async * range (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    this.#assertUsable()
+    options.signal?.throwIfAborted()
+    const rows = this.#view(options.snapshot).slice(options)
+    const size = this.#options.pageEntries ?? 64
+    for (let from = 0; from < rows.length; from += size) {
+      yield rows.slice(from, from + size).map(
+        ({ key, value }) => [copyOf(key), options.keysOnly === true ? new Uint8Array(0) : copyOf(value)])
+      options.signal?.throwIfAborted()
+      this.#assertUsable()
+    }
+  }
+
+  async preload (): Promise<() => void> { return () => {} }
+
+  snapshot (): StoreSnapshot {
+    this.#assertUsable()
+    this.#shared = true
+    return new MemorySnapshot(this.#rows)
+  }
+
+  async compact (): Promise<void> { this.#assertUsable() }
+
+  async close (): Promise<void> {
+    this.#closed ??= 'The store is closed: open it again'
+    await this.#tail
+  }
+
+  async #inTurn (work: () => Promise<void>): Promise<void> {
+    const done = this.#tail.then(work)
+    // The next batch waits for this one even if it fails. Only the caller of this one gets the error.
+    this.#tail = done.catch(() => {})
+    await done
+  }
+
+  async #write (batch: RecordedBatch): Promise<void> {
+    // After a crash or a failed write, the batches that were still waiting are not written.
+    if (this.#failure !== undefined) throw this.#failure
+    try {
+      await this.#options.beforeWrite?.(batch, this.#written)
+    } catch (error) {
+      this.#poison(error as Error)
+      throw this.#failure
+    }
+    if (this.#closed?.startsWith('This store crashed') === true) throw new ClosedError(this.#closed)
+    this.#written++
+    this.#land(batch)
+    if (this.#options.record === true) this.history.push(batch)
+  }
+
+  #land (batch: RecordedBatch): void {
+    if (this.#shared) {
+      this.#rows = this.#rows.clone()
+      this.#shared = false
+    }
+    const undo: Array<[string, Row | undefined]> = []
+    for (const op of batch.ops) {
+      const key = byteString(op.key)
+      undo.push([key, this.#rows.byKey.get(key)])
+      this.#rows.set(key, op.type === 'put' ? { key: op.key, value: op.value } : undefined)
+    }
+    if (batch.sync) this.#undo = []
+    else this.#undo.push(undo)
+  }
+
+  #poison (cause: Error): void {
+    this.#failure = new StorePoisonedError(
+      `Writing to the store failed (${cause.message}), and nothing more is written: fix the cause, then restart`, { cause })
+    for (const listener of this.#listeners) listener(this.#failure)
+  }
+
+  #view (snapshot: StoreSnapshot | undefined): Rows {
+    if (snapshot === undefined) return this.#rows
+    if (!(snapshot instanceof MemorySnapshot)) throw new TypeError('This snapshot belongs to another kind of store')
+    return snapshot.rows
+  }
+
+  #assertUsable (): void {
+    if (this.#failure !== undefined) throw this.#failure
+    if (this.#closed !== undefined) throw new ClosedError(this.#closed)
+  }
+}

@@ -1,0 +1,268 @@
+import { mkdir, readdir } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { Level } from 'level'
+import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '../../errors.js'
+import { utf8Bytes } from '../../base/bytes.js'
+import { openToOthers } from '../../base/owner-only.js'
+import { adoptLogs } from './adopt-logs.js'
+import { dataPath } from '../directory/data-path.js'
+import { firstKey } from '../delete-range.js'
+import { inUseError, lockDirectory } from '../directory/directory-lock.js'
+import { damagedDirectory, describe, diskError, levelCode } from '../directory/disk-errors.js'
+import { Journal } from './journal/journal.js'
+import { JournaledStore } from './journaled-store.js'
+import { nodeKey } from '../keys.js'
+import { DamagedRows } from './level-files/damaged-rows.js'
+import { writeStopMark } from './level-files/stop-mark.js'
+import { LevelOrderedStore } from './level-store.js'
+import { isVolumeEntry, prepareStoreDirectory, PRIVATE_MODE } from '../directory/store-directory.js'
+import { syncDirectory } from '../directory/sync-directory.js'
+import { OrderedDatastore } from './ordered-datastore.js'
+import type { DirectoryLock } from '../directory/directory-lock.js'
+import type { RootLevel } from './level-store.js'
+import type { StoreOp } from '../types.js'
+
+/**
+ * Version of everything in the database. Increase it when an older version of raftmesh would misread new data, or this one old data. Format
+ * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and is converted.
+ */
+const FORMAT = 6
+/**
+ * Earlier formats that can be read as they are. Format 3 had no checkpoints. Format 4 wrote history and rows in one batch. Format 5 had no
+ * digest of the rows.
+ */
+const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4', 'raftmesh 5']
+const FORMAT_KEY = nodeKey('format')
+const formatRecord = (format: number): StoreOp => ({ type: 'put', key: FORMAT_KEY, value: utf8Bytes(`raftmesh ${format}`) })
+/** Exists while a database of format 2 is being converted. */
+const CONVERTING_KEY = nodeKey('converting')
+const PEER_KEY = nodeKey('peer-id')
+
+/**
+ * Size of LevelDB's write buffer, in bytes. LevelDB may hold two of them, and glibc keeps that memory for each thread that has written.
+ * With the default of 4 MiB, LevelDB merges its files more often, which costs CPU time if there are many keys.
+ */
+const WRITE_BUFFER_BYTES = 8 * 1024 * 1024
+
+/**
+ * Maximum number of LevelDB's tables that stay open, which is enough for 8 GB. With its default of 1,000, a write to one of ten million
+ * keys takes LevelDB twice the CPU time. LevelDB uses at most a fifth of the process's file descriptors for them.
+ */
+const OPEN_TABLES = 4_096
+
+/** Codes of `mkdir` for a path that cannot be a directory. */
+const BAD_PATH = ['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG', 'ELOOP', 'EINVAL', 'ERR_INVALID_ARG_VALUE']
+
+const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+)$/
+/** Files that LevelDB leaves if it is interrupted while it creates a database. */
+const LEVELDB_FILE = /^(LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.dbtmp)$/
+const ALL_KEYS = { gte: Uint8Array.of(0), lt: new Uint8Array(64).fill(0xff) }
+
+/** Options of {@link openNodeStore}. */
+export interface NodeStoreOptions {
+  /** See {@link NodeStore.bindPeerId}. */
+  readonly peerId?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * The database of a node. It has libp2p's datastore and the log and data of every group. So one sync covers all groups, and a thousand
+ * namespaces need no more file descriptors than one.
+ */
+export class NodeStore implements AsyncDisposable {
+  /** Datastore for libp2p: identity, peer store and DHT. It can't sync, so Raft stores nothing in it. */
+  readonly datastore: OrderedDatastore
+  /** Store for raftmesh's own data. */
+  readonly store: JournaledStore
+  readonly #lock: DirectoryLock
+  #closing: Promise<void> | undefined
+
+  private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock) {
+    this.store = store
+    this.datastore = new OrderedDatastore(level, this.store)
+    this.#lock = lock
+  }
+
+  /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
+  static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
+    options.signal?.throwIfAborted()
+    const given = resolve(dataPath(dataDir))
+    await createDirectory(given)
+    const path = await prepareStoreDirectory(given)
+    const lock = await lockDirectory(path)
+    let level: RootLevel | undefined
+    let journal: Journal | undefined
+    try {
+      await checkContents(path)
+      const damage = await DamagedRows.open(path)
+      level = await openLevel(path)
+      const inLevel = new LevelOrderedStore(level, damage)
+      // Before the journal is opened, because a directory that is refused must stay as its own version left it.
+      await checkFormat(inLevel, path, keepFormat)
+      journal = await Journal.open(path)
+      if (!keepFormat) await raiseFormat(inLevel)
+      await finishConversion(inLevel, journal)
+      const node = new NodeStore(path, level, await JournaledStore.open(inLevel, journal, path), lock)
+      await node.datastore.open()
+      await node.#checkPrivate()
+      if (options.peerId !== undefined) await node.bindPeerId(options.peerId)
+      options.signal?.throwIfAborted()
+      return node
+    } catch (error) {
+      await journal?.close()
+      await level?.close()
+      await lock.release()
+      // The store is closed, so the reason of a failed write is all that matters.
+      throw diskError(path, error instanceof StorePoisonedError ? error.cause : error)
+    }
+  }
+
+  /** Returns the peer id that this directory belongs to, or undefined if it was never bound. */
+  async peerId (): Promise<string | undefined> {
+    const bytes = await this.store.get(PEER_KEY)
+    return bytes === undefined ? undefined : new TextDecoder().decode(bytes)
+  }
+
+  /**
+   * Binds the directory to a peer id the first time, and refuses any other id from then on. A node that started with another node's log and
+   * vote would vote twice.
+   *
+   * @throws StoreIdentityError
+   */
+  async bindPeerId (peerId: string): Promise<void> {
+    const bound = await this.peerId()
+    if (bound === peerId) return
+    if (bound !== undefined) {
+      throw new StoreIdentityError(
+        `The data directory ${this.dataDir} belongs to peer ${bound}, and this node is ${peerId}: ` +
+        `start with that peer's key, or choose another directory`)
+    }
+    await this.store.batch([{ type: 'put', key: PEER_KEY, value: new TextEncoder().encode(peerId) }], { sync: true })
+  }
+
+  /** Waits for running writes, then releases the directory. Further calls do nothing. */
+  async close (): Promise<void> {
+    await (this.#closing ??= this.#closeOnce())
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  async #closeOnce (): Promise<void> {
+    await this.store.witnessEnd()
+    await this.store.close()
+    try {
+      if (this.store.failure === undefined) await writeStopMark(this.dataDir)
+    } catch (error) {
+      // A node must be able to stop on a full disk. Without the mark, the next start checks the files as after a crash.
+      if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+    } finally {
+      await this.#lock.release()
+    }
+  }
+
+  /**
+   * Throws if other users may read the directory. It has the node's private key, so a copy of it is enough to connect, vote and write as
+   * this node.
+   */
+  async #checkPrivate (): Promise<void> {
+    const problem = await openToOthers(this.dataDir)
+    if (problem === undefined) return
+    throw new InvalidArgumentError(
+      `The data directory ${problem}. If somebody else may have read it, start with a new directory, because it has the node's private key`)
+  }
+}
+
+/**
+ * Opens the database in `dataDir`, or creates it.
+ *
+ * @throws StoreInUseError if another node is using the directory
+ * @throws StoreIdentityError if the directory belongs to another peer, or to another program
+ * @throws StoreCorruptError if the database is damaged
+ * @throws DiskFullError, TooManyOpenFilesError, StorePermissionError or StoreIOError if the operating system refuses to read or write
+ * @throws InvalidArgumentError if the path is not a directory, or other users may read it
+ */
+export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
+  return await NodeStore.open(dataDir, options)
+}
+
+/** Throws unless this version can use the database. An empty one gets the current format. */
+async function checkFormat (level: LevelOrderedStore, path: string, keepFormat: boolean): Promise<void> {
+  const bytes = await level.get(FORMAT_KEY)
+  if (bytes === undefined && await firstKey(level, ALL_KEYS) === undefined) return await level.batch([formatRecord(FORMAT)], { sync: true })
+  const text = new TextDecoder().decode(bytes)
+  if (text === `raftmesh ${FORMAT}` || READABLE_FORMATS.includes(text) || (text === 'raftmesh 2' && !keepFormat)) return
+  const version = /^raftmesh (\d+)$/.exec(text)?.[1]
+  if (version !== undefined) throw otherFormat(path, Number(version))
+  if ((await readdir(path)).some(name => name.startsWith('journal-'))) throw damagedDirectory(path, 'the record of its format is lost')
+  throw new StoreIdentityError(`The data directory ${path} has a LevelDB database of another program: choose another directory`)
+}
+
+function otherFormat (path: string, version: number): StoreIdentityError {
+  const advice = version === 1
+    ? `stop all nodes of the group, and run "raftmesh migrate --data ${path}", which shows the next steps`
+    : version === 2 ? 'use that version, or start the node once with this one, which converts the directory' : 'run that version again'
+  return new StoreIdentityError(
+    `The data directory ${path} has format ${version}, of ${version > FORMAT ? 'a newer' : 'an older'} version of raftmesh. ` +
+    `This version uses format ${FORMAT}, and has changed nothing: ${advice}`)
+}
+
+/** Gives a database of format 2 to 5 the current format. Older versions refuse it from then on. */
+async function raiseFormat (level: LevelOrderedStore): Promise<void> {
+  const format = await level.get(FORMAT_KEY)
+  if (format === undefined) return
+  const text = new TextDecoder().decode(format)
+  if (text === 'raftmesh 2') {
+    // The format changes first. After a crash, the old version would otherwise start without the votes that were already moved.
+    await level.batch([formatRecord(FORMAT), { type: 'put', key: CONVERTING_KEY, value: format }], { sync: true })
+  }
+  if (READABLE_FORMATS.includes(text)) await level.batch([formatRecord(FORMAT)], { sync: true })
+}
+
+/** Moves the logs of a database that had format 2 into the journal. */
+async function finishConversion (level: LevelOrderedStore, journal: Journal): Promise<void> {
+  if (await level.get(CONVERTING_KEY) === undefined) return
+  await adoptLogs(level, journal)
+  await level.batch([{ type: 'del', key: CONVERTING_KEY }], { sync: true })
+}
+
+async function createDirectory (path: string): Promise<void> {
+  try {
+    const created = await mkdir(path, { recursive: true, mode: PRIVATE_MODE })
+    if (created !== undefined) await syncDirectory(dirname(created))
+  } catch (error) {
+    if (!BAD_PATH.includes((error as NodeJS.ErrnoException).code ?? '')) throw diskError(path, error)
+    throw new InvalidArgumentError(
+      `Cannot create or read the data directory ${path} (${describe(error)}): choose a directory that this user may write to`,
+      { cause: error })
+  }
+}
+
+/** Throws unless the directory has a database, or LevelDB may create one in it. */
+async function checkContents (path: string): Promise<void> {
+  const names = await readdir(path)
+  if (names.includes('CURRENT')) return
+  // Without CURRENT, LevelDB silently starts an empty database and deletes the old one's files.
+  const lost = names.find(name => DATA_FILE.test(name))
+  if (lost !== undefined) throw damagedDirectory(path, `it has lost the file CURRENT, but not its data (${lost})`)
+  const foreign = names.find(name => !LEVELDB_FILE.test(name) && !isVolumeEntry(name))
+  if (foreign !== undefined) {
+    throw new StoreIdentityError(
+      `The directory ${path} is not a raftmesh data directory, because it has other files in it ('${foreign}'): ` +
+      'choose an empty or new directory')
+  }
+}
+
+async function openLevel (path: string): Promise<RootLevel> {
+  const level: RootLevel = new Level<Uint8Array, Uint8Array>(path,
+    { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_TABLES })
+  try {
+    await level.open()
+    return level
+  } catch (error) {
+    const code = levelCode(error)
+    if (code === 'LEVEL_LOCKED') throw inUseError(path, error)
+    if (code !== undefined) throw error
+    throw new StoreIdentityError(
+      `Cannot open ${path} as a raftmesh database (${describe(error)}): choose another directory`, { cause: error })
+  }
+}
