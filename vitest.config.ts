@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config'
-import { packageAlias as alias } from './integration/package-alias.js'
+import { packageAlias as alias } from './integration/support/package-alias.js'
 
 export default defineConfig({
   test: {
@@ -20,7 +20,7 @@ export default defineConfig({
           alias,
           include: ['integration/**/*.test.ts', 'examples/**/*.test.ts'],
           exclude: ['integration/long/**'],
-          globalSetup: 'integration/bundle.ts',
+          globalSetup: 'integration/support/bundle.ts',
           isolate: false,
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
@@ -30,7 +30,7 @@ export default defineConfig({
       },
       {
         // Proofs that take minutes each. `npm run test:long` runs them, `npm test` does not.
-        test: { name: 'long', alias, include: ['integration/long/**/*.test.ts'], globalSetup: 'integration/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
+        test: { name: 'long', alias, include: ['integration/long/**/*.test.ts'], globalSetup: 'integration/support/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
       }
     ]
   }

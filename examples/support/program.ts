@@ -8,7 +8,7 @@ export function besideSource (moduleUrl: string, file: string): URL {
 
 /**
  * Returns the path of a compiled program of this repository, such as `examples/kv/main.js`. Tests run from the sources, and get the programs
- * that integration/bundle.ts has bundled. Absolute paths are returned unchanged.
+ * that integration/support/bundle.ts has bundled. Absolute paths are returned unchanged.
  */
 export function programPath (program: string): string {
   if (isAbsolute(program)) return program

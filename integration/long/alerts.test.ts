@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { serveHttp } from '../../src/gateway/index.js'
 import { createNode } from '../../src/index.js'
-import { evaluate, parseMetrics } from '../promql.js'
+import { evaluate, parseMetrics } from '../support/promql.js'
 import type { HttpServer } from '../../src/gateway/index.js'
 import type { Cluster, JoinOptions, RaftNode, StateMachine } from '../../src/index.js'
-import type { Scrape } from '../promql.js'
+import type { Scrape } from '../support/promql.js'
 
 const wait = { timeout: 60_000, interval: 100 }
 const file = readFileSync(new URL('../../examples/monitoring/alerts.yml', import.meta.url), 'utf8')

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { checkQuickStart, firstProgram, killPrograms, readme } from '../readme-programs.js'
+import { checkQuickStart, firstProgram, killPrograms, readme } from '../api/readme-programs.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 /** Without the variables that `npm run` sets, which describe this project and not the new one. */

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { programPath } from '../../examples/support/program.js'
 import { generateEncryptionKey, KeyRing } from '../../src/index.js'
-import { RestartableGroup } from '../restartable-group.js'
+import { RestartableGroup } from '../support/restartable-group.js'
 
 const NS = '/raft/orders'
 const VALUES = 600

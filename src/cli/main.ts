@@ -30,7 +30,9 @@ async function main (argv: readonly string[]): Promise<number> {
   const warnings = [...unknownVariables(process.env), ...emptyCredentials(parsed, process.env)]
   for (const message of warnings) output.err(warningLine(message, parsed.flag('json')))
   if (parsed.command === 'keygen') return await (await import('./commands/keys.js')).runKeygen(parsed, { output })
-  if (parsed.command === 'completion') return (await import('./commands/completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
+  if (parsed.command === 'completion') {
+    return (await import('./commands/completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
+  }
   const signal = stopSignal(process, systemClock)
   if (parsed.command === 'start') (await import('./tune-heap.js')).tuneHeap()
   // Loaded late, because libp2p takes half a second that the help does not need.

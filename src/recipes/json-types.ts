@@ -1,7 +1,9 @@
 import type { AbortOptions } from '../base/async/signals.js'
 import type { InvalidValueError } from '../errors.js'
 import type { AddOptions, CronApi, Job, JobOptions, NewJob, RunContext, RunOptions, Subscription, UpdateOptions } from './cron/types.js'
-import type { ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem } from './queue/queue.js'
+import type {
+  ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem
+} from './queue/queue.js'
 import type {
   Changes, Key, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, WatchOptions, WriteOptions, Written
 } from './shared/types.js'

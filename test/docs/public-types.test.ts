@@ -50,7 +50,7 @@ function hiddenTypes (): string[] {
 
 /**
  * Types that create optional properties which refuse `undefined`. `Complete` and `Changes` accept it, and so does the `AbortOptions` of
- * src/async.
+ * src/base/async.
  */
 const exact = new Set(['Required', 'Partial', 'AbortOptions'])
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
-import { ManualClock } from '../service/support/manual-clock.js'
+import { ManualClock } from '../node/support/manual-clock.js'
 import type { Cluster } from '../../src/api/api.js'
 
 function fakeCluster (namespace: string): Cluster {

@@ -16,7 +16,7 @@ export const engine = [
       bug: 'The engine treats a failed write as successful',
       find: '      this.#events.onStoreFailure(asError(thrown))\n      return\n',
       replace: '',
-      caughtBy: 'test/engine/writes.test.ts'
+      caughtBy: 'test/engine/loop/writes.test.ts'
     }
   ]),
   ...inFile('src/engine/loop/pending-writes.ts', [
@@ -33,7 +33,7 @@ export const engine = [
       bug: 'A write that replaces the end of the previous one is merged with it',
       find: 'if (write.entries[0].index !== last.index + 1) return false',
       replace: 'if (write.entries[0].index > last.index + 1) return false',
-      caughtBy: 'test/engine/writes.test.ts'
+      caughtBy: 'test/engine/loop/writes.test.ts'
     }
   ]),
   ...inFile('src/engine/group/inbox.ts', [
@@ -88,7 +88,7 @@ export const engine = [
       bug: "A write is reported as done although another leader's entry took its place",
       find: 'if (entry.term !== proposal.term) {',
       replace: 'if (entry.term < proposal.term) {',
-      caughtBy: 'test/engine/proposals.test.ts'
+      caughtBy: 'test/engine/group/proposals.test.ts'
     }
   ]),
   ...inFile('src/engine/engine.ts', [
@@ -129,7 +129,7 @@ export const storage = [
       bug: 'Frames behind a truncation stay on disk',
       find: "    for (const frame of gone) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })\n",
       replace: '',
-      caughtBy: 'test/storage/group-storage.test.ts'
+      caughtBy: 'test/storage/group/group-storage.test.ts'
     },
     {
       name: 'gap-in-the-log',
@@ -145,7 +145,7 @@ export const storage = [
       bug: 'A snapshot is installed although it does not match its manifest',
       find: 'if (!tally.matches(manifest)) {\n          await',
       replace: 'if (tally.chunks < 0) {\n          await',
-      caughtBy: 'test/storage/snapshots.test.ts'
+      caughtBy: 'test/storage/group/snapshots.test.ts'
     }
   ]),
   ...inFile('src/storage/node/journal/journal.ts', [
@@ -154,7 +154,7 @@ export const storage = [
       bug: 'A damaged sector in the newest file of the journal silently ends the log',
       find: 'hasLaterRecord(bytes, file.end, next) || isFlippedRecord(bytes, file.end, next)',
       replace: 'false',
-      caughtBy: 'test/storage/journaled-store.test.ts'
+      caughtBy: 'test/storage/node/journaled-store.test.ts'
     },
     {
       name: 'journal-file-reused-early',
@@ -170,7 +170,7 @@ export const storage = [
       bug: 'A crash between LevelDB and the journal leaves one half of a batch',
       find: 'record.number > journal.lastRecord)',
       replace: 'record.number > journal.lastRecord + 1)',
-      caughtBy: 'test/storage/journaled-store.test.ts'
+      caughtBy: 'test/storage/node/journaled-store.test.ts'
     }
   ]),
   ...inFile('src/storage/node/level-store.ts', [
@@ -179,14 +179,14 @@ export const storage = [
       bug: 'The store forgets a failed write and continues with the next one',
       find: 'this.#poison(error as Error)\n        return',
       replace: 'gathered.reject(error as Error)\n        this.#queue.shift()\n        continue',
-      caughtBy: 'test/storage/ordered-store.test.ts'
+      caughtBy: 'test/storage/node/ordered-store.test.ts'
     },
     {
       name: 'sync-of-another-batch-lost',
       bug: 'Batches that are merged into one write are synced only if the first one asked for it',
       find: 'gathered.sync ||= sync',
       replace: 'gathered.sync &&= sync',
-      caughtBy: 'test/storage/ordered-store.test.ts'
+      caughtBy: 'test/storage/node/ordered-store.test.ts'
     }
   ]),
   ...inFile('src/machine/kv/write-behind.ts', [
@@ -195,14 +195,14 @@ export const storage = [
       bug: 'Rows are written while only some commands of a bundle are applied, so a restart runs these twice',
       find: ' || this.#host.isPartial || ',
       replace: ' || ',
-      caughtBy: 'test/machine/bundle.test.ts'
+      caughtBy: 'test/machine/kv/commands/bundle.test.ts'
     },
     {
       name: 'deletion-dropped-during-write',
       bug: 'A deletion is dropped while an older value of its key is being written, so the key returns',
       find: ' && this.#landing?.has(name) !== true',
       replace: '',
-      caughtBy: 'test/machine/kv-machine.test.ts'
+      caughtBy: 'test/machine/kv/kv-machine.test.ts'
     }
   ]),
   ...inFile('src/machine/kv/kv-machine.ts', [
@@ -211,21 +211,21 @@ export const storage = [
       bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
       find: ' && this.#store.getNow(this.#tables.storeKey(cell)) === undefined',
       replace: '',
-      caughtBy: 'test/machine/kv-machine.test.ts'
+      caughtBy: 'test/machine/kv/kv-machine.test.ts'
     },
     {
       name: 'history-of-an-interrupted-write-stays',
       bug: 'History that was written ahead of its rows stays after a crash, so watches get its changes twice',
       find: 'last > compacted && last <= revision',
       replace: 'last > compacted',
-      caughtBy: 'test/machine/write-overlay.test.ts'
+      caughtBy: 'test/machine/kv/store/write-overlay.test.ts'
     },
     {
       name: 'applied-index-runs-ahead',
       bug: 'The state machine reports rows as durable before they are on disk',
       find: 'get durableIndex (): number { return this.#writes.durable }',
       replace: 'get durableIndex (): number { return this.#applied }',
-      caughtBy: 'test/machine/kv-machine.test.ts'
+      caughtBy: 'test/machine/kv/kv-machine.test.ts'
     }
   ])
 ]
@@ -257,14 +257,14 @@ export const clients = [
       bug: 'One refused command of a bundle refuses all others',
       find: '      refused.push({ position, failure: failureOf(error) })',
       replace: '      throw error',
-      caughtBy: 'test/service/command-handlers.test.ts'
+      caughtBy: 'test/node/member/command-handlers.test.ts'
     },
     {
       name: 'refusal-of-a-neighbour',
       bug: 'The error of a refused command is given to the wrong caller',
       find: 'all.splice(position, 0, ',
       replace: 'all.splice(position + 1, 0, ',
-      caughtBy: 'test/service/gathered-writes.test.ts'
+      caughtBy: 'test/node/handle/gathered-writes.test.ts'
     }
   ]),
   ...inFile('src/node/protocol/retry.ts', [

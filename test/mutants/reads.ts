@@ -155,7 +155,7 @@ export const reads = [
       bug: 'After a stop of its own process, a node overlooks the silence of a peer for as long as the stop lasted',
       find: 'Math.min(this.#heardAt + lateMs, now)',
       replace: 'this.#heardAt + lateMs',
-      caughtBy: 'test/wire/link.test.ts'
+      caughtBy: 'test/wire/link/link.test.ts'
     }
   ]),
   ...inFile('src/node/local-kv/local-kv.ts', [

@@ -27,7 +27,7 @@ export const recipes = [
       bug: 'A value that was read changes when its key is written again',
       find: 'arena.copy(at + VALUE, ',
       replace: 'arena.bytes.subarray(at + VALUE, at + VALUE + ',
-      caughtBy: 'test/machine/overlay.test.ts'
+      caughtBy: 'test/machine/kv/rows/overlay.test.ts'
     }
   ]),
   ...inFile('src/machine/kv/history/frame-builder.ts', [
@@ -45,7 +45,7 @@ export const recipes = [
       bug: 'A watch that has read all of the history skips the next revision',
       find: 'Math.max(from, this.#source.revision() + 1))\n',
       replace: 'Math.max(from, this.#source.revision() + 2))\n',
-      caughtBy: 'test/machine/history.test.ts'
+      caughtBy: 'test/machine/kv/history/history.test.ts'
     },
     {
       name: 'landing-history-unseen',
@@ -78,7 +78,7 @@ export const recipes = [
       bug: 'A watch asks for the last revision again',
       find: '    this.#position = next\n',
       replace: '    this.#position = { ...next, revision: changes.at(-1)?.revision ?? next.revision }\n',
-      caughtBy: 'test/service/watch.test.ts'
+      caughtBy: 'test/node/handle/watch.test.ts'
     }
   ]),
   ...inFile('src/machine/kv/store/kv-tables.ts', [
@@ -114,21 +114,21 @@ export const recipes = [
       bug: 'A leader renews leases without checking that it still leads',
       find: '    await this.init.group.readIndex()\n',
       replace: '',
-      caughtBy: 'test/service/lease-keeper.test.ts'
+      caughtBy: 'test/node/leader/lease-keeper.test.ts'
     },
     {
       name: 'new-leader-ends-leases',
       bug: 'A new leader ends all leases at once',
       find: 'this.init.state.leases()) this.#keep(leadership, id, ttl)',
       replace: 'this.init.state.leases()) this.#keep(leadership, id, Math.min(ttl, 0))',
-      caughtBy: 'test/service/lease-keeper.test.ts'
+      caughtBy: 'test/node/leader/lease-keeper.test.ts'
     },
     {
       name: 'lease-ends-beside-keep-alive',
       bug: 'A lease is renewed while its end is being committed',
       find: 'if (lease?.ending === undefined) {',
       replace: 'if (lease?.ttl !== -1) {',
-      caughtBy: 'test/service/lease-keeper.test.ts'
+      caughtBy: 'test/node/leader/lease-keeper.test.ts'
     }
   ]),
   ...inFile('src/recipes/lock/line.ts', [

@@ -2,7 +2,9 @@ import { allocateShared, equalBytes } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
 import { changeSize, decodeChanges } from '../history/kv-change.js'
-import { CELL_TABLES, decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys } from '../rows/kv-rows.js'
+import {
+  CELL_TABLES, decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys
+} from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
 import { RareMap } from '../../../base/memory/rare-collections.js'
 import { ChangeList } from '../history/change-list.js'

@@ -1,0 +1,195 @@
+import { join, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { Child } from '../../examples/support/child.js'
+import { startEtcd } from '../systems/etcd-system.js'
+import { startHashicorp } from '../systems/hashicorp-system.js'
+import { median } from '../support/measure.js'
+import { findPeer } from '../systems/peers.js'
+import { RaftmeshSystem } from '../systems/raftmesh-system.js'
+import { watchUsage } from '../support/usage.js'
+import { programOf } from '../support/program-of.js'
+import type { BenchOptions } from '../support/options.js'
+import type { LoadMethods, LoadOptions } from '../support/load-api.js'
+import type { Measurement } from '../support/measure.js'
+import type { System } from '../systems/system.js'
+import type { Usage } from '../support/usage.js'
+import type { RpcEvent } from '../../examples/support/rpc.js'
+
+type Operation = 'write' | 'read'
+
+export interface LoadResult extends Measurement {
+  /** Name of the contestant. */
+  readonly system: string
+  readonly operation: Operation
+  readonly concurrency: number
+  /** Requests per second of each round, in order. All other fields are those of the median round. */
+  readonly rounds: readonly number[]
+  readonly leader: string
+  /** CPU and memory by process name. `load` is the load process. */
+  readonly usage: Record<string, Usage>
+}
+
+export interface FailoverResult {
+  readonly system: string
+  /** For each kill, the time in ms from SIGKILL to the acknowledgement of a write that began after it. */
+  readonly outages: readonly number[]
+}
+
+/** The same for all systems. These are the timeouts of raftmesh's preset `local`, in ms. */
+export const TIMEOUTS = { heartbeat: 50, election: 500 }
+const PROBE_MS = 10
+const WARMUP_CONCURRENCY = 64
+/** Time after a change of concurrency that is not measured. */
+const SETTLE_MS = 500
+/** Pause before each measurement. The system that was measured before may still be tidying its store. */
+const REST_MS = 1_000
+
+type Round = Omit<LoadResult, 'rounds'>
+
+/** A measured system and its load, which comes from a separate process, or from the raftmesh leader itself through its own handle. */
+interface Contestant {
+  readonly name: string
+  readonly system: System
+  /** The load process. Undefined for a leader's own handle. */
+  readonly load: Child<LoadMethods> | undefined
+  readonly measure: (options: LoadOptions) => Promise<Measurement>
+}
+
+export const OWN_HANDLE = 'own handle'
+
+/** Runs all systems at the same time and measures them in turns, so that other work on the machine affects them equally. */
+export class Bench implements AsyncDisposable {
+  readonly loads: LoadResult[] = []
+  readonly failovers: FailoverResult[] = []
+  readonly profiles: Array<{ name: string, path: string }> = []
+  readonly #contestants: Contestant[] = []
+
+  /** The systems that are measured. */
+  get systems (): System[] { return [...new Set(this.#contestants.map(({ system }) => system))] }
+
+  constructor (readonly options: BenchOptions, readonly results: string, readonly say: (text: string) => void) {}
+
+  async run (): Promise<void> {
+    await this.#start()
+    for (const operation of ['write', 'read'] as const) {
+      if (!this.options.parts.includes(`${operation}s`)) continue
+      for (const { load } of this.#contestants) await load?.call('fill', { keys: this.options.keys, valueBytes: this.options.valueBytes })
+      for (const contestant of this.#contestants) await this.#warmUp(contestant, operation)
+      for (const concurrency of this.options.concurrency) await this.#level(operation, concurrency)
+    }
+    if (this.options.parts.includes('failover')) {
+      for (const contestant of this.#contestants) await this.#failOver(contestant)
+    }
+  }
+
+  async #start (): Promise<void> {
+    const { peers, baseline, ownHandle } = this.options
+    this.say('starting three raftmesh nodes')
+    const own = await RaftmeshSystem.start(TIMEOUTS)
+    await this.#enter(own)
+    if (ownHandle) {
+      this.#contestants.push({ name: OWN_HANDLE, system: own, load: undefined, measure: async options => await own.measureMember(options) })
+    }
+    if (baseline !== undefined) {
+      this.say(`starting three raftmesh nodes of ${baseline}`)
+      const root = resolve(baseline, 'dist')
+      await this.#enter(await RaftmeshSystem.start(TIMEOUTS, { root }), { name: 'baseline', root })
+    }
+    for (const peer of peers) {
+      const program = findPeer(peer, this.say)
+      if (program === undefined) continue
+      this.say(`starting three members of ${peer} ${program.version}`)
+      await this.#enter(await (peer === 'etcd' ? startEtcd : startHashicorp)(program, TIMEOUTS))
+    }
+  }
+
+  async #enter (system: System, { name = system.name, root }: { name?: string, root?: string } = {}): Promise<void> {
+    const script = root === undefined ? fileURLToPath(new URL('../support/load-process.js', import.meta.url)) : programOf(root, 'support/load-process.js')
+    const load = new Child<LoadMethods>({ name: `load of ${name}`, script })
+    this.#contestants.push({ name, system, load, measure: async options => await load.call('measure', options) })
+    await load.call('open', await system.target())
+  }
+
+  /** Puts load on the system before the measurement, so that Node's compiler has done its work. */
+  async #warmUp ({ name, measure }: Contestant, operation: Operation): Promise<void> {
+    const { warmupSeconds, keys, valueBytes } = this.options
+    this.say(`warming up ${name} with ${operation}s for ${warmupSeconds} s`)
+    await measure({ operation, concurrency: WARMUP_CONCURRENCY, warmupMs: 0, measureMs: warmupSeconds * 1_000, keys, valueBytes })
+  }
+
+  /** Measures each system several times, in turns, and keeps the median round. Other programs may disturb single rounds. */
+  async #level (operation: Operation, concurrency: number): Promise<void> {
+    const rounds = new Map<Contestant, Round[]>(this.#contestants.map(contestant => [contestant, []]))
+    for (let round = 0; round < this.options.rounds; round++) {
+      for (const [contestant, results] of rounds) results.push(await this.#measure(contestant, operation, concurrency))
+    }
+    for (const results of rounds.values()) {
+      const middle = median(results, ({ perSecond }) => perSecond)
+      this.loads.push({ ...middle, rounds: results.map(({ perSecond }) => perSecond) })
+    }
+  }
+
+  async #measure ({ name, system, load, measure }: Contestant, operation: Operation, concurrency: number): Promise<Round> {
+    const { seconds, keys, valueBytes } = this.options
+    await pause(REST_MS)
+    const leader = await system.leaderName()
+    const endUsage = await watchUsage([...system.processes(), ...load === undefined ? [] : [{ name: 'load', pid: load.pid }]])
+    const endProfile = this.options.profile && name === 'raftmesh' && system instanceof RaftmeshSystem && load !== undefined
+      ? await this.#profile(system, load, `${operation}s-${concurrency}`)
+      : undefined
+    const measurement = await measure({ operation, concurrency, warmupMs: SETTLE_MS, measureMs: seconds * 1_000, keys, valueBytes })
+    const result: Round = { system: name, operation, concurrency, leader, usage: await endUsage(), ...measurement }
+    await endProfile?.()
+    const failed = Object.entries(result.errors).map(([error, count]) => `, ${count} × ${error}`).join('')
+    this.say(`${operation}s, concurrency ${concurrency}, ${name}: ${Math.round(result.perSecond)}/s${failed}`)
+    return result
+  }
+
+  /** Starts CPU profiles of the leader, one follower and the load process. The two followers do the same work. */
+  async #profile (system: RaftmeshSystem, load: Child<LoadMethods>, what: string): Promise<() => Promise<void>> {
+    const leader = await system.leader()
+    const [follower] = system.mesh.followers(leader)
+    const profiled = [{ role: 'leader', process: leader }, { role: 'follower', process: follower }, { role: 'load', process: load }]
+    for (const { process } of profiled) await process?.call('startProfile', null)
+    return async () => {
+      for (const { role, process } of profiled) {
+        const path = join(this.results, `${what}-${role}.cpuprofile`)
+        await process?.call('endProfile', { path })
+        this.profiles.push({ name: `${role}, ${what}`, path })
+      }
+    }
+  }
+
+  async #failOver ({ name, system, load }: Contestant): Promise<void> {
+    if (load === undefined) return
+    const outages: number[] = []
+    for (let round = 0; round < this.options.failovers; round++) {
+      await load.call('open', await system.target())
+      const from = performance.timeOrigin + performance.now()
+      await load.call('probe', { everyMs: PROBE_MS, valueBytes: this.options.valueBytes })
+      const acknowledgedAfter = (time: number) => ({ event, detail }: RpcEvent): boolean =>
+        event === 'acknowledged' && (detail as { began: number }).began > time
+      const deadline = AbortSignal.timeout(30_000)
+      await load.until('a write before the kill', acknowledgedAfter(from + 500), { after: from, signal: deadline })
+      const killedAt = await system.killLeader()
+      const next = await load.until('a write after the kill', acknowledgedAfter(killedAt), { after: killedAt, signal: deadline })
+      await load.call('endProbe', null)
+      const outage = (next.detail as { at: number }).at - killedAt
+      outages.push(outage)
+      this.say(`failover ${round + 1} of ${this.options.failovers}, ${name}: next write acknowledged ${Math.round(outage)} ms after SIGKILL`)
+      await system.heal()
+    }
+    this.failovers.push({ system: name, outages })
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    for (const { load } of this.#contestants) {
+      if (load?.running !== true) continue
+      // Close it normally, because it writes its profile at the end.
+      await load.call('close', null)
+      await load.exited
+    }
+    for (const system of this.systems) await system[Symbol.asyncDispose]()
+  }
+}

@@ -1,0 +1,39 @@
+import { measure } from './measure.js'
+import type { Driver } from '../systems/driver.js'
+import type { FillOptions, LoadOptions } from './load-api.js'
+import type { Measurement } from './measure.js'
+
+const FILL_CONCURRENCY = 1_024
+
+const keyOf = (n: number, keys: number): string => `bench/${String(n % keys).padStart(8, '0')}`
+
+/** Random bytes cannot be compressed, which keeps the comparison fair if a system compresses its data. */
+export function randomValue (bytes: number): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(bytes))
+}
+
+/** Returns a function that gives the nth value. Neighbours differ, because a store compresses them together. */
+function valuesOf (bytes: number): (n: number) => Uint8Array {
+  const values = Array.from({ length: 64 }, () => randomValue(bytes))
+  return n => values[n % values.length]
+}
+
+/** Writes every key once, so that reads find them. */
+export async function fill (driver: Driver, { from = 0, keys, valueBytes }: FillOptions): Promise<void> {
+  const value = valuesOf(valueBytes)
+  let next = from
+  await Promise.all(Array.from({ length: FILL_CONCURRENCY }, async () => {
+    while (next < keys) await driver.put(keyOf(next, keys), value(next++))
+  }))
+}
+
+export async function measureLoad (driver: Driver, { operation, keys, valueBytes, ...options }: LoadOptions): Promise<Measurement> {
+  const value = valuesOf(valueBytes)
+  // Each measurement starts at a random key, because the keys of the previous measurement are still in the caches.
+  const first = Math.floor(Math.random() * keys)
+  // The step has no common factor with the number of keys, so all keys are used, but not in order.
+  const key = (n: number): string => keyOf((first + n) * 7_919, keys)
+  const write = async (n: number): Promise<void> => { await driver.put(key(n), value(n)) }
+  const read = async (n: number): Promise<void> => { await driver.get(key(n)) }
+  return await measure(operation === 'write' ? write : read, options)
+}

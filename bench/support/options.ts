@@ -1,0 +1,140 @@
+import { parseArgs } from 'node:util'
+import { PEERS } from '../systems/peers.js'
+import type { PeerName } from '../systems/peers.js'
+
+export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'ranges' | 'endurance'
+
+export interface BenchOptions {
+  readonly seconds: number
+  readonly warmupSeconds: number
+  readonly rounds: number
+  readonly concurrency: readonly number[]
+  readonly parts: readonly Part[]
+  readonly peers: readonly PeerName[]
+  /** Also measure the handle of the leader's own process. */
+  readonly ownHandle: boolean
+  /** Another built copy of this repository to compare with. */
+  readonly baseline: string | undefined
+  readonly profile: boolean
+  readonly valueBytes: number
+  readonly keys: number
+  readonly manyKeys: number
+  readonly minutes: number
+  /** Run the nodes with the settings for V8 and glibc that docs/performance.md recommends. */
+  readonly tuned: boolean
+  readonly failovers: number
+  readonly namespaces: readonly number[]
+}
+
+const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'ranges', 'endurance']
+/** The parts that run by default. The others take a minute or more each. */
+export const DEFAULT_PARTS: readonly Part[] = ['writes', 'reads', 'failover']
+
+export const help = `npm run bench [-- OPTIONS]
+
+  --seconds N         length of each measurement (default 4)
+  --rounds N          how often to repeat each measurement; the median is reported (default 3)
+  --warmup N          seconds of load before the first measurement of writes and of reads (default 30)
+  --concurrency LIST  numbers of requests in flight at the same time (default 1,16,64,256,1024)
+  --only PART         measure only this part (repeatable): writes, reads, failover, namespaces, sizes (many keys, large values,
+                      five members), ranges (scans, queues and locks), or endurance (long load). Default: the first three
+  --peers LIST        what to compare the client with: own,etcd,hashicorp-raft (default), some of them, or none. "own" is the leader's
+                      own handle. The others are built with Go, if it is installed. An etcd on the PATH is used as it is
+  --baseline DIR      also measure another copy of this repository, which must be built, in the same run
+  --failovers N       number of times to kill the leader (default 3)
+  --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
+  --value BYTES       size of a value (default 256)
+  --keys N            number of different keys (default 10000)
+  --many-keys N       largest number of keys for --only sizes (default 1000000)
+  --minutes N         length of the load for --only endurance (default 60)
+  --tuned             run the nodes with the settings for V8 and glibc of examples/deploy/Containerfile
+  --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary`
+
+export class UsageError extends Error {
+  constructor (message: string) {
+    super(message)
+    this.name = 'UsageError'
+  }
+}
+
+/** Returns the options, or undefined if the user asked for help. Throws UsageError. */
+export function parseOptions (argv: readonly string[]): BenchOptions | undefined {
+  const { values } = parse(argv)
+  if (values.help === true) return undefined
+  const number = (text: string | undefined, fallback: number, name: string, max: number): number => {
+    const value = text === undefined ? fallback : Number(text)
+    if (!(value > 0 && value <= max)) throw new UsageError(`--${name} must be a number above 0 and at most ${max}, got "${text}"`)
+    return value
+  }
+  const parts = values.only === undefined ? DEFAULT_PARTS : PARTS.filter(part => values.only?.includes(part))
+  const unknown = values.only?.find(part => !PARTS.includes(part as Part))
+  if (unknown !== undefined) throw new UsageError(`--only takes ${PARTS.join(', ')}, got "${unknown}"`)
+  const peers: readonly string[] = values.peers?.split(',') ?? ['own', ...PEERS]
+  const stranger = peers.find(name => !['none', 'own', ...PEERS].includes(name))
+  if (stranger !== undefined) throw new UsageError(`--peers takes own, ${PEERS.join(', ')} or none, got "${stranger}"`)
+  return {
+    seconds: number(values.seconds, 4, 'seconds', 3_600),
+    warmupSeconds: number(values.warmup, 30, 'warmup', 3_600),
+    rounds: Math.trunc(number(values.rounds, 3, 'rounds', 99)),
+    concurrency: (values.concurrency ?? '1,16,64,256,1024').split(',').map(text => Math.trunc(number(text, 1, 'concurrency', 8_192))),
+    parts,
+    peers: PEERS.filter(name => peers.includes(name)),
+    ownHandle: peers.includes('own'),
+    baseline: values.baseline,
+    profile: values.profile === true,
+    valueBytes: Math.trunc(number(values.value, 256, 'value', 1 << 20)),
+    keys: Math.trunc(number(values.keys, 10_000, 'keys', 1e8)),
+    manyKeys: Math.trunc(number(values['many-keys'], 1e6, 'many-keys', 1e8)),
+    minutes: Math.ceil(number(values.minutes, 60, 'minutes', 10_000)),
+    tuned: values.tuned === true,
+    failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
+    namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000)))
+  }
+}
+
+interface Values {
+  help?: boolean
+  seconds?: string
+  rounds?: string
+  warmup?: string
+  concurrency?: string
+  only?: string[]
+  peers?: string
+  failovers?: string
+  namespaces?: string
+  value?: string
+  keys?: string
+  'many-keys'?: string
+  minutes?: string
+  tuned?: boolean
+  baseline?: string
+  profile?: boolean
+}
+
+function parse (argv: readonly string[]): { values: Values } {
+  try {
+    return parseArgs({
+      args: [...argv],
+      options: {
+        help: { type: 'boolean', short: 'h' },
+        seconds: { type: 'string' },
+        rounds: { type: 'string' },
+        warmup: { type: 'string' },
+        concurrency: { type: 'string' },
+        only: { type: 'string', multiple: true },
+        peers: { type: 'string' },
+        failovers: { type: 'string' },
+        namespaces: { type: 'string' },
+        value: { type: 'string' },
+        keys: { type: 'string' },
+        'many-keys': { type: 'string' },
+        minutes: { type: 'string' },
+        tuned: { type: 'boolean' },
+        baseline: { type: 'string' },
+        profile: { type: 'boolean' }
+      }
+    })
+  } catch (error) {
+    throw new UsageError((error as Error).message)
+  }
+}

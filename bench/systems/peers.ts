@@ -1,0 +1,47 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+export type PeerName = 'etcd' | 'hashicorp-raft'
+export const PEERS: readonly PeerName[] = ['etcd', 'hashicorp-raft']
+
+/** A program of another project, to compare raftmesh with. */
+export interface PeerProgram { readonly command: string, readonly version: string }
+
+/** The module whose version is that of the program. */
+const MODULES: Readonly<Record<PeerName, string>> = { etcd: 'go.etcd.io/etcd/server/v3', 'hashicorp-raft': 'github.com/hashicorp/raft' }
+
+/**
+ * Returns etcd from the PATH, or builds the program in `bench/peers/` with Go, which downloads its sources from Go's module proxy. Returns
+ * undefined, and says why, if neither is possible.
+ */
+export function findPeer (name: PeerName, say: (text: string) => void): PeerProgram | undefined {
+  const installed = name === 'etcd' ? etcdVersion() : undefined
+  if (installed !== undefined) return { command: 'etcd', version: installed }
+  if (spawnSync('go', ['version']).status !== 0) {
+    say(`no comparison with ${name}: install Go${name === 'etcd' ? ' or etcd' : ''}, so that it is on the PATH`)
+    return undefined
+  }
+  const source = fileURLToPath(new URL(`../../../bench/peers/${name}`, import.meta.url))
+  const directory = fileURLToPath(new URL('../../../bench/results/peers', import.meta.url))
+  mkdirSync(directory, { recursive: true })
+  const command = join(directory, name)
+  const version = versionIn(join(source, 'go.mod'), MODULES[name])
+  say(`building ${name} ${version} with Go, which takes some minutes the first time`)
+  const { status, stderr } = spawnSync('go', ['build', '-o', command, '.'], { cwd: source, encoding: 'utf8' })
+  if (status === 0) return { command, version }
+  say(`no comparison with ${name}, because Go could not build it: ${stderr.trim()}`)
+  return undefined
+}
+
+function etcdVersion (): string | undefined {
+  const { status, stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
+  return status === 0 ? /etcd Version: (\S+)/.exec(stdout)?.[1] ?? 'unknown' : undefined
+}
+
+/** Returns the version of a module that a go.mod file requires. */
+function versionIn (file: string, module: string): string {
+  const line = readFileSync(file, 'utf8').split('\n').find(line => line.includes(`${module} v`))
+  return line?.split(' v')[1]?.trim() ?? 'unknown'
+}

@@ -1,0 +1,71 @@
+import { Mesh } from '../../examples/support/mesh.js'
+import { now } from '../../examples/support/rpc.js'
+import { programOf } from '../support/program-of.js'
+import type { Child } from '../../examples/support/child.js'
+import type { NodeProcess } from '../../examples/support/node.js'
+import type { NodeMethods, RemoteJoinOptions } from '../../examples/support/node-api.js'
+import type { Target } from './driver.js'
+import type { LoadOptions, MemberMethods } from '../support/load-api.js'
+import type { Measurement } from '../support/measure.js'
+import type { Timeouts, System } from './system.js'
+
+const NAMESPACE = '/raft/bench'
+
+/** Raftmesh nodes. They run the same program as the nodes of the demo and the integration tests. */
+export class RaftmeshSystem implements System {
+  readonly name = 'raftmesh'
+  readonly version = 'this tree'
+  readonly sync = 'one synced write to a log file for each batch of entries'
+
+  private constructor (readonly mesh: Mesh, readonly names: readonly string[], readonly options: RemoteJoinOptions) {}
+
+  /** @param options - `root`: directory with the compiled programs of another version. Default: those of this one */
+  static async start (timeouts: Timeouts, { members = 3, root = '' }: { members?: number, root?: string } = {}): Promise<RaftmeshSystem> {
+    const names = Array.from({ length: members }, (_, i) => `raftmesh-${i + 1}`)
+    const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js') })
+    const system = new RaftmeshSystem(mesh, names, { timeouts: { ...timeouts, request: 5_000 }, bootstrap: { mode: 'expect', expect: members } })
+    try {
+      await mesh.startAll(names)
+      await mesh.joinAll(NAMESPACE, system.options)
+      await mesh.leader(NAMESPACE)
+      return system
+    } catch (error) {
+      await mesh[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  processes (): Array<{ name: string, pid: number }> { return this.mesh.nodes.map(({ name, pid }) => ({ name, pid })) }
+
+  async target (): Promise<Target> {
+    return { system: 'raftmesh', addresses: this.mesh.nodes.map(node => node.address), namespace: NAMESPACE }
+  }
+
+  async leader (): Promise<NodeProcess> { return await this.mesh.leader(NAMESPACE) }
+  async leaderName (): Promise<string> { return (await this.leader()).name }
+
+  /** Measures requests of the leader's own handle. */
+  async measureMember (options: LoadOptions): Promise<Measurement> {
+    const leader = await this.leader() as Child<NodeMethods & MemberMethods>
+    return await leader.call('measureMember', { namespace: NAMESPACE, ...options })
+  }
+
+  async killLeader (): Promise<number> {
+    const leader = await this.leader()
+    const at = now()
+    await leader.kill('SIGKILL')
+    return at
+  }
+
+  async heal (): Promise<void> {
+    for (const name of this.names) {
+      const killed = this.mesh.node(name)
+      if (killed.running) continue
+      const back = await this.mesh.start(name)
+      await back.call('join', { namespace: NAMESPACE, options: this.options })
+      await back.call('barrier', { namespace: NAMESPACE, timeoutMs: 30_000 })
+    }
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.mesh[Symbol.asyncDispose]() }
+}

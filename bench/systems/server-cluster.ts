@@ -1,0 +1,87 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { findFreePorts } from '../../examples/support/free-ports.js'
+import { ServerProcess } from './server-process.js'
+import type { PeerProgram } from './peers.js'
+import type { System } from './system.js'
+import type { Target } from './driver.js'
+
+/** A server with the address for its clients. */
+export interface ServerMember { readonly client: string, readonly process: ServerProcess }
+
+/** Name, addresses and data directory of a server. */
+export interface ServerPlan { readonly name: string, readonly client: string, readonly peer: string, readonly data: string }
+
+/** Another project's server, and how to use it. */
+export interface ServerKind extends Pick<System, 'sync'> {
+  readonly name: 'etcd' | 'hashicorp-raft'
+  readonly program: PeerProgram
+  readonly argumentsOf: (plan: ServerPlan, all: readonly ServerPlan[]) => string[]
+  /** Returns the member that leads, or undefined if there is none yet. `all`: only if all members have caught up. */
+  readonly findLeader: (members: readonly ServerMember[], all: boolean) => Promise<ServerMember | undefined>
+}
+
+const MEMBERS = 3
+
+/** Three servers of another project on the loopback interface, each in a process of its own. */
+export class ServerCluster implements System {
+  readonly name: ServerKind['name']
+  readonly sync: string
+  readonly version: string
+  readonly #members: ServerMember[]
+
+  private constructor (private readonly kind: ServerKind, private readonly directory: string, port: number) {
+    const { name, sync, program: { command, version }, argumentsOf } = kind
+    this.name = name
+    this.sync = sync
+    this.version = version
+    const plans = Array.from({ length: MEMBERS }, (_, i): ServerPlan => {
+      const server = `${name}-${i + 1}`
+      return { name: server, client: `127.0.0.1:${port + i}`, peer: `127.0.0.1:${port + i + MEMBERS}`, data: join(directory, server) }
+    })
+    this.#members = plans.map(plan => ({ client: plan.client, process: new ServerProcess(plan.name, command, argumentsOf(plan, plans)) }))
+  }
+
+  static async start (kind: ServerKind): Promise<ServerCluster> {
+    const system = new ServerCluster(kind, await mkdtemp(join(tmpdir(), `raftmesh-bench-${kind.name}-`)), await findFreePorts())
+    try {
+      await system.#leader()
+      return system
+    } catch (error) {
+      await system[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  processes (): ServerProcess[] { return this.#members.map(({ process }) => process).filter(({ running }) => running) }
+
+  async target (): Promise<Target> {
+    return { system: this.name, endpoints: this.#members.map(({ client }) => client), leader: (await this.#leader()).client }
+  }
+
+  async leaderName (): Promise<string> { return (await this.#leader()).process.name }
+
+  async killLeader (): Promise<number> { return await (await this.#leader()).process.kill() }
+
+  async heal (): Promise<void> {
+    for (const { process } of this.#members) process.restart()
+    await this.#leader(true)
+  }
+
+  /** Asks the members which of them leads, until one does. These servers do not report that they are ready. */
+  async #leader (all = false): Promise<ServerMember> {
+    for (let attempt = 0; attempt < 300; attempt++) {
+      const leader = await this.kind.findLeader(this.#members, all)
+      if (leader !== undefined) return leader
+      await pause(100)
+    }
+    throw new Error(`${this.name} has no leader after 30 s\n${this.#members.map(({ process }) => process.output).join('\n')}`)
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    await Promise.all(this.#members.map(async ({ process }) => await process.kill()))
+    await rm(this.directory, { recursive: true, force: true })
+  }
+}

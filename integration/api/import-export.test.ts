@@ -1,0 +1,104 @@
+import { mkdir, readFile, symlink, truncate, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { parseCommand } from '../../src/cli/args.js'
+import { exportData } from '../../src/cli/commands/export.js'
+import { importData } from '../../src/cli/commands/import.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { Parsed } from '../../src/cli/args.js'
+import type { Client, Cluster } from '../../src/index.js'
+
+const NS = '/raft/transfer'
+let nodes: LocalNodes
+let cluster: Cluster
+
+beforeAll(async () => {
+  nodes = await LocalNodes.start(['a'])
+  cluster = await nodes.all[0].join(NS, { bootstrap: { mode: 'force' } })
+})
+afterAll(async () => { await nodes[Symbol.asyncDispose]() })
+afterEach(() => { vi.restoreAllMocks() })
+
+const pathOf = (name: string): string => join(nodes.directory, name)
+
+async function run (command: 'import' | 'export', ...argv: string[]): Promise<{ out: string, err: string }> {
+  const printed = { out: '', err: '' }
+  const output = { out: (line: string) => { printed.out += `${line}\n` }, err: (line: string) => { printed.err += `${line}\n` } }
+  const context = { signal: new AbortController().signal, output, json: false, node: '', startedAt: 0 }
+  await { import: importData, export: exportData }[command](cluster as unknown as Client, parseCommand([command, NS, ...argv]) as Parsed, context)
+  return printed
+}
+
+function pipeIn (text: string): void { vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(text)]) as typeof process.stdin) }
+
+/** Returns the keys without their prefix, and the values, in hex. */
+async function rowsOf (prefix: string): Promise<string[][]> {
+  const rows: string[][] = []
+  for await (const { key, value } of cluster.rows({ prefix })) rows.push([key.subarray(prefix.length), value].map(bytes => Buffer.from(bytes).toString('hex')))
+  return rows
+}
+
+describe('import', () => {
+  it('writes nothing from a file or a pipe whose last line has a mistake', async () => {
+    const text = `${Array.from({ length: 1_200 }, (_, i) => `{"key":"late/${i}","value":"x"}\n`).join('')}{"key":"late/z","value":"x","ttl":5}\n`
+    await writeFile(pathOf('late.jsonl'), text)
+    await expect(run('import', pathOf('late.jsonl'))).rejects.toThrow(`${pathOf('late.jsonl')}: Line 1201 has the field "ttl"`)
+    pipeIn(text)
+    await expect(run('import', '-')).rejects.toThrow('standard input: Line 1201')
+    expect(await rowsOf('late/')).toEqual([])
+  })
+
+  it('takes the format, the encoding and the fields to ignore from its options', async () => {
+    await writeFile(pathOf('old.jsonl'), Buffer.from('{"key":"gr\xfcn","flags":7,"value":"amE="}\n', 'latin1'))
+    await run('import', pathOf('old.jsonl'), '--format', 'consul', '--encoding', 'windows-1252', '--ignore-field', 'flags')
+    expect(await cluster.getText('grün')).toBe('ja')
+  })
+
+  it('keeps the last value of a key that is given twice', async () => {
+    pipeIn('{"key":"twice","value":1}\n{"key":"twice","value":2}')
+    await run('import', '-')
+    expect(await cluster.getText('twice')).toBe('2')
+  })
+
+  it('writes nothing from a directory with a file that no namespace accepts', async () => {
+    await mkdir(pathOf('large'))
+    for (const name of ['a', 'b', 'c']) await writeFile(pathOf(`large/${name}`), Buffer.alloc(400_000))
+    await truncate(pathOf('large/c'), 300 << 20)
+    await expect(run('import', pathOf('large'), '--prefix', 'large/')).rejects.toThrow(`${pathOf('large/c')}: it has ${300 << 20} bytes`)
+    expect(await cluster.keys({ prefix: 'large/' })).toEqual([])
+  })
+
+  it.skipIf(process.platform === 'win32')('names the links that it skips in a directory', async () => {
+    await mkdir(pathOf('tree'))
+    await writeFile(pathOf('tree/file'), 'content')
+    await symlink('file', pathOf('tree/link'))
+    expect((await run('import', pathOf('tree'), '--prefix', 'tree/')).err).toContain(`skipped ${pathOf('tree/link')}`)
+    expect(await cluster.keys({ prefix: 'tree/' })).toEqual(['tree/file'])
+  })
+})
+
+describe('export', () => {
+  it('writes what import reads, byte for byte and over several pages', async () => {
+    const values = ['', '\ufeffZürich\r\n', '{ "id": 9007199254740993 }', Buffer.from([0, 0xff, 0xfe]), ...Array<string>(4).fill('x'.repeat(400_000))]
+    for (const [i, value] of values.entries()) await cluster.set(Buffer.from([...Buffer.from('from/'), 0x7c + i]), value)
+    expect((await run('export', pathOf('all.jsonl'), '--prefix', 'from/')).out).toMatch(/^exported 8 keys of \S+ as of revision \d+/)
+    await run('import', pathOf('all.jsonl'), '--prefix', 'to/')
+    expect(await rowsOf('to/from/')).toEqual(await rowsOf('from/'))
+    expect((await run('export', '-', '--prefix', 'from/')).out).toBe(await readFile(pathOf('all.jsonl'), 'utf8'))
+    await expect(run('export', pathOf('all.jsonl'))).rejects.toThrow('exists already')
+  })
+
+  it('says that the namespace changed between two pages, and that leases are not exported', async () => {
+    await using lease = await cluster.lease()
+    for (let i = 0; i < 4; i++) await cluster.set(`busy/${i}`, 'x', { lease: lease.id })
+    const scan = cluster.scan.bind(cluster)
+    vi.spyOn(cluster, 'scan').mockImplementation(async options => {
+      await cluster.set('busy/0', 'changed')
+      return await scan({ ...options, limit: 2 })
+    })
+    const { out, err } = await run('export', pathOf('busy.jsonl'), '--prefix', 'busy/')
+    expect(out).toContain('between revisions')
+    expect(err).toMatch(/use raftmesh backup\n3 of the keys have a lease/)
+  })
+})

@@ -1,0 +1,78 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { Mesh } from '../../examples/support/mesh.js'
+
+const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
+
+describe('namespaces', () => {
+  let mesh: Mesh
+
+  beforeAll(async () => {
+    mesh = await Mesh.create({ prefix: 'raftmesh-namespaces-' })
+    await mesh.startAll(['a', 'b', 'c'])
+  })
+  afterAll(async () => { await mesh?.[Symbol.asyncDispose]() })
+  afterEach(async () => {
+    for (const node of mesh.nodes) await Promise.all((await node.call('namespaces', null)).map(async namespace => { await node.call('leave', { namespace }) }))
+  })
+
+  it.each([2, 20])('%i on the same three nodes have separate groups and separate data', async count => {
+    const namespaces = Array.from({ length: count }, (_, i) => `/raft/many/${count}/${i}`)
+    await Promise.all(namespaces.map(async namespace => { await mesh.joinAll(namespace, options) }))
+    const leaders = await Promise.all(namespaces.map(async namespace => await mesh.leader(namespace, { timeoutMs: 60_000 })))
+
+    const ids = await Promise.all(leaders.map(async (leader, i) => (await leader.call('stats', { namespace: namespaces[i] ?? '' })).clusterId))
+    expect(new Set(ids).size).toBe(count)
+
+    // All namespaces have the same key. One also has a key that no other may contain.
+    await Promise.all(namespaces.map(async (namespace, i) => await mesh.nodes[i % 3]?.call('set', { namespace, key: 'name', value: namespace })))
+    await mesh.nodes[0]?.call('set', { namespace: namespaces[0] ?? '', key: 'only here', value: 'x' })
+    for (const node of mesh.nodes) {
+      expect((await node.call('namespaces', null)).sort()).toEqual([...namespaces].sort())
+      await Promise.all(namespaces.map(async (namespace, i) => {
+        await node.call('barrier', { namespace })
+        expect(await node.call('dump', { namespace, prefix: '' })).toEqual([['name', namespace], ...(i === 0 ? [['only here', 'x']] : [])])
+      }))
+    }
+  })
+
+  it('leaders are spread evenly, also after a restart, and an idle namespace answers without an election', { timeout: 90_000 }, async () => {
+    const namespaces = Array.from({ length: 12 }, (_, i) => `/raft/idle/${i}`)
+    const spread = async (): Promise<void> => {
+      for (;; await pause(250)) {
+        const led = await Promise.all(mesh.nodes.map(async node => (await Promise.all(namespaces.map(async namespace => await node.call('isLeader', { namespace })))).filter(Boolean).length))
+        if (led.reduce((sum, each) => sum + each, 0) === namespaces.length && Math.max(...led) - Math.min(...led) <= 1) return
+      }
+    }
+    await Promise.all(namespaces.map(async namespace => { await mesh.joinAll(namespace, options) }))
+    await spread()
+    await mesh.node('c').kill('SIGKILL')
+    const back = await mesh.start('c')
+    await Promise.all(namespaces.map(async namespace => { await back.call('join', { namespace, options }) }))
+    await spread()
+
+    const terms = async (): Promise<number[]> => await Promise.all(namespaces.map(async namespace => (await back.call('stats', { namespace })).term))
+    const before = await terms()
+    await Promise.all(namespaces.map(async (namespace, i) => { await mesh.nodes[i % 3]?.call('set', { namespace, key: 'first', value: 'x' }) }))
+    expect(await terms()).toEqual(before)
+  })
+
+  it('leaving one on a node does not disturb the others there', async () => {
+    const [stays, leaves] = ['/raft/stays', '/raft/leaves'] as const
+    for (const namespace of [stays, leaves]) await mesh.joinAll(namespace, options)
+    const leader = await mesh.leader(leaves)
+    await leader.call('set', { namespace: leaves, key: 'k', value: 'v' })
+    await leader.call('leave', { namespace: leaves })
+    expect(await leader.call('namespaces', null)).toEqual([stays])
+
+    const others = mesh.followers(leader)
+    expect((await mesh.leader(leaves, { among: others })).name).not.toBe(leader.name)
+    expect(await others[0]?.call('get', { namespace: leaves, key: 'k' })).toBe('v')
+    await leader.call('set', { namespace: stays, key: 'k', value: 'untouched' })
+    expect(await others[1]?.call('get', { namespace: stays, key: 'k' })).toBe('untouched')
+
+    await leader.call('join', { namespace: leaves, options })
+    await leader.call('barrier', { namespace: leaves })
+    expect(await leader.call('get', { namespace: leaves, key: 'k', consistency: 'stale' })).toBe('v')
+  })
+})

@@ -1,0 +1,81 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { expect } from 'vitest'
+import type { ChildProcess } from 'node:child_process'
+
+const running: ChildProcess[] = []
+
+export async function readme (): Promise<string> { return await readFile(new URL('../../README.md', import.meta.url), 'utf8') }
+
+/** Returns the first block of JavaScript in a Markdown text. */
+export const firstProgram = (markdown: string): string => /^```js\n([^]*?)^```$/m.exec(markdown)?.[1] ?? ''
+
+interface Program { readonly child: ChildProcess, readonly exit: Promise<unknown[]>, readonly until: (what: RegExp) => Promise<RegExpExecArray> }
+
+/** Starts a shell command of the README. */
+export function start (directory: string, line: string): Program {
+  const [command, ...args] = line.split(/\s+/)
+  expect(command).toBe('node')
+  const child = spawn(process.execPath, args, { cwd: directory, stdio: ['ignore', 'pipe', 'pipe'] })
+  running.push(child)
+  const exit = once(child, 'exit')
+  const looks = new Set<() => void>()
+  let printed = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    createInterface({ input: stream }).on('line', text => {
+      printed += `${text}\n`
+      for (const look of [...looks]) look()
+    })
+  }
+  const until: Program['until'] = async what => await new Promise((resolve, reject) => {
+    const look = (): void => {
+      const found = what.exec(printed)
+      if (found === null) return
+      looks.delete(look)
+      resolve(found)
+    }
+    looks.add(look)
+    look()
+    exit.then(() => { reject(new Error(`"${line}" ended before ${what.source}: ${printed}`)) }, reject)
+  })
+  return { child, exit, until }
+}
+
+/** Kills the programs of {@link start} that still run. */
+export async function killPrograms (): Promise<void> {
+  await Promise.all(running.splice(0).map(async child => {
+    if (child.exitCode !== null || child.signalCode !== null) return
+    const exit = once(child, 'exit')
+    child.kill('SIGKILL')
+    await exit
+  }))
+}
+
+/** Runs the quick start in a directory that has raftmesh installed, and checks what the README says about it. */
+export async function checkQuickStart (directory: string): Promise<void> {
+  const section = /^## Quick start$[^]*?^## /m.exec(await readme())?.[0] ?? ''
+  await writeFile(join(directory, 'app.mjs'), firstProgram(section))
+  const lines = section.match(/^node app\.mjs .*$/mg) ?? []
+  expect(lines).toHaveLength(3)
+
+  const first = start(directory, lines[0] as string)
+  const [, address = ''] = await first.until(/others join with: (\S+)/)
+  const others = lines.slice(1).map(line => start(directory, line.replace('ADDRESS', address)))
+  // The last one to write sees all three keys if there is only one group. The code of a warning is in brackets too, but starts no line.
+  const seen = await Promise.all([first, ...others].map(async ({ until }) => (await until(/^\[[^]*?\]/m))[0]))
+  expect(Math.max(...seen.map(keys => keys.match(/seen\//g)?.length ?? 0))).toBe(3)
+
+  others[1]?.child.kill('SIGKILL')
+  await others[1]?.exit
+  const [, another = ''] = await (others[0] as Program).until(/others join with: (\S+)/)
+  const again = start(directory, (lines[2] as string).replace('ADDRESS', another))
+  await again.until(/(seen\/[^]*){3}\]/)
+
+  // These have printed their output, so they already handle the signal.
+  const settled = [first, others[0] as Program]
+  for (const { child } of settled) child.kill('SIGINT')
+  for (const { exit } of settled) expect(await exit).toEqual([0, null])
+}

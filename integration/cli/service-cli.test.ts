@@ -1,0 +1,201 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chown, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { programPath } from '../../examples/support/program.js'
+import { DeadPorts } from '../support/dead-ports.js'
+import type { ChildProcess } from 'node:child_process'
+
+const CLI = programPath('src/cli/main.js')
+const NS = '/raft/demo'
+
+let directory: string
+const started: RunningNode[] = []
+beforeAll(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-cli-')) })
+afterAll(async () => {
+  await Promise.all(started.map(async node => { await node.kill() }))
+  await rm(directory, { recursive: true, force: true })
+})
+
+interface Result { code: number | null, out: string, err: string }
+
+function launch (args: readonly string[], cwd?: string): ChildProcess {
+  return spawn(process.execPath, [CLI, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd })
+}
+
+async function run (...args: string[]): Promise<Result> { return await runIn(undefined, ...args) }
+
+async function runIn (cwd: string | undefined, ...args: string[]): Promise<Result> {
+  const child = launch(args, cwd)
+  let out = ''
+  let err = ''
+  child.stdout?.on('data', (data: Buffer) => { out += data.toString() })
+  child.stderr?.on('data', (data: Buffer) => { err += data.toString() })
+  const [code] = await once(child, 'close') as [number | null]
+  return { code, out: out.trim(), err: err.trim() }
+}
+
+type Told = { event: string } & Record<string, unknown>
+
+/** `raftmesh start --json` in a process of its own. */
+class RunningNode {
+  readonly told: Told[] = []
+  readonly exit: Promise<number | null>
+  private readonly child: ChildProcess
+  private readonly waiting = new Set<() => void>()
+  private errors = ''
+
+  constructor (readonly dataDir: string, args: readonly string[]) {
+    this.child = launch(['start', '--json', '--data', dataDir, '--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', ...args])
+    this.exit = once(this.child, 'close').then(([code]) => code as number | null)
+    this.child.stderr?.on('data', (data: Buffer) => { this.errors += data.toString() })
+    createInterface({ input: this.child.stdout as NodeJS.ReadableStream }).on('line', line => {
+      this.told.push(JSON.parse(line) as Told)
+      for (const look of [...this.waiting]) look()
+    })
+    started.push(this)
+  }
+
+  async until (what: (told: Told) => boolean): Promise<Told> {
+    const found = this.told.find(what)
+    if (found !== undefined) return found
+    return await new Promise<Told>((resolve, reject) => {
+      const end = (): void => { this.waiting.delete(look) }
+      const look = (): void => {
+        const event = this.told.find(what)
+        if (event !== undefined) { end(); resolve(event) }
+      }
+      this.waiting.add(look)
+      this.exit.then(code => { end(); reject(new Error(`the node ended with ${String(code)} before ${what.toString()}: ${this.errors}`)) }, reject)
+    })
+  }
+
+  async addresses (): Promise<string[]> {
+    return (await this.until(({ event }) => event === 'node')).addresses as string[]
+  }
+
+  signal (name: NodeJS.Signals): void { this.child.kill(name) }
+
+  async kill (): Promise<void> {
+    if (this.child.exitCode === null && this.child.signalCode === null) this.child.kill('SIGKILL')
+    await this.exit
+  }
+}
+
+const startNode = (name: string, ...args: string[]): RunningNode => new RunningNode(join(directory, name), ['--namespace', NS, ...args])
+const settled = ({ event, leader }: Told): boolean => event === 'leader' && leader !== null
+
+describe('raftmesh', () => {
+  /** One node for most tests. The path of its directory is longer than that of a socket may be. */
+  let node: RunningNode
+  let at: string[]
+  let address: string
+  beforeAll(async () => {
+    node = startNode('long'.repeat(30), '--bootstrap-mode', 'force')
+    at = ['--data', node.dataDir]
+    await node.until(settled)
+    address = (await node.addresses())[0] as string
+  })
+
+  it('finds a node by its data directory', async () => {
+    expect(await run('set', NS, 'colour', 'green', ...at)).toMatchObject({ code: 0, out: expect.stringMatching(/^set colour at revision \d+$/) as string })
+    expect(await run('get', NS, 'colour', ...at)).toEqual({ code: 0, out: 'green', err: '' })
+    expect((await run('keys', NS, '--prefix', 'col', ...at)).out).toBe('colour')
+    expect(JSON.parse((await run('status', NS, '--json', ...at)).out)).toMatchObject({ namespace: NS, state: 'leader' })
+    expect(JSON.parse((await run('del', NS, 'colour', '--json', ...at)).out)).toMatchObject({ key: 'colour', deleted: 1 })
+    expect(await run('del', NS, 'colour', ...at)).toEqual({ code: 0, out: 'colour was not there', err: '' })
+    expect(await run('get', NS, 'colour', ...at)).toEqual({ code: 1, out: '', err: 'colour has no value' })
+    const refused = await run('get', NS, 'k', '--consistency', 'foo', '--json', ...at)
+    expect(refused.code).toBe(2)
+    expect(JSON.parse(refused.err)).toMatchObject({ error: { name: 'InvalidArgumentError', outcome: 'refused' } })
+  })
+
+  it('names the namespaces that exist when one is misspelt, and a port or data directory that is in use', async () => {
+    const plain = address.slice(0, address.indexOf('/p2p/'))
+    expect(await run('get', '/raft/dmeo', 'k', ...at)).toEqual({ code: 1, out: '', err: `raftmesh: The node on ${node.dataDir} does not host /raft/dmeo. It hosts ${NS}` })
+    expect(await run('get', '/raft/dmeo', 'k', '--peer', plain)).toMatchObject({ code: 1, err: expect.stringMatching(`does not host /raft/dmeo. It hosts ${NS}(?![/,])`) as string })
+    expect(await run('set', NS, 'k', 'v', '--peer', plain)).toMatchObject({ code: 0 })
+    const { code, err } = await run('start', '-n', NS, '--data', join(directory, 'two'), '--listen', plain)
+    expect({ code, err }).toEqual({ code: 1, err: `raftmesh: Cannot listen on ${plain}: another program uses this port. Choose another address or port` })
+    expect(await run('start', '-n', NS, ...at, '--listen', '/ip4/127.0.0.1/tcp/0')).toMatchObject({ code: 1, err: expect.stringContaining('is using the data directory') as string })
+  })
+
+  it('changes the members with the rights of a node whose directory it can read, and lets a node leave', async () => {
+    // A learner needs no time to prove itself.
+    const second = startNode('b', '--learner', '--join', address, '--leave')
+    const beside = ['--data', second.dataDir]
+    // Waits until the node has started.
+    const { code, out } = await run('ready', NS, ...beside)
+    const { peer } = await second.until(({ event }) => event === 'node') as Told & { peer: string }
+    expect({ code, out }).toEqual({ code: 0, out: `${NS} is ready on ${peer}` })
+
+    expect(await run('member', 'remove', NS, peer, '--peer', address)).toMatchObject({ code: 1, err: expect.stringContaining('pass its operator token with --token-file') as string })
+    expect(await run('member', 'remove', NS, peer, ...at)).toMatchObject({ code: 0 })
+    await second.until(({ event, state }) => event === 'state' && state === 'removed')
+    const { out: members } = await run('member', 'ls', NS, ...at)
+    expect(members).toMatch(/voter +leader/)
+    expect(members).not.toContain(peer)
+    expect(await run('member', 'add', NS, peer, '--learner', ...at)).toMatchObject({ code: 0, out: `${peer} is a member` })
+
+    // It was started with --leave.
+    expect((await run('ready', NS, ...beside)).code).toBe(0)
+    second.signal('SIGTERM')
+    expect(await second.exit).toBe(0)
+    expect(JSON.parse((await run('members', NS, '--json', ...at)).out)).toMatchObject({ members: [{ voter: true }] })
+    expect(await run('leave', NS, ...at)).toMatchObject({ code: 1, err: expect.stringContaining('the only voter') as string })
+  })
+
+  it('continues with its data after the node was killed, and ends it cleanly after SIGTERM', async () => {
+    await node.kill()
+    expect(await run('get', NS, 'k', ...at)).toMatchObject({ code: 1, err: expect.stringContaining('No node runs on') as string })
+    const again = new RunningNode(node.dataDir, ['--namespace', NS])
+    expect(await again.until(({ event, phase }) => event === 'formation' && phase === 'restored')).toMatchObject({ detail: expect.stringContaining('continues in cluster') as string })
+    expect(await run('get', NS, 'k', ...at)).toEqual({ code: 0, out: 'v', err: '' })
+    again.signal('SIGTERM')
+    expect(await again.exit).toBe(0)
+    expect(again.told.map(({ event }) => event).slice(-1)).toEqual(['stopped'])
+    expect(await readdir(node.dataDir)).not.toContain('control.sock')
+  })
+
+  it('forms a group of nodes that know one address, and hands leadership over after Ctrl-C', async () => {
+    const first = startNode('a', '--expect', '3')
+    const join = (await first.addresses()).flatMap(address => ['--join', address])
+    const nodes = [first, startNode('c', '--expect', '3', ...join), startNode('d', '--expect', '3', ...join)]
+    const [{ leader }] = await Promise.all(nodes.map(async node => await node.until(settled))) as [Told]
+    const peers = await Promise.all(nodes.map(async node => (await node.until(({ event }) => event === 'node')).peer as string))
+    const gone = nodes[peers.indexOf(leader as string)] as RunningNode
+    const [other] = nodes.filter(node => node !== gone) as [RunningNode]
+    gone.signal('SIGINT')
+    expect(await gone.exit).toBe(0)
+    const next = await other.until(told => settled(told) && told.leader !== leader)
+    expect(peers).toContain(next.leader)
+    expect((await run('set', NS, 'k', 'v', '--data', other.dataDir)).code).toBe(0)
+  })
+
+  it('says what is wrong, and what to do next', async () => {
+    expect(await run('bogus')).toMatchObject({ code: 2, err: expect.stringContaining('no command "bogus"') as string })
+    expect(JSON.parse((await run('start', '--json')).err)).toMatchObject({ error: { name: 'UsageError' } })
+    await using dead = await DeadPorts.open()
+    expect(await run('get', NS, 'k', '--peer', `${dead.address}/p2p/12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe`, '--timeout', '300')).toMatchObject({ code: 1, err: expect.stringContaining('get in /raft/demo gave up') as string })
+    expect((await run('--version')).out).toMatch(/^\d+\.\d+\.\d+$/)
+  })
+
+  it.skipIf(process.getuid === undefined)('does not use a default data directory that belongs to another user', async () => {
+    const path = join(directory, 'raftmesh-data')
+    if (process.getuid?.() === 0) {
+      await mkdir(path, { mode: 0o700 })
+      await chown(path, 12_345, 12_345)
+    } else {
+      // Only root can change the owner of a file. Others can link to a directory of root.
+      await symlink('/', path)
+    }
+    for (const command of [['start', '--namespace', NS, '--listen', '/ip4/127.0.0.1/tcp/0'], ['get', NS, 'k']]) {
+      const { code, err } = await runIn(directory, ...command)
+      expect(code).not.toBe(0)
+      expect(err).toContain('./raftmesh-data in this directory belongs to another user')
+    }
+  })
+})

@@ -1,0 +1,124 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { Mesh } from '../../examples/support/mesh.js'
+import { createNode } from '../../src/index.js'
+import { serveHttp } from '../../src/gateway/index.js'
+import { hasBrowser, launchBrowser } from '../support/browser.js'
+import type { Browser, Page } from 'playwright-core'
+import type { NodeProcess } from '../../examples/support/node.js'
+import type { Cluster, RaftNode } from '../../src/index.js'
+import type { HttpServer } from '../../src/gateway/index.js'
+
+const NS = '/raft/shown'
+const wait = { timeout: 30_000 }
+const SECRET = 'the secret that the browser types in'
+
+describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
+  let mesh: Mesh
+  let node: RaftNode
+  let cluster: Cluster
+  let server: HttpServer
+  let browser: Browser
+  let page: Page
+  const others: NodeProcess[] = []
+  /** Errors of scripts, and requests that the content security policy has blocked. */
+  const complaints: string[] = []
+
+  beforeAll(async () => {
+    mesh = await Mesh.create()
+    node = await createNode({ dataDir: mesh.dataDir('shown'), listen: ['/ip4/127.0.0.1/tcp/0'] })
+    const bootstrap = node.addresses().map(String)
+    others.push(...await Promise.all(['b', 'c'].map(async name => await mesh.start(name, { bootstrap }))))
+    const options = { preset: 'local', timeouts: { election: 2_000 }, bootstrap: { mode: 'expect', expect: 3 } } as const
+    const [joined] = await Promise.all([node.join(NS, options), mesh.joinAll(NS, options)])
+    cluster = joined
+    await cluster.waitForLeader({ signal: AbortSignal.timeout(90_000) })
+    server = await serveHttp(node, { secret: SECRET })
+    browser = await launchBrowser()
+    page = await browser.newPage()
+    page.setDefaultTimeout(60_000)
+    page.on('pageerror', error => { complaints.push(error.message) })
+    page.on('console', message => { if (message.type() === 'error' && !message.text().includes('401')) complaints.push(message.text()) })
+  }, 120_000)
+
+  afterAll(async () => {
+    await browser?.close()
+    await server?.close()
+    await node?.stop()
+    await mesh?.[Symbol.asyncDispose]()
+  })
+
+  it('shows nothing before the login, and then the mesh', async () => {
+    await page.goto(server.url)
+    await page.getByLabel('Secret').fill('a guess')
+    await page.keyboard.press('Enter')
+    await page.getByText('The secret is wrong').waitFor()
+    expect(await page.content()).not.toContain(NS)
+    await page.getByLabel('Secret').fill(SECRET)
+    await page.keyboard.press('Enter')
+    await page.getByRole('img', { name: `${NS}: 3 members` }).waitFor()
+    await page.getByText('All groups healthy').waitFor()
+    await page.getByRole('cell', { name: 'up to date' }).first().waitFor()
+  })
+
+  it('shows stored values as text, whatever they contain', async () => {
+    const evil = '<img src=x onerror="document.title=1"><script>document.title=2</script>'
+    await cluster.set(`evil/${evil}`, evil)
+    await page.getByRole('link', { name: 'Keys' }).click()
+    await page.getByRole('button', { name: 'evil/' }).click()
+    await expect.poll(async () => await page.getByLabel('Value').inputValue(), wait).toBe(evil)
+    expect(await page.title()).toBe('Keys · raftmesh')
+    expect(await page.locator('main img, main script').count()).toBe(0)
+  })
+
+  it('shows new keys at once, and changes them only when that is switched on', async () => {
+    await cluster.set('menu/soup', 'tomato')
+    await page.getByRole('button', { name: 'menu/soup' }).click()
+    await page.getByText('Switch on "Changes" to edit').waitFor()
+    await page.getByRole('switch', { name: 'Changes' }).click()
+    await page.getByLabel('Value').fill('pumpkin')
+    await page.getByRole('button', { name: 'Save' }).click()
+    await expect.poll(async () => await cluster.getText('menu/soup'), wait).toBe('pumpkin')
+    await page.getByRole('button', { name: 'Delete' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Cancel' }).click()
+    expect(await cluster.getText('menu/soup')).toBe('pumpkin')
+    await page.getByRole('button', { name: 'Delete' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await expect.poll(async () => await cluster.get('menu/soup'), wait).toBeUndefined()
+  })
+
+  it('returns dead letters to their queue, and pauses jobs', async () => {
+    const queue = cluster.queue('letters')
+    await queue.configure({ maxAttempts: 1 })
+    await queue.push('hello')
+    await (await queue.pop())[0]?.release()
+    await page.getByRole('link', { name: 'Queues' }).click()
+    await page.getByRole('button', { name: 'dead letter' }).click()
+    await page.getByRole('button', { name: 'Retry all' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Return' }).click()
+    await expect.poll(async () => await queue.length(), wait).toEqual({ ready: 1, taken: 0, dead: 0 })
+
+    await cluster.cron.add({ name: 'nightly', schedule: '@daily', delivery: 'at-most-once' })
+    await page.getByRole('link', { name: 'Cron' }).click()
+    await page.getByRole('button', { name: 'Pause' }).click()
+    await expect.poll(async () => (await cluster.cron.get('nightly'))?.paused, wait).toBe(true)
+  })
+
+  it('warns when a node is killed, and stays usable by keyboard and on a phone', async () => {
+    await page.getByRole('link', { name: 'Overview' }).focus()
+    await page.keyboard.press('Enter')
+    await page.getByText('All groups healthy').waitFor()
+    const victim = others.find(({ peer }) => peer !== cluster.leader()?.toString()) as NodeProcess
+    await victim.kill('SIGKILL')
+    await page.getByText('If one more voter fails, writes stop').waitFor()
+    await page.getByRole('row', { name: victim.peer.slice(-6) }).getByText('no answer').waitFor()
+    await page.setViewportSize({ width: 390, height: 800 })
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390)
+    expect(complaints).toEqual([])
+  })
+
+  it('shows that the majority is lost when the second node is killed', async () => {
+    await others.find(({ running }) => running)?.kill('SIGKILL')
+    await page.getByText('The majority of the voters is lost').waitFor()
+    await page.locator('.figure', { hasText: 'Voters that may fail' }).getByText('-1', { exact: true }).waitFor()
+  })
+})

@@ -1,0 +1,45 @@
+import { readdirSync } from 'node:fs'
+import { copyFile } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { build } from 'vite'
+import { packageAlias } from './package-alias.js'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const output = join(root, 'dist/bundled')
+const folders = ['src/cli', 'examples', 'bench', 'integration/faults', 'integration/long']
+
+/**
+ * Bundles all programs that the tests start, before the first test. A bundled program needs a quarter of the CPU time to start, because
+ * Node loads a few files and not eight hundred.
+ *
+ * The result has the folders of the sources, so that programs find each other. `programPath` returns their paths.
+ */
+export async function setup (): Promise<void> {
+  const files = folders.flatMap(folder => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map(file => join(folder, file)))
+  const programs = files.filter(file => /(\/(main|server|reload|sample-service)|-process)\.ts$/.test(file)).map(file => file.slice(0, -'.ts'.length))
+  await build({
+    configFile: false,
+    root,
+    logLevel: 'warn',
+    resolve: { alias: packageAlias },
+    plugins: [{
+      name: 'keep-urls',
+      // Modules that several programs share end up in other files.
+      transform: {
+        filter: { id: /\.ts$/, code: 'import.meta.url' },
+        handler: (code, id) => code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(join(output, relative(root, id)).replace(/ts$/, 'js'))))
+      }
+    }],
+    ssr: { noExternal: true, external: ['classic-level'] },
+    build: {
+      ssr: true,
+      target: 'node20',
+      outDir: output,
+      emptyOutDir: true,
+      rolldownOptions: { input: Object.fromEntries(programs.map(program => [program, join(root, `${program}.ts`)])), output: { entryFileNames: '[name].js' } }
+    }
+  })
+  // The CLI reads its version there.
+  await copyFile(join(root, 'package.json'), join(output, 'package.json'))
+}

@@ -1,0 +1,62 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, expect, it, vi } from 'vitest'
+import { rendezvousCids } from '../../src/formation/index.js'
+import { createNode } from '../../src/index.js'
+import type { CreateNodeOptions, RaftNode } from '../../src/index.js'
+import type { KadDHT } from '@libp2p/kad-dht'
+
+const NS = '/raft/orders'
+const [cid] = rendezvousCids(NS)
+const HOUR = 60 * 60_000
+const soon = (): { signal: AbortSignal } => ({ signal: AbortSignal.timeout(60_000) })
+
+const nodes: RaftNode[] = []
+let directory: string | undefined
+afterEach(async () => {
+  vi.useRealTimers()
+  await Promise.all(nodes.splice(0).map(async node => { await node.stop() }))
+  if (directory !== undefined) await rm(directory, { recursive: true, force: true })
+})
+
+async function start (hub?: RaftNode, options: CreateNodeOptions = {}): Promise<RaftNode> {
+  const node = await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: hub?.addresses() ?? [], ...options })
+  nodes.push(node)
+  return node
+}
+
+/** Returns the providers that `hub` names in its response to `asker`. Undefined if it does not respond. */
+async function providersAt (hub: RaftNode, asker: RaftNode): Promise<string[] | undefined> {
+  for await (const event of (asker.libp2p.services['dht'] as KadDHT).findProviders(cid, soon())) {
+    if (event.name === 'PEER_RESPONSE' && event.from.equals(hub.peerId)) return event.providers.map(({ id }) => id.toString())
+  }
+  return undefined
+}
+
+it('a group that is founded by force is announced at once', async () => {
+  directory = await mkdtemp(join(tmpdir(), 'raftmesh-dht-'))
+  const hub = await start()
+  const [founder, asker] = [await start(hub, { dataDir: directory }), await start(hub, { listen: [] })]
+  await founder.join(NS, { bootstrap: { mode: 'force' } })
+  // The regular announcements begin after 15 s at the earliest.
+  await expect.poll(async () => await providersAt(hub, asker), { timeout: 14_000 }).toEqual([founder.peerId.toString()])
+})
+
+it('a provider that died seven hours ago does not hide the living ones', async () => {
+  const hub = await start()
+  // A node that does not listen stays out of the routing table. The hub would otherwise dial it again, which renews its peer record.
+  const dead = await start(hub, { listen: [], announce: [hub.addresses()[0].decapsulate('/p2p/' + hub.peerId.toString())] })
+  await dead.libp2p.contentRouting.provide(cid, soon())
+  const asker = await start(hub, { listen: [] })
+  await expect.poll(async () => await providersAt(hub, asker), { timeout: 60_000 }).toEqual([dead.peerId.toString()])
+  await Promise.all([dead.stop(), asker.stop()])
+  await expect.poll(() => hub.libp2p.getConnections(), { timeout: 60_000 }).toEqual([])
+
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 7 * HOUR, shouldAdvanceTime: true })
+  expect(await hub.libp2p.peerStore.has(dead.peerId)).toBe(false)
+  const living = await start(hub)
+  await living.libp2p.contentRouting.provide(cid, soon())
+  const later = await start(hub, { listen: [] })
+  await expect.poll(async () => await providersAt(hub, later), { timeout: 20_000 }).toEqual([living.peerId.toString()])
+})

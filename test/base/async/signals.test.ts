@@ -1,0 +1,51 @@
+import { getEventListeners } from 'node:events'
+import { describe, expect, it } from 'vitest'
+import { LinkedSignal, limited } from '../../../src/base/async/signals.js'
+import { ManualClock } from '../../node/support/manual-clock.js'
+
+describe('LinkedSignal', () => {
+  it('aborts with the reason of the first signal that aborts', () => {
+    const [one, other] = [new AbortController(), new AbortController()]
+    using linked = new LinkedSignal([undefined, one.signal, other.signal])
+    expect(linked.signal.aborted).toBe(false)
+    other.abort(new Error('other'))
+    expect(linked.signal.reason).toEqual(new Error('other'))
+  })
+
+  it('is aborted at once if one of the signals is', () => {
+    using linked = new LinkedSignal([AbortSignal.abort(new Error('before'))])
+    expect(linked.signal.reason).toEqual(new Error('before'))
+  })
+
+  it('aborts after its time limit, and leaves no timer and no listener when it is disposed', async () => {
+    const clock = new ManualClock()
+    const long = new AbortController()
+    {
+      using linked = new LinkedSignal([long.signal])
+      linked.limit(clock, 100, () => new Error('late'))
+      await clock.advance(100)
+      expect(linked.signal.reason).toEqual(new Error('late'))
+    }
+    {
+      using linked = new LinkedSignal([long.signal])
+      linked.limit(clock, 100, () => new Error('late'))
+      expect(getEventListeners(long.signal, 'abort')).toHaveLength(1)
+    }
+    expect(getEventListeners(long.signal, 'abort')).toHaveLength(0)
+    expect(clock.pending).toBe(0)
+  })
+})
+
+describe('limited', () => {
+  it('aborts its task after the time limit or with the signal of the caller', async () => {
+    const clock = new ManualClock()
+    const caller = new AbortController()
+    const task = async (limit: AbortSignal): Promise<void> => { await new Promise((_resolve, reject) => { limit.addEventListener('abort', () => { reject(limit.reason as Error) }) }) }
+    const slow = expect(limited(clock, 100, caller.signal, task)).rejects.toThrow('no answer within 100 ms')
+    await clock.advance(100)
+    await slow
+    const given = expect(limited(clock, 100, caller.signal, task)).rejects.toThrow('enough')
+    caller.abort(new Error('enough'))
+    await given
+  })
+})

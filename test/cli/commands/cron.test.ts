@@ -1,0 +1,79 @@
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { parseCommand, UsageError } from '../../../src/cli/args.js'
+import { addJob, jobHistory, listJobs } from '../../../src/cli/commands/cron.js'
+import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
+import { World } from '../../recipes/support/world.js'
+import { encodeRecord, progressKey, runKey } from '../../../src/recipes/cron/rows.js'
+import type { Progress } from '../../../src/recipes/cron/job.js'
+import type { SimClient } from '../../recipes/support/client.js'
+
+let world: World
+let client: SimClient
+let said: string[]
+beforeEach(() => {
+  world = new World()
+  client = world.client()
+  said = []
+})
+afterEach(() => { world.close() })
+
+async function add (...options: string[]): Promise<number> {
+  const parsed = parseCommand(['cron', 'add', '/raft/simulated', 'j', ...options])
+  if (!('command' in parsed)) throw new Error('not a command')
+  const output = { out: (line: string) => { said.push(line) }, err: (line: string) => { said.push(line) } }
+  return await world.run(addJob(client, parsed, { signal: new AbortController().signal, json: false, output }))
+}
+
+it('cron add --at needs a future time with a time zone', async () => {
+  for (const time of ['5', 'tomorrow', '2030-01-01', '2030-01-01T09:30:00', '2030-13-01T00:00:00Z']) await expect(add('--at', time, '--delivery', 'at-most-once'), time).rejects.toThrow(UsageError)
+  await expect(add('--at', '2020-01-01T00:00:00Z', '--delivery', 'at-most-once')).rejects.toThrow(/has passed/)
+  await expect(add('--at', '2999-01-01T00:00:00Z', '--delivery', 'at-most-once', '--time-zone', 'Europe/Berlin')).rejects.toThrow(InvalidArgumentError)
+  expect(said).toEqual([])
+  expect(await add('--at', '2999-01-01T09:30:00+02:00', '--delivery', 'at-most-once')).toBe(0)
+  expect(said).toEqual(['added j, next at 2999-01-01T07:30:00.000Z'])
+})
+
+it('cron add --at accepts a past time with --missed once', async () => {
+  expect(await add('--at', '2020-01-01T00:00:00Z', '--delivery', 'at-most-once', '--missed', 'once')).toBe(0)
+  expect((await world.run(client.cron.list())).map(({ missed }) => missed)).toEqual(['once'])
+})
+
+it('cron add needs --delivery, and refuses options that this delivery does not have', async () => {
+  await expect(add('--every', '5000')).rejects.toThrow(/needs --delivery/)
+  for (const option of ['--retries', '--backoff']) await expect(add('--every', '5000', '--delivery', 'at-most-once', option, '7')).rejects.toThrow(/at-least-once/)
+  await expect(add('--every', '5000', '--delivery', 'at-least-once', '--time-zone', 'Mars')).rejects.toThrow(InvalidArgumentError)
+  expect(await world.run(client.cron.list())).toEqual([])
+  await add('--every', '5000', '--delivery', 'at-least-once', '--retries', '7', '--backoff', '70')
+  expect((await world.run(client.cron.list())).map(({ retries }) => retries)).toMatchObject([{ max: 7, backoff: 70 }])
+})
+
+it('cron ls and cron history show skipped ticks with their reason', async () => {
+  const [at, later] = [Date.UTC(2030, 0, 1), Date.UTC(2030, 0, 1, 0, 0, 10)]
+  const skips = [{ reason: 'missed', from: at, to: at }, { reason: 'busy', from: later, to: later + 4_000, count: 3 }]
+  await world.run(client.cron.add({ name: 'j', schedule: { every: 2_000 }, delivery: 'at-most-once' }))
+  await world.run(client.set(progressKey('j'), encodeRecord({ cursor: later + 4_000, skipped: 3, skips } as Progress)))
+  await world.run(client.set(runKey('j', later - 2_000), encodeRecord({ state: 'done', failures: 0, losses: 0 })))
+  const context = (json: boolean): Parameters<typeof listJobs>[2] => ({ signal: new AbortController().signal, json, output: { out: line => { said.push(line) }, err: () => {} } })
+  const parsed = parseCommand(['cron', 'history', '/raft/simulated', 'j'])
+  if (!('command' in parsed)) throw new Error('not a command')
+  await world.run(listJobs(client, parsed, context(false)))
+  expect(said.splice(0).join('\n')).toMatch(/LAST SKIPPED\n.*2030-01-01T00:00:14.000Z: an earlier run had not ended$/)
+  await world.run(jobHistory(client, parsed, context(false)))
+  expect(said.slice(1).map(line => line.split(/ {2,}/))).toEqual([
+    ['2030-01-01T00:00:14.000Z', 'skipped', '0', '-', 'an earlier run had not ended (3 ticks since 2030-01-01T00:00:10.000Z)'],
+    ['2030-01-01T00:00:08.000Z', 'done', '1', '-'],
+    ['2030-01-01T00:00:00.000Z', 'skipped', '0', '-', 'there was no worker or no leader']
+  ])
+  await world.run(jobHistory(client, parsed, context(true)))
+  expect((JSON.parse(said.pop() ?? '') as Array<{ state: string }>).map(({ state }) => state)).toEqual(['skipped', 'done', 'skipped'])
+})
+
+it('cron history fails for a job that does not exist', async () => {
+  const parsed = parseCommand(['cron', 'history', '/raft/simulated', 'j'])
+  if (!('command' in parsed)) throw new Error('not a command')
+  const history = async (): Promise<number> => await world.run(jobHistory(client, parsed, { signal: new AbortController().signal, json: false, output: { out: line => { said.push(line) }, err: () => {} } }))
+  await expect(history()).rejects.toThrow(NotFoundError)
+  await world.run(client.cron.add({ name: 'j', schedule: '@daily', delivery: 'at-most-once' }))
+  expect(await history()).toBe(0)
+  expect(said).toEqual([])
+})

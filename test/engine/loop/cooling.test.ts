@@ -1,0 +1,28 @@
+import { describe, expect, it } from 'vitest'
+import { Cooling } from '../../../src/engine/loop/cooling.js'
+import { SimClock } from '../support/sim-clock.js'
+
+describe('quiet groups', () => {
+  it('rest after a while, unless they wake', () => {
+    const clock = new SimClock()
+    const until = (at: number): void => { while (clock.now() < at) clock.advanceTo(clock.now() + 500) }
+    const rested: string[] = []
+    const cooling = new Cooling(clock)
+    const [a, b, c] = ['a', 'b', 'c'].map(name => ({
+      rest: () => rested.push(`${name} ${Math.round(clock.now())}`) !== 2
+    }))
+    cooling.begin(a)
+    cooling.begin(b)
+    until(2_000)
+    cooling.begin(c)
+    cooling.end(b)
+    until(3_000)
+    cooling.begin(a)
+    until(60_000)
+    expect(rested).toEqual(['c 7000', 'a 8000', 'a 13000'])
+    cooling.begin(b)
+    cooling.stop()
+    until(90_000)
+    expect(rested).toHaveLength(3)
+  })
+})

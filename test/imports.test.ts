@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest'
+// @ts-expect-error The scripts are JavaScript without declarations.
+import { objectionTo } from '../scripts/lint-imports.js'
+
+it.each([
+  ['node/member/cluster.ts', '../handle/handle.js', true],
+  ['node/handle/handle.ts', '../member/cluster.js', false],
+  ['machine/kv/kv-machine.ts', '../../storage/index.js', true],
+  ['storage/types.ts', '../machine/index.js', false],
+  ['storage/codec.ts', './index.js', false],
+  ['recipes/lock/lock.ts', '../../engine/index.js', false],
+  ['raft/raft.ts', '../errors.js', false],
+  ['raft/raft.ts', 'node:crypto', false],
+  ['offline/migrate.ts', './format-1/index.js', true],
+  ['offline/recover.ts', './format-1/index.js', false]
+])('the lint rule for imports: %s may import %s: %s', (file, specifier, isAllowed) => {
+  expect(objectionTo(file, specifier) === undefined).toBe(isAllowed)
+})

@@ -1,0 +1,272 @@
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { describe, expect, it } from 'vitest'
+import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
+import { encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
+import { decodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
+import { MemoryOrderedStore } from '../../../src/storage/index.js'
+import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
+import { lastWriter, progressKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
+import { queryCodecs } from '../../../src/node/protocol/query-codec.js'
+import { bytes, random } from '../../storage/support.js'
+import { entry, kvDelete, kvPut } from '../../machine/support.js'
+import type { ImporterPorts } from '../../../src/node/merge/importer.js'
+import type { OnSplit } from '../../../src/api/api.js'
+import type { KvCommand, KvResult, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
+
+const peer = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
+const SOURCE = 'ab'.repeat(32)
+const text = (value: Uint8Array | undefined): string | undefined => value === undefined ? undefined : Buffer.from(value).toString()
+
+/** The state machine of a group, with a log that only this test writes. */
+class Group {
+  readonly machine = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t' })
+  index = 0
+
+  static async open (): Promise<Group> {
+    const group = new Group()
+    await group.machine.open()
+    return group
+  }
+
+  /** Applies a command. `time` is the time of the leader's clock. */
+  async run (command: KvCommand | Uint8Array, time = 0): Promise<Uint8Array> {
+    const [result] = await this.machine.apply([{ ...entry(++this.index, command), time }])
+    return result
+  }
+
+  async do (command: KvCommand): Promise<KvResult> { return decodeKvResult(await this.run(command)) }
+
+  async get (key: string): Promise<string | undefined> { return text(await this.machine.get(bytes(key))) }
+
+  async rows (after?: Uint8Array, limit = 1_000): Promise<{ rows: KvRow[], more: boolean, revision: number }> {
+    return await this.machine.rows({ from: after === undefined ? new Uint8Array(0) : Buffer.concat([after, Uint8Array.of(0)]), limit })
+  }
+
+  /** Returns a page as another node receives it. */
+  async answer (after: Uint8Array | undefined, limit: number): ReturnType<ImporterPorts['read']> {
+    const response = queryCodecs.rows.encodeResponse({ ...await this.rows(after, limit), index: this.index, age: 0 })
+    const query = { type: 'rows', span: { from: new Uint8Array(0) }, limit, keysOnly: false, reverse: false, consistency: 'stale', maxAge: 0 } as const
+    return queryCodecs.rows.decodeResponse({ id: 1, ...response }, peer, query)
+  }
+
+  /** Returns the ports of the importer in this group when it is the winner. */
+  ports (loser: Group, more: Partial<ImporterPorts> = {}): ImporterPorts {
+    return {
+      source: SOURCE,
+      read: async after => await loser.answer(after, 3),
+      own: async key => await this.machine.row(key),
+      propose: async commands => {
+        const results = []
+        for (const command of commands) results.push({ result: await this.run(command), index: this.index })
+        return results
+      },
+      ...more
+    }
+  }
+}
+
+async function pair (): Promise<{ winner: Group, loser: Group }> { return { winner: await Group.open(), loser: await Group.open() } }
+
+const quarantined = async (group: Group, key: string): Promise<string | undefined> => text(await group.machine.get(Buffer.concat([quarantinePrefix(SOURCE), bytes(key)])))
+
+describe('the import of another group', () => {
+  it('imports keys that only the other group has, and keeps both values of a key that both have', async () => {
+    const { winner, loser } = await pair()
+    await winner.run(kvPut('both', 'w'))
+    await winner.run(kvPut('same', 's'))
+    for (const [key, value] of [['both', 'l'], ['same', 's'], ['new', 'n']]) await loser.run(kvPut(key, value))
+    await importState(winner.ports(loser), 'keep-both')
+    expect([await winner.get('both'), await winner.get('same'), await winner.get('new')]).toEqual(['w', 's', 'n'])
+    expect([await quarantined(winner, 'both'), await quarantined(winner, 'same'), await quarantined(winner, 'new')]).toEqual(['l', undefined, undefined])
+  })
+
+  it.each<[string, OnSplit, string]>([
+    ['the winner', 'winner', 'w'],
+    ['a function that returns a value', ({ own, other }) => Buffer.concat([own, other]), 'wl'],
+    ['a function that returns undefined', () => undefined, 'w']
+  ])('resolves conflicts by %s', async (_name, onSplit, expected) => {
+    const { winner, loser } = await pair()
+    await winner.run(kvPut('both', 'w'))
+    await loser.run(kvPut('both', 'l'))
+    await importState(winner.ports(loser), onSplit)
+    expect(await winner.get('both')).toBe(expected)
+    expect(await quarantined(winner, 'both')).toBeUndefined()
+  })
+
+  it.each([
+    ['this group', 20, 10, 'w', undefined],
+    ['the other group', 10, 20, 'l', undefined],
+    ['an unknown group', 10, 10, 'w', 'l']
+  ])('keeps the value that was written last, by %s', async (_name, ownTime, otherTime, expected, kept) => {
+    const { winner, loser } = await pair()
+    await winner.run(kvPut('both', 'w'), ownTime)
+    await loser.run(kvPut('both', 'l'), otherTime)
+    // Read the rows from the store, not from memory.
+    await winner.machine.flush()
+    await loser.machine.flush()
+    await importState(winner.ports(loser), 'last-writer')
+    expect([await winner.get('both'), await quarantined(winner, 'both')]).toEqual([expected, kept])
+  })
+
+  it('does not overwrite a newer value that a client writes during the comparison', async () => {
+    const { winner, loser } = await pair()
+    await winner.run(kvPut('both', 'w'), 10)
+    await loser.run(kvPut('both', 'l'), 20)
+    let isWritten = false
+    const ports = winner.ports(loser)
+    const propose: ImporterPorts['propose'] = async commands => {
+      if (!isWritten) await winner.run(kvPut('both', 'newest'), 30)
+      isWritten = true
+      return await ports.propose(commands)
+    }
+    await importState({ ...ports, propose }, 'last-writer')
+    expect(await winner.get('both')).toBe('newest')
+  })
+
+  it('does not treat an imported value as new in a later merge', async () => {
+    const { winner, loser } = await pair()
+    const third = await Group.open()
+    await loser.run(kvPut('k', 'old'), 10)
+    await third.run(kvPut('k', 'new'), 20)
+    const propose: ImporterPorts['propose'] = async ([command]) => [{ result: await winner.run(command, 30), index: winner.index }]
+    await importState(winner.ports(loser, { propose }), 'last-writer')
+    await importState(winner.ports(third, { propose, source: 'cd'.repeat(32) }), 'last-writer')
+    expect(await winner.get('k')).toBe('old')
+    expect(text(await winner.machine.get(Buffer.concat([quarantinePrefix('cd'.repeat(32)), bytes('k')])))).toBe('new')
+  })
+
+  it('ends leases with their locks and claims, and returns taken items to their queue', async () => {
+    const { winner, loser } = await pair()
+    await loser.do({ type: 'grant', ttl: 10_000 })
+    await loser.run({ ...kvPut('mine', 'x'), type: 'put', value: bytes('x'), lease: 1 })
+    await loser.run({ type: 'put', key: bytes('\0lock/a\0x'), value: bytes('x'), lease: 1 })
+    for (const value of ['one', 'two']) await loser.run({ type: 'queue-push', queue: 'q', value: bytes(value) })
+    await loser.run({ type: 'queue-take', queue: 'q', limit: 1, visibility: 10_000 })
+    await winner.run({ type: 'queue-push', queue: 'q', value: bytes('own') })
+    await importState(winner.ports(loser), 'keep-both')
+    expect(winner.machine.leases().size).toBe(0)
+    expect(await winner.get('mine')).toBeUndefined()
+    expect(await winner.get('\0lock/a\0x')).toBeUndefined()
+    const taken = await winner.do({ type: 'queue-take', queue: 'q', limit: 10, visibility: 10_000 })
+    expect(taken.ok && taken.type === 'taken' && taken.items.map(({ value }) => text(value)).sort()).toEqual(['one', 'own', 'two'])
+  })
+
+  it('moves items to quarantine if their queue is full', async () => {
+    const { winner, loser } = await pair()
+    await winner.run({ type: 'queue-configure', queue: 'q', maxLength: 1 })
+    await winner.run({ type: 'queue-push', queue: 'q', value: bytes('own') })
+    await loser.run({ type: 'queue-push', queue: 'q', value: bytes('one') })
+    await loser.run({ type: 'queue-push', queue: 'q', value: bytes('two') })
+    await importState(winner.ports(loser), 'keep-both')
+    const { rows } = await winner.rows()
+    expect(rows.filter(({ key, value }) => text(key)?.startsWith('\0merged/') === true && /one|two/.test(text(value) ?? ''))).toHaveLength(2)
+  })
+
+  it('makes progress although clients keep writing the conflicting keys', async () => {
+    for (const onSplit of ['keep-both', 'last-writer', ({ other }) => other] satisfies OnSplit[]) {
+      const { winner, loser } = await pair()
+      const keys = Array.from({ length: 8 }, (_, i) => `k${i}`)
+      for (const key of keys) for (const group of [winner, loser]) await group.run(kvPut(key, group === winner ? 'w' : 'l'))
+      let reads = 0
+      const own = async (key: Uint8Array): Promise<KvRow | undefined> => {
+        const row = await winner.machine.row(key)
+        // This writer changes all keys after every third read of the importer.
+        if (++reads % 3 === 0) for (const key of keys) await winner.run(kvPut(key, `w${reads}`))
+        return row
+      }
+      await importState(winner.ports(loser, { own, read: async after => await loser.rows(after) }), onSplit)
+      expect(reads).toBeLessThan(100)
+    }
+  })
+
+  it('loses and repeats no write after random failures, retries and concurrent writes', async () => {
+    for (let seed = 1; seed <= 60; seed++) {
+      const next = random(seed)
+      const { winner, loser } = await pair()
+      for (let i = 0; i < 25; i++) {
+        const key = `k${Math.floor(next() * 20)}`
+        await (next() < 0.5 ? winner : loser).run(next() < 0.9 ? kvPut(key, `v${i}`) : kvDelete(key))
+      }
+      for (let i = 0; i < 5; i++) await loser.run({ type: 'queue-push', queue: 'q', value: bytes(`item${i}`) })
+      const theirs = (await loser.rows()).rows.filter(({ key }) => key[0] !== 0)
+      const told = new Map<string, string>((await winner.rows()).rows.map(({ key, value }) => [text(key) as string, text(value) as string]))
+      /** Commands of a former leader. They can arrive at any later time. */
+      const late: Uint8Array[] = []
+      const ports = winner.ports(loser, {
+        propose: async ([command]) => {
+          if (next() < 0.3) {
+            const [key, value] = [`k${Math.floor(next() * 20)}`, `later${winner.index}`]
+            await winner.run(kvPut(key, value))
+            told.set(key, value)
+          }
+          if (next() < 0.2) throw new Error('refused')
+          late.push(command)
+          const result = await winner.run(command)
+          if (next() < 0.3) await winner.run(late[Math.floor(next() * late.length)])
+          if (next() < 0.2) throw new Error('the answer is lost')
+          return [{ index: winner.index, result }]
+        }
+      })
+      for (let done = false; !done;) await importState(ports, 'keep-both').then(() => { done = true }, () => {})
+      for (const command of late) await winner.run(command)
+      for (const [key, value] of told) expect(await winner.get(key), `seed ${seed}: ${key} of the winner`).toBe(value)
+      for (const { key, value } of theirs) {
+        const name = text(key) as string
+        const found = [await winner.get(name), await quarantined(winner, name)]
+        // Clients of the winner may overwrite an imported key.
+        if (!found.some(is => is?.startsWith('later'))) expect(found, `seed ${seed}: ${name} of the loser`).toContain(text(value))
+      }
+      const taken = await winner.do({ type: 'queue-take', queue: 'q', limit: 100, visibility: 10_000 })
+      expect(taken.ok && taken.type === 'taken' && taken.items.map(({ value }) => text(value)), `seed ${seed}`).toEqual(['item0', 'item1', 'item2', 'item3', 'item4'])
+    }
+  })
+
+  it('stores its progress in its own group, so that the next leader continues there', async () => {
+    const { winner, loser } = await pair()
+    for (let i = 0; i < 9; i++) await loser.run(kvPut(`k${i}`, 'v'))
+    const asked: Array<string | undefined> = []
+    const read = async (after: Uint8Array | undefined): ReturnType<ImporterPorts['read']> => {
+      asked.push(text(after))
+      if (asked.length === 3) throw new Error('this leader is gone')
+      return await loser.rows(after, 3)
+    }
+    await expect(importState(winner.ports(loser, { read }), 'keep-both')).rejects.toThrow('gone')
+    await importState(winner.ports(loser, { read }), 'keep-both')
+    expect(asked).toEqual([undefined, 'k2', 'k5', 'k5'])
+    expect(await winner.machine.get(progressKey(SOURCE))).toBeDefined()
+  })
+})
+
+describe('the last writer of a key', () => {
+  it('is in the group with the later time, and both values are kept if the times are equal or unknown', () => {
+    const decide = (own: number | undefined, other: number | undefined): string => lastWriter({ modTime: own }, { modTime: other })
+    expect([decide(2, 1), decide(1, 2), decide(0, 1)]).toEqual(['winner', 'loser', 'loser'])
+    expect([decide(1, 1), decide(undefined, 1), decide(1, undefined), decide(undefined, undefined)]).toEqual(['keep-both', 'keep-both', 'keep-both', 'keep-both'])
+  })
+})
+
+describe('the revision of a group that takes over another one', () => {
+  it('rises above all revisions of the other group, and the history up to there is compacted', async () => {
+    const { winner, loser } = await pair()
+    await winner.run(kvPut('k', 'v'))
+    await raiseRevision(winner.ports(loser), 2_500)
+    const granted = await winner.do({ type: 'grant', ttl: 1_000 })
+    expect(granted.ok && granted.revision).toBeGreaterThan(2_501)
+    expect(winner.machine.compacted).toBe(2_501)
+    const before = winner.index
+    await raiseRevision(winner.ports(loser), 2_500)
+    expect(winner.index - before).toBeLessThan(3)
+  })
+})
+
+describe('the command of an import', () => {
+  it('accepts only pushes as queue commands, and changes nothing if a comparison fails', async () => {
+    const group = await Group.open()
+    const txn = { type: 'txn', compare: [{ target: 'version', key: bytes('a'), relation: '=', operand: 1 }], then: [kvPut('b', 'x')], else: [] } as const
+    expect(await group.do({ type: 'import', pushes: [{ type: 'queue-push', queue: 'q', value: bytes('i') }], txn })).toMatchObject({ ok: true, type: 'counted', count: 0 })
+    expect((await group.rows()).rows).toEqual([])
+    const wrong = encodeKvCommand({ type: 'import', pushes: [{ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 } as never], txn })
+    expect(decodeKvResult(await group.run(wrong))).toEqual({ ok: false, reason: 'malformed' })
+  })
+})

@@ -1,0 +1,174 @@
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { NotAuthorizedError } from '../../../src/errors.js'
+import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
+import { Merger } from '../../../src/node/merge/merger.js'
+import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
+import { ManualClock } from '../support/manual-clock.js'
+import type { MergeFacts } from '../../../src/formation/index.js'
+import type { LeaderEditsInit } from '../../../src/node/leader/leader-edits.js'
+import type { GroupHandle } from '../../../src/engine/index.js'
+import type { RaftStatus } from '../../../src/raft/types.js'
+import type { GroupFacts } from '../../../src/wire/index.js'
+
+const OWN = 'bb'.repeat(32)
+const OTHER = 'aa'.repeat(32)
+const bytes = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))
+
+let own: string[]
+let others: string[]
+beforeAll(async () => {
+  const peers = await Promise.all(Array.from({ length: 6 }, async () => peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()))
+  own = peers.slice(0, 3)
+  others = peers.slice(3)
+})
+
+/** The leader of a group of three members. It sees another group of three members. */
+class Member {
+  readonly clock = new ManualClock()
+  readonly answers = new Map<string, GroupFacts>()
+  readonly moved = vi.fn()
+  readonly checkJoin = vi.fn(async () => {})
+  readonly commit = vi.fn(async (_changes: unknown, { policy }: { policy: string }) => { this.policy = policy })
+  readonly merger: Merger
+  policy = encodePolicy(provisionalPolicy)
+  readonly stopping = new AbortController()
+
+  constructor () {
+    const configuration = (): object => ({ voters: own.map(peer => `${peer}.1`), outgoing: [], learners: [], learnersNext: [], policy: this.policy })
+    const status = (): object => ({ configuration: configuration(), committedConfiguration: configuration(), configurationIndex: 4, configurationPending: false })
+    const group = { clusterId: bytes(OWN), status, changeMembers: this.commit } as unknown as GroupHandle
+    const leader: LeaderEditsInit = {
+      namespace: '/raft/t',
+      clock: this.clock,
+      log: () => {},
+      leads: () => !this.stopping.signal.aborted,
+      configurationSettled: async () => {
+        this.stopping.signal.throwIfAborted()
+        return status() as RaftStatus
+      }
+    }
+    this.merger = new Merger({
+      ...leader,
+      self: own[0],
+      options: { machine: undefined, onSplit: undefined },
+      group: () => group,
+      groupId: () => bytes(OWN),
+      isLeading: () => true,
+      port: {
+        request: async peer => {
+          const groupFacts = this.answers.get(peer.toString())
+          if (groupFacts === undefined) throw new Error('out of reach')
+          return { id: 1, groupFacts }
+        }
+      },
+      otherGroups: () => [{ clusterId: OTHER, peers: others.slice(0, 1) }],
+      access: { checkJoin: this.checkJoin, holdsAll: () => true },
+      ownRow: async () => undefined,
+      editPolicy: async (group, edit) => { await editAsLeader(leader, group, edit) },
+      onProgress: () => {}
+    })
+    this.merger.onAbsorbed(this.moved)
+  }
+
+  get merge (): MergeFacts | undefined { return decodePolicy(this.policy).merge }
+
+  says (peers: readonly string[], clusterId: string, more: Partial<GroupFacts> = {}): void {
+    for (const peer of peers) {
+      this.answers.set(peer, { clusterId: bytes(clusterId), configurationIndex: 9, settled: true, voters: clusterId === OWN ? own : others, provisional: true, willingness: 1, accepts: [], declines: [], absorbed: [], replaced: [], rules: '', ...more })
+    }
+  }
+
+  async look (): Promise<void> {
+    this.merger.changed()
+    await this.clock.advance(3_000)
+  }
+}
+
+let member: Member
+beforeEach(() => { member = new Member() })
+
+describe('a member that sees another group', () => {
+  it("commits nothing before a majority of the other group's voters has responded", async () => {
+    member.says(others.slice(0, 1), OTHER, { accepts: [OWN] })
+    await member.look()
+    expect(member.commit).not.toHaveBeenCalled()
+    member.says(others.slice(0, 2), OTHER, { accepts: [OWN] })
+    await member.look()
+    expect(member.merge).toEqual({ accepts: [], declines: [], absorbed: [], retired: OTHER })
+    expect(member.commit).toHaveBeenCalledTimes(1)
+  })
+
+  it('does not merge with a group whose members it would not admit', async () => {
+    member.checkJoin.mockRejectedValue(new NotAuthorizedError('not on the list'))
+    member.says(others, OTHER, { accepts: [OWN] })
+    await member.look()
+    member.says(others, OTHER, { provisional: false, willingness: 2 })
+    await member.look()
+    expect(member.commit).not.toHaveBeenCalled()
+  })
+
+  it('does not leave its group only because another group claims to have merged it', async () => {
+    member.says(own.slice(1), OWN)
+    member.says(others, OTHER, { absorbed: [OWN] })
+    await member.look()
+    expect(member.moved).not.toHaveBeenCalled()
+  })
+
+  it('moves to the group that has merged its own group, after its own group has retired', async () => {
+    member.policy = encodePolicy({ ...provisionalPolicy, merge: { accepts: [], declines: [], absorbed: [], retired: OTHER } })
+    member.says(others.slice(0, 1), OTHER, { absorbed: [OWN] })
+    await member.look()
+    expect(member.moved).not.toHaveBeenCalled()
+    member.says(others, OTHER, { absorbed: [OWN] })
+    await member.look()
+    expect(member.moved).toHaveBeenCalledExactlyOnceWith(bytes(OTHER))
+  })
+
+  it('moves also if it missed the retirement, and a majority of its known voters has moved', async () => {
+    member.says(others, OTHER, { absorbed: [OWN] })
+    member.says(own.slice(1, 2), OTHER)
+    await member.look()
+    expect(member.moved).not.toHaveBeenCalled()
+    member.says(own.slice(1), OTHER)
+    await member.look()
+    expect(member.moved).toHaveBeenCalledTimes(1)
+  })
+
+  it('moves to the group that an operator has put in the place of its own, if it knows one of its voters', async () => {
+    // The other members of its own group have returned too, and could go on with it.
+    member.says(own.slice(1), OWN)
+    member.says(others, OTHER, { provisional: false, absorbed: [OWN], replaced: [OWN] })
+    await member.look()
+    expect(member.moved).not.toHaveBeenCalled()
+    // A voter of its own group is the only voter of the other one.
+    const [survivor = ''] = own.slice(1)
+    member.says([survivor], OTHER, { provisional: false, absorbed: [OWN], replaced: [OWN], voters: [survivor] })
+    member.says(others, OTHER, { provisional: false, absorbed: [OWN], replaced: [OWN], voters: [survivor] })
+    await member.look()
+    expect(member.moved).toHaveBeenCalledExactlyOnceWith(bytes(OTHER))
+  })
+
+  it('lets an operator cancel a merge only if no member of the other group responds', async () => {
+    member.says(others.slice(0, 1), OTHER)
+    await expect(member.merger.checkGone(OTHER)).rejects.toThrow(`peer ${others[0]} is in that group, and answers`)
+    // The peer has joined this group.
+    member.says(others.slice(0, 1), OWN)
+    await member.merger.checkGone(OTHER)
+    member.answers.clear()
+    await member.merger.checkGone(OTHER)
+  })
+
+  it('can be closed while a change cannot be committed', async () => {
+    member.commit.mockRejectedValue(new Error('no majority'))
+    member.says(others, OTHER, { accepts: [OWN] })
+    await member.look()
+    expect(member.commit).toHaveBeenCalled()
+    member.stopping.abort()
+    const closed = vi.fn()
+    void member.merger.close().then(closed)
+    await member.clock.advance(1_000)
+    expect(closed).toHaveBeenCalled()
+  })
+})

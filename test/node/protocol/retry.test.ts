@@ -1,0 +1,93 @@
+import { describe, expect, it, vi } from 'vitest'
+import { BusyError, ClosedError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
+import { HandleClosedError, NoPeerError, retry } from '../../../src/node/protocol/retry.js'
+import { RequestLostError } from '../../../src/wire/index.js'
+import { ManualClock } from '../support/manual-clock.js'
+import type { RetryOptions } from '../../../src/node/protocol/retry.js'
+
+async function run<T> (clock: ManualClock, promise: Promise<T>): Promise<T> {
+  let done = false
+  const end = (): void => { done = true }
+  promise.then(end, end)
+  for (let i = 0; i < 1_000 && !done; i++) await clock.advance(20)
+  return await promise
+}
+
+function setup (options: Partial<RetryOptions> = {}): { clock: ManualClock, options: RetryOptions } {
+  const clock = new ManualClock()
+  return { clock, options: { clock, random: () => 0.5, what: 'a test', write: true, timeoutMs: 1_000, ...options } }
+}
+
+describe('retry', () => {
+  it('repeats an attempt until it succeeds, and passes it the remaining time', async () => {
+    const { clock, options } = setup()
+    const left: number[] = []
+    const attempt = vi.fn(async (ms: number) => {
+      left.push(ms)
+      if (left.length < 4) throw new BusyError('busy')
+      return 'done'
+    })
+    expect(await run(clock, retry(new BusyError('busy'), attempt, clock.now(), options))).toBe('done')
+    expect(left).toHaveLength(4)
+    expect([...left].sort((a, b) => b - a)).toEqual(left)
+    expect(left[0]).toBeLessThan(1_000)
+  })
+
+  it.each([
+    new UnknownOutcomeError('x'), new StorePoisonedError('x'), new MembershipError('x'), new NotAuthorizedError('x'), new HandleClosedError('x'), new TypeError('a bug')
+  ])('does not repeat a write after %o', async error => {
+    const { clock, options } = setup()
+    const attempt = vi.fn(async () => 'done')
+    await expect(retry(error, attempt, clock.now(), options)).rejects.toBe(error)
+    expect(attempt).not.toHaveBeenCalled()
+  })
+
+  it.each([new UnknownOutcomeError('x'), new StorePoisonedError('x'), new RequestLostError('x', true), new ClosedError('of the peer')])('repeats a read after %o', async error => {
+    const { clock, options } = setup({ write: false })
+    expect(await run(clock, retry(error, async () => 'done', clock.now(), options))).toBe('done')
+  })
+
+  it('reports the lost response of a write as an unknown outcome, and says why it was lost', async () => {
+    const { clock, options } = setup()
+    const outcome = retry(new RequestLostError('the stream ended', true), async () => 'done', clock.now(), options)
+    await expect(outcome).rejects.toThrow(UnknownOutcomeError)
+    await expect(outcome).rejects.toThrow('was lost (the stream ended)')
+  })
+
+  it('stops after the timeout with the last error, and says that nothing was written', async () => {
+    const { clock, options } = setup()
+    const cases: Array<[Error, new (message: string) => Error]> = [
+      [new NotLeaderError('not me'), NoLeaderError], [new NoLeaderError('none'), NoLeaderError], [new BusyError('busy'), BusyError],
+      [new UnavailableError('no route'), UnavailableError], [new RequestLostError('dead', false), UnavailableError]
+    ]
+    for (const [failure, expected] of cases) {
+      const startedAt = clock.now()
+      const error = await run(clock, retry(failure, async () => { throw failure }, startedAt, options).catch((e: unknown) => e)) as Error
+      expect(error).toBeInstanceOf(expected)
+      expect(error.message).toMatch(/a test gave up after 1000 ms, nothing was written/)
+      expect(clock.now() - startedAt).toBeLessThanOrEqual(1_040)
+    }
+  })
+
+  it('reports the last real failure, not that there were no peers left', async () => {
+    const { clock, options } = setup()
+    const error = await run(clock, retry(new BusyError('busy'), async () => { throw new NoPeerError('nobody') }, clock.now(), options).catch((e: unknown) => e))
+    expect(error).toBeInstanceOf(BusyError)
+  })
+
+  it('stops if two members name each other as leader', async () => {
+    const { clock, options } = setup()
+    const attempt = vi.fn(async () => { throw new NotLeaderError('not me', 'the other') })
+    await expect(run(clock, retry(new NotLeaderError('not me', 'the other'), attempt, clock.now(), options))).rejects.toThrow(NoLeaderError)
+    expect(attempt.mock.calls.length).toBeLessThan(20)
+  })
+
+  it('stops when the caller aborts, with the reason of the caller', async () => {
+    const { clock, options } = setup()
+    const controller = new AbortController()
+    const result = retry(new BusyError('busy'), async () => { throw new BusyError('busy') }, clock.now(), { ...options, signal: controller.signal })
+    await clock.advance(10)
+    controller.abort(new Error('bored'))
+    await expect(result).rejects.toThrow('bored')
+  })
+})

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest'
+import { TooLargeError } from '../../../src/errors.js'
+import { importEntries } from '../../../src/recipes/import/import-entries.js'
+import type { BatchOperation, KeyValue } from '../../../src/recipes/shared/types.js'
+
+it('writes entries in batches of limited size, in order', async () => {
+  const batches: Array<readonly BatchOperation[]> = []
+  const target = { batch: async (operations: readonly BatchOperation[]) => { batches.push(operations); return { revision: 1 } } } as unknown as Pick<KeyValue, 'batch'>
+  const entries = async function * (): AsyncGenerator<{ key: string, value: string }> {
+    for (let i = 0; i < 1_100; i++) yield { key: String(i), value: 'x' }
+    yield { key: 'large', value: 'x'.repeat(600 * 1024) }
+    yield { key: 'last', value: 'x' }
+  }
+  const progress: number[] = []
+  expect(await importEntries(target, entries(), { onProgress: written => { progress.push(written) } })).toBe(1_102)
+  expect(batches.map(({ length }) => length)).toEqual([500, 500, 100, 1, 1])
+  expect(progress).toEqual([500, 1_000, 1_100, 1_101, 1_102])
+})
+
+it('names the entry that is too large, and how many were written', async () => {
+  const batch: KeyValue['batch'] = async operations => {
+    if (operations.length === 1) throw new TooLargeError('The value has too many bytes')
+    return { revision: 1 }
+  }
+  const entries = async function * (): AsyncGenerator<{ key: string, value: string }> {
+    yield * [{ key: 'a', value: 'x' }, { key: 'b', value: 'x' }, { key: 'large', value: 'x'.repeat(600 * 1024) }]
+  }
+  await expect(importEntries({ batch }, entries())).rejects.toThrow('Cannot import entry 3: The value has too many bytes. 2 entries were written')
+})

@@ -1,0 +1,128 @@
+import { describe, expect, it } from 'vitest'
+import { InvalidArgumentError } from '../../../src/errors.js'
+import { parseEntries } from '../../../src/recipes/import/parse-entries.js'
+import type { ParseEntriesOptions } from '../../../src/recipes/import/parse-entries.js'
+
+type Pairs = Array<[string, string]>
+
+async function parseInPieces (file: string | Buffer, size: number, options?: ParseEntriesOptions): Promise<Pairs> {
+  const bytes = Buffer.from(file)
+  const pieces = async function * (): AsyncGenerator<Uint8Array> { for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size) }
+  const found: Pairs = []
+  for await (const { key, value } of parseEntries(pieces(), options)) found.push([Buffer.from(key).toString(), Buffer.from(value).toString()])
+  return found
+}
+
+/** The result must not depend on where the pieces of a file end. */
+const SIZES = [1, 2, 7, Infinity]
+
+async function expectEntries (file: string | Buffer, expected: Pairs, options?: ParseEntriesOptions): Promise<void> {
+  for (const size of SIZES) expect(await parseInPieces(file, size, options)).toEqual(expected)
+}
+
+async function expectRefusal (file: string | Buffer, message: string | RegExp, options?: ParseEntriesOptions): Promise<void> {
+  for (const size of SIZES) {
+    const parsing = parseInPieces(file, size, options)
+    await expect(parsing).rejects.toThrow(InvalidArgumentError)
+    await expect(parsing).rejects.toThrow(message)
+  }
+}
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64')
+const linesOf = (entries: object[]): string => entries.map(entry => `${JSON.stringify(entry)}\r\n`).join('')
+
+const pairs: Pairs = [['städte/1', 'Zürich 🚋 "alt"\n'], ['leer', '']]
+const plain = pairs.map(([key, value]) => ({ key, value }))
+const consul = pairs.map(([key, value]) => ({ key, flags: 0, value: base64(value) }))
+const kvs = pairs.map(([key, value]) => ({ key: base64(key), create_revision: 5, mod_revision: 6, version: 2, value: base64(value) || undefined }))
+const header = { cluster_id: 1, member_id: 2, revision: 6, raft_term: 3 }
+
+describe.each([
+  ['lines of JSON', linesOf(plain)],
+  ['indented objects', plain.map(entry => JSON.stringify(entry, null, 2)).join('\n')],
+  ['two files in one', `${linesOf(plain.slice(0, 1))}\n\ufeff${linesOf(plain.slice(1))}`],
+  ['base64 fields', linesOf(pairs.map(([key, value]) => ({ keyBase64: base64(key), valueBase64: base64(value) })))],
+  ['an array', JSON.stringify(plain, null, 2)],
+  ['an export of Consul', JSON.stringify(consul, null, '\t')],
+  ['a response of etcd', JSON.stringify({ header, kvs, count: 2 })],
+  ['a response of etcd with sorted fields', JSON.stringify({ count: 2, header, kvs }, null, 2)]
+])('%s', (_name, text) => {
+  it('can be UTF-8 or UTF-16, with or without a byte order mark', async () => {
+    for (const marked of [text, `\ufeff${text}`]) {
+      for (const bytes of [Buffer.from(marked), Buffer.from(marked, 'utf16le'), Buffer.from(marked, 'utf16le').swap16()]) await expectEntries(bytes, pairs)
+    }
+  })
+})
+
+it.each(['', '\n', '[]', JSON.stringify({ header })])('finds no entry in %j', async text => { await expectEntries(text, []) })
+
+it.each([
+  ['{ "id": 9007199254740993, "sum": 0.10, "2": -0, "1": 1E400 }', '{"id":9007199254740993,"sum":0.10,"2":-0,"1":1E400}'],
+  ['18446744073709551615', '18446744073709551615'],
+  ['[ "a b", "\\u00e9\\\\", null,\r\n true ]', '["a b","\\u00e9\\\\",null,true]'],
+  ['null', 'null'],
+  ['"\\ufeff\\ufffd"', '\ufeff\ufffd']
+])('keeps the value %j as it is written', async (given, stored) => { await expectEntries(`{"key":"k","value":${given}}`, [['k', stored]]) })
+
+it.each([
+  ['nonsense', 'is not JSON: expected a value, found "nonsense"'],
+  ['{"key":"b","value":"2"\n{"key":"c","value":"3"}', 'is not JSON: expected "," or "}"'],
+  ['{"key":"b","value":"2', 'is not JSON: expected the closing quote of a string, found the end of the file'],
+  ['{"key":"b","value":"C:\\data"}', 'is not JSON: a string has an unknown escape'],
+  ['{"key":"b","value":007}', 'is not JSON'],
+  ['[{"key":"b","value":"2"},]', 'is not JSON'],
+  ['[{"key":"b","value":"2"}', 'is not JSON'],
+  ['null', 'must have a key and a value'],
+  ['{"key":"b"}', 'must have'],
+  ['{"key":"","value":"2"}', 'must have'],
+  ['{"Key":"b","Value":"2"}', 'must have'],
+  ['{"key":"b","value":"2","ttl":60}', 'has the field "ttl"'],
+  ['{"key":"b","value":"2","value":"3"}', 'has the field "value" twice'],
+  ['{"key":"b","value":"2","valueBase64":"Mw=="}', 'has both'],
+  ['{"key":"b","valueBase64":"not base64!"}', 'has a "valueBase64" that is not base64'],
+  ['{"key":"b","valueBase64":"Mw==Mw=="}', 'has a "valueBase64" that is not base64'],
+  ['{"key":"b","value":"\\ud83d"}', 'has half of a surrogate pair'],
+  [JSON.stringify([{ ...consul[0], flags: 42 }]), 'has the field "flags"'],
+  [JSON.stringify([{ ...consul[0], namespace: 'team' }]), 'has the field "namespace"'],
+  [JSON.stringify({ header, kvs: [{ ...kvs[0], lease: 77 }] }), 'has the field "lease"'],
+  [JSON.stringify({ header, kvs, more: true, count: 9 }), 'has only some of the keys']
+])('refuses %j with its line', async (text, cause) => { await expectRefusal(`{"key":"a","value":"1"}\r\n\r\n${text}`, `Line 3 ${cause}`) })
+
+it('leaves out the fields that it is told to ignore', async () => {
+  await expectEntries(linesOf(plain.map(entry => ({ ttl: 60, ...entry }))), pairs, { ignoreFields: ['ttl'] })
+  await expectEntries(JSON.stringify(consul.map(entry => ({ ...entry, flags: 42 }))), pairs, { ignoreFields: ['flags'] })
+})
+
+it.each([['consul', consul], ['etcd', kvs]] as const)('needs the format for lines from an export of %s', async (format, entries) => {
+  await expectRefusal(linesOf(entries), `--format ${format}`)
+  await expectEntries(linesOf(entries), pairs, { format })
+})
+
+it('needs the format for an export of Consul that a script has changed, even if the flags are ignored', async () => {
+  await expectRefusal(JSON.stringify(consul.map(entry => ({ ...entry, flags: '0' }))), '--format consul', { ignoreFields: ['flags'] })
+})
+
+it('refuses bytes that are no text, unless their encoding is named', async () => {
+  const file = Buffer.from('{"key":"a","value":"1"}\n{"key":"b","value":"5 \x80 f\xfcr"}\n', 'latin1')
+  await expectRefusal(file, /Line 2 is not UTF-8.*--encoding/)
+  await expectEntries(file, [['a', '1'], ['b', '5 € für']], { encoding: 'windows-1252' })
+  await expectRefusal(file, 'The encoding "ansi" is unknown', { encoding: 'ansi' })
+  await expectRefusal(Buffer.from('{"key":"a","value":"1"}\n\xc3', 'latin1'), 'Line 2 is not UTF-8')
+  await expectRefusal(Buffer.from('\ufeff{"key":"a","value":"1"}\n\udc00', 'utf16le'), 'Line 2 is not UTF-16LE')
+  await expectRefusal(Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'UTF-32')
+})
+
+it('reads a long value, and closes its source when it stops early', async () => {
+  const value = 'line\n'.repeat(200_000)
+  expect(await parseInPieces(linesOf([{ key: 'k', value }]), 4_096)).toEqual([['k', value]])
+  let isClosed = false
+  const endless = async function * (): AsyncGenerator<string> {
+    try {
+      while (true) yield 'nonsense\n'
+    } finally {
+      isClosed = true
+    }
+  }
+  await expect(parseEntries(endless()).next()).rejects.toThrow('Line 1')
+  expect(isClosed).toBe(true)
+})

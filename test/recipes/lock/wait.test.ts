@@ -1,0 +1,57 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { UnavailableError } from '../../../src/errors.js'
+import { WaitOverError } from '../../../src/recipes/lock/turns.js'
+import { settled } from '../support/pending.js'
+import { World } from '../support/world.js'
+import type { SimClient } from '../support/client.js'
+
+let world: World
+beforeEach(() => { world = new World() })
+afterEach(() => { world.close() })
+
+describe('the option wait', () => {
+  it.each<[string, (client: SimClient) => Promise<{ token: number }>]>([
+    ['a lock', async client => await client.lock('x', { wait: 0 })],
+    ['a permit', async client => await client.semaphore('x', 2).acquire({ wait: 0 })],
+    ['a leadership', async client => await client.election('x').campaign('me', { wait: 0 })]
+  ])('with 0, gets %s that is free, even if the group is slow', async (_, acquire) => {
+    world.slowness = 1_000
+    expect((await world.run(acquire(world.client()))).token).toBeGreaterThan(0)
+    world.close()
+    world = new World()
+    const late = world.client()
+    late.failing = () => world.random.next() < 0.5
+    expect((await world.run(acquire(late))).token).toBeGreaterThan(0)
+  })
+
+  it('limits the wait for other clients', async () => {
+    const [a, b] = [world.client(), world.client()]
+    await world.run(a.lock('x'))
+    const began = world.clock.now()
+    await expect(world.run(b.lock('x', { wait: 2_000 }))).rejects.toBeInstanceOf(WaitOverError)
+    expect(world.clock.now() - began).toBeLessThan(2_500)
+    expect(world.group.keys()).toHaveLength(1)
+  })
+
+  it('does not report other clients if the group could not be reached', async () => {
+    const [a, b] = [world.client(), world.client()]
+    a.propose = async () => { throw new UnavailableError('no reachable peer serves /raft/simulated') }
+    b.failing = type => type === 'rows'
+    for (const client of [a, b]) {
+      const failure: unknown = await world.run(client.lock('x', { wait: 0 }).catch((error: unknown) => error))
+      expect(failure).toBeInstanceOf(UnavailableError)
+      expect(failure).not.toBeInstanceOf(WaitOverError)
+    }
+    expect(world.group.keys()).toEqual([])
+  })
+
+  it.each([Number.MAX_SAFE_INTEGER, Infinity])('with %d, waits without a limit', async wait => {
+    const [a, b] = [world.client(), world.client()]
+    const holder = await world.run(a.lock('x'))
+    const waiting = b.lock('x', { wait })
+    await world.advance(60_000)
+    expect(await settled(waiting)).toBe(false)
+    await world.run(holder.release())
+    expect((await world.run(waiting)).signal.aborted).toBe(false)
+  })
+})

@@ -1,0 +1,68 @@
+import fc from 'fast-check'
+import { from, message, offer, to } from '../arbitraries.js'
+import { describe, expect, it } from 'vitest'
+import { ChangeOp, CommandFrame, Consistency } from '../../../src/wire/index.js'
+import { encodeBatches, encodeOffer } from '../../../src/wire/link/link-frames.js'
+import { encodeGroupMessages } from '../../../src/wire/link/messages.js'
+import { GroupMessages, LinkFrame } from '../../../src/wire/link/pb/transport.js'
+import { encodeFrame } from '../../../src/wire/stream/writer.js'
+
+const key = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.integer({ min: 100, max: 20_000 }).map(n => new Uint8Array(n).fill(n)))
+const text = fc.oneof(fc.string({ maxLength: 80 }), fc.string({ unit: 'grapheme', maxLength: 80 }))
+const count = fc.oneof(fc.nat(300), fc.maxSafeNat())
+
+const frame: fc.Arbitrary<CommandFrame> = fc.record({
+  requests: fc.array(fc.record({
+    id: count, namespace: text, forwarded: fc.boolean(), timeoutMs: fc.nat(2 ** 31),
+    get: fc.option(fc.record({ key, consistency: fc.constantFrom(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.STALE) }), { nil: undefined }),
+    propose: fc.option(fc.record({ command: key, kv: fc.boolean() }), { nil: undefined }),
+    changeMembers: fc.option(fc.record({ changes: fc.array(fc.record({ op: fc.constantFrom(ChangeOp.ADD_VOTER, ChangeOp.ADD_LEARNER, ChangeOp.REMOVE), peer: text, incarnation: text }), { maxLength: 3 }), expectedIndex: fc.option(count, { nil: undefined }) }), { nil: undefined }),
+    meet: fc.option(fc.record({ places: fc.array(key, { maxLength: 3 }), reports: fc.array(key, { maxLength: 3 }), record: key }), { nil: undefined })
+  }), { maxLength: 5 }),
+  responses: fc.array(fc.record({
+    id: count,
+    failure: fc.option(fc.record({ name: text, message: text, leader: fc.option(text, { nil: undefined }) }), { nil: undefined }),
+    readiness: fc.option(fc.record({ ready: fc.boolean(), faultTolerance: fc.integer({ min: -9, max: 9 }), why: text }), { nil: undefined }),
+    got: fc.option(fc.record({ found: fc.boolean(), value: key }), { nil: undefined }),
+    rowList: fc.option(fc.record({ rows: fc.array(fc.record({ key, value: key }), { maxLength: 4 }), more: fc.boolean() }), { nil: undefined })
+  }), { maxLength: 5 }),
+  cancels: fc.array(count, { maxLength: 4 }),
+  hello: fc.option(fc.record({ major: fc.nat(), minor: fc.nat() }), { nil: undefined })
+})
+
+describe('encodeFrame', () => {
+  it('writes the same bytes as the library', () => {
+    fc.assert(fc.property(frame, f => {
+      const ours = encodeFrame(CommandFrame.codec(), f)
+      expect(Buffer.compare(ours, CommandFrame.encode(f))).toBe(0)
+    }))
+  })
+
+  it('writes the same bytes as the library for link frames', () => {
+    fc.assert(fc.property(fc.array(message, { maxLength: 5 }), offer, (messages, o) => {
+      const body = encodeGroupMessages(from, to, messages)
+      expect(Buffer.compare(body, GroupMessages.encode(GroupMessages.decode(body)))).toBe(0)
+      for (const bytes of [encodeOffer(o), encodeBatches([{ clusterId: o.clusterId, body }, { clusterId: o.clusterId, body: new Uint8Array(0) }])]) {
+        expect(Buffer.compare(bytes, LinkFrame.encode(LinkFrame.decode(bytes)))).toBe(0)
+      }
+    }))
+  })
+
+  it('works after a large and after a failed frame', () => {
+    const small: CommandFrame = { requests: [], responses: [], cancels: [1, 2, 3] }
+    const expected = CommandFrame.encode(small)
+    const large: CommandFrame = { requests: [], responses: [{ id: 1, got: { found: true, value: new Uint8Array(3_000_000).fill(9) } }], cancels: [] }
+    expect(Buffer.compare(encodeFrame(CommandFrame.codec(), large), CommandFrame.encode(large))).toBe(0)
+    expect(encodeFrame(CommandFrame.codec(), small)).toEqual(expected)
+    expect(() => encodeFrame(CommandFrame.codec(), { requests: [], responses: [], cancels: [2 ** 53] })).toThrow(RangeError)
+    expect(() => encodeFrame(CommandFrame.codec(), { requests: [], responses: [], cancels: [-1] })).toThrow(RangeError)
+    expect(encodeFrame(CommandFrame.codec(), small)).toEqual(expected)
+  })
+
+  it('returns bytes that later frames do not change', () => {
+    const first = encodeFrame(CommandFrame.codec(), { requests: [], responses: [], cancels: [5] })
+    const copy = first.slice()
+    encodeFrame(CommandFrame.codec(), { requests: [], responses: [], cancels: [99] })
+    expect(first).toEqual(copy)
+  })
+})
