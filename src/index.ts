@@ -23,7 +23,7 @@ export type * from './recipes/json-types.js'
 export { InvalidValueError } from './errors.js'
 export type { Election, Leader, Leadership } from './recipes/lock/election.js'
 export type { Lock, LockOptions } from './recipes/lock/lock.js'
-export type { Held } from './recipes/lock/place.js'
+export type { Held } from './recipes/lock/ticket.js'
 export type {
   Config, ConfigChange, ConfigDeleteOptions, ConfigEntry, ConfigEvent, ConfigList, ConfigOptions, ConfigVersion, ConfigWatchOptions,
   ConfigWriteOptions, ConfigWritten, UpdateOptions as ConfigUpdateOptions

@@ -29,7 +29,7 @@ describe('encrypted groups on a link', () => {
   const arrived = async (read: number): Promise<Uint8Array> => (await b.frames.find(f => f.messages.some(m => m.type === 'heartbeat' && m.read === read))).clusterId
 
   it('share the link with plain-text groups, and messages of each group stay in order', async () => {
-    for (const n of [a, b]) n.links.groupKeys.open(clusterId, { namespace: NS, keys: ring() })
+    for (const n of [a, b]) n.links.keyRings.open(clusterId, { namespace: NS, keys: ring() })
     await linked(a, b)
     for (let i = 1; i <= 20; i++) {
       a.send(b, a.heartbeat(b, 2 * i))
@@ -46,8 +46,8 @@ describe('encrypted groups on a link', () => {
   })
 
   it.each<[string, KeyRing | undefined, KeyRing | undefined]>([['plain text for an encrypted group', undefined, ring()], ['encrypted text for a plain-text group', ring(), undefined], ['an unknown key', new KeyRing(generateEncryptionKey()), ring()]])('drop and count messages, and keep the lane open: %s', async (_what, ours, theirs) => {
-    a.links.groupKeys.open(clusterId, { namespace: NS, keys: ours })
-    b.links.groupKeys.open(clusterId, { namespace: NS, keys: theirs })
+    a.links.keyRings.open(clusterId, { namespace: NS, keys: ours })
+    b.links.keyRings.open(clusterId, { namespace: NS, keys: theirs })
     await linked(a, b)
     a.send(b, a.heartbeat(b, 1))
     plainly(2)
@@ -75,7 +75,7 @@ describe('encrypted groups on a link', () => {
 
   it('a message with a known key that cannot be decrypted closes its stream, and is counted', async () => {
     const keys = ring()
-    b.links.groupKeys.open(clusterId, { namespace: NS, keys })
+    b.links.keyRings.open(clusterId, { namespace: NS, keys })
     const { framed, frames, closed } = await lane(encodeHello('control', 1, 0, new Uint8Array(32)))
     expect((await frames.find(f => f.hello !== undefined)).hello?.salt).toHaveLength(32)
     framed.send([encodeBatches([], [{ clusterId, keyId: keys.current.idBytes, sequence: 0, sealed: new Uint8Array(64) }])])
@@ -112,7 +112,7 @@ describe('encrypted groups on a link', () => {
     }
 
     it('are encrypted in both directions', async () => {
-      for (const n of [a, b]) n.links.groupKeys.open(clusterId, { namespace: NS, keys: ring() })
+      for (const n of [a, b]) n.links.keyRings.open(clusterId, { namespace: NS, keys: ring() })
       await linked(a, b)
       const { written, staging: target } = staging()
       b.staging = () => target
@@ -124,8 +124,8 @@ describe('encrypted groups on a link', () => {
     })
 
     it.each<[string, KeyRing | undefined, KeyRing | undefined]>([['plain text for an encrypted group', undefined, ring()], ['with another key', new KeyRing(generateEncryptionKey()), ring()], ['encrypted text for a plain-text group', ring(), undefined]])('are refused, with an error for the sender: %s', async (_what, ours, theirs) => {
-      a.links.groupKeys.open(clusterId, { namespace: NS, keys: ours })
-      b.links.groupKeys.open(clusterId, { namespace: NS, keys: theirs })
+      a.links.keyRings.open(clusterId, { namespace: NS, keys: ours })
+      b.links.keyRings.open(clusterId, { namespace: NS, keys: theirs })
       await linked(a, b)
       b.staging = () => { throw new Error('an offer that should not have got here') }
       await expect(send()).rejects.toMatchObject({ name: 'EncryptionKeyError', message: expect.stringContaining(`${NS}`) })

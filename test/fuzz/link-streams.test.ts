@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { MalformedFrameError, RaftMeshError } from '../../src/errors.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
-import { GroupKeys } from '../../src/wire/link/group-keys.js'
+import { GroupKeyRings } from '../../src/wire/link/group-key-rings.js'
 import { InboundStreams } from '../../src/wire/link/inbound-streams.js'
 import { joinFrames } from '../../src/wire/stream/frames.js'
 import { decodeLinkFrame, encodeAccept, encodeAck, encodeBatches, encodeChunk, encodeDone, encodeHello, encodeOffer, encodePing, encodeRefusal } from '../../src/wire/link/link-frames.js'
@@ -39,7 +39,7 @@ function inbound (snapshots: ReceiverHost): { streams: InboundStreams, host: Inb
   const link = { accept: vi.fn(), onInboundClosed: vi.fn() }
   const onFrame = vi.fn()
   const host: InboundHost = {
-    clock, counters: counters as never, maxFrameBytes: MAX_FRAME, maxSnapshotStreams: 4, self: SELF, groups: new GroupKeys(), salt: () => new Uint8Array(32),
+    clock, counters: counters as never, maxFrameBytes: MAX_FRAME, maxSnapshotStreams: 4, self: SELF, groups: new GroupKeyRings(), salt: () => new Uint8Array(32),
     link: () => link as never, existingLink: () => link as never, onFrame, snapshots, warn: () => {}
   }
   return { streams: new InboundStreams(host), host, link, onFrame, malformed: () => counters.malformed, clock }

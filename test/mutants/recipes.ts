@@ -135,8 +135,8 @@ export const recipes = [
     {
       name: 'one-ahead-is-none',
       bug: 'A lock is given to the next in line while it is still held',
-      find: 'if (places.length < permits) return\n',
-      replace: 'if (places.length <= permits) return\n',
+      find: 'if (tickets.length < permits) return\n',
+      replace: 'if (tickets.length <= permits) return\n',
       caughtBy: 'nodes',
       seeds: 60
     }

@@ -379,7 +379,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (successor !== undefined) member.groupId = successor
     member.setState(next)
     await Promise.all([scrubber?.close(), old.close({ handOver: false })])
-    node.groupKeys?.close(old.clusterId)
+    node.keyRings?.close(old.clusterId)
   }
 
   /** Joins as a new member, after the data of the old one was set aside. */
@@ -416,7 +416,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const machine = this.#makeMachine(storage, scrubsAll ? undefined : node.scrubs)
     this.#isMachineUsed = true
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
-    if (storage.identity !== undefined) node.groupKeys?.open(storage.identity.clusterId, { namespace, keys })
+    if (storage.identity !== undefined) node.keyRings?.open(storage.identity.clusterId, { namespace, keys })
     const group = await engine.openGroup({
       namespace, storage, machine, timings, snapshots, leaseReads,
       peerId: node.self.toString(),

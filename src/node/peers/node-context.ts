@@ -20,7 +20,7 @@ import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
 import type { KvBudgets } from '../../machine/index.js'
 import type { OrderedStore } from '../../storage/index.js'
-import type { GroupKeys, LeaderLoad } from '../../wire/index.js'
+import type { GroupKeyRings, LeaderLoad } from '../../wire/index.js'
 import type {
   ComponentLogger, ContentRouting, Libp2pEvents, Metrics, PeerId, PeerRouting, PeerStore, PrivateKey, Upgrader
 } from '@libp2p/interface'
@@ -83,7 +83,7 @@ export interface NodeContext {
    * Encryption keys of the groups for Raft messages. A group must be added before it is opened. Absent in simulations, which do not
    * encrypt.
    */
-  readonly groupKeys?: GroupKeys
+  readonly keyRings?: GroupKeyRings
   /** Returns 16 random hex digits, which nobody can guess. Used for incarnations, snapshots and the secrets of sessions. */
   readonly newId: () => string
   /** Returns the addresses by which this node enters the mesh. Absent if it has none. */

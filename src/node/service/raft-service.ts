@@ -189,7 +189,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         engine,
         balancer,
         store: store?.store,
-        groupKeys: links.groupKeys,
+        keyRings: links.keyRings,
         newId: () => randomBytes(8).toString('hex'),
         entryPoints: this.#init.entryPoints,
         isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,

@@ -1,6 +1,6 @@
 import { messageOf, RaftMeshError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
-import { revokeSoon } from '../lock/place.js'
+import { revokeSoon } from '../lock/ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { fromBase64 } from './job.js'
 import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
-import { revokeSoon } from '../lock/place.js'
+import { revokeSoon } from '../lock/ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { followRows } from './follow-rows.js'
 import { Attempt } from './attempt.js'

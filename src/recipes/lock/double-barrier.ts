@@ -3,26 +3,26 @@ import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { equalBytes } from '../../base/bytes.js'
 import { Line } from './line.js'
 import { ownPrefix } from '../shared/names.js'
-import { giveUpOnError } from './place.js'
+import { giveUpOnError } from './ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { LineView } from './line.js'
-import type { Place } from './place.js'
+import type { Ticket } from './ticket.js'
 import type { LeaseOptions, RecipeContext, Row } from '../shared/types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export const MAX_COUNT = 1_000
 
 /**
- * Makes `count` participants start together and finish together. Each participant takes a place in a line. The last of the first `count`
- * waiting participants starts a round, by writing it into all their places in one transaction. Others wait for the next round. A
- * participant that dies loses its place when its lease ends.
+ * Makes `count` participants start together and finish together. Each participant takes a ticket for a line. The last of the first `count`
+ * waiting participants starts a round, by writing it into all their tickets in one transaction. Others wait for the next round. A
+ * participant that dies loses its ticket when its lease ends.
  */
 export interface DoubleBarrier {
   readonly name: string
   readonly count: number
   /**
-   * Waits until `count` participants have entered. The returned signal aborts if this one loses its place: the others may then leave
+   * Waits until `count` participants have entered. The returned signal aborts if this one loses its ticket: the others may then leave
    * without it.
    */
   enter: (options?: LeaseOptions) => Promise<AbortSignal>
@@ -38,7 +38,7 @@ export function doubleBarrier (context: RecipeContext, name: string, count: numb
 class LineDoubleBarrier implements DoubleBarrier {
   readonly #line: Line
   #entering = false
-  #entered: { readonly place: Place, readonly round: Uint8Array } | undefined
+  #entered: { readonly ticket: Ticket, readonly round: Uint8Array } | undefined
 
   constructor (private readonly context: RecipeContext, readonly name: string, readonly count: number) {
     this.#line = new Line(context, `The double barrier "${String(name)}"`, ownPrefix('barrier/all', name))
@@ -53,10 +53,10 @@ class LineDoubleBarrier implements DoubleBarrier {
     }
     this.#entering = true
     try {
-      const place = await this.#line.join(new TextEncoder().encode(String(this.count)), options)
-      const round = await giveUpOnError(place, options.signal, async () => await this.#waitForRound(place, options.signal))
-      this.#entered = { place, round }
-      return place.signal
+      const ticket = await this.#line.join(new TextEncoder().encode(String(this.count)), options)
+      const round = await giveUpOnError(ticket, options.signal, async () => await this.#waitForRound(ticket, options.signal))
+      this.#entered = { ticket, round }
+      return ticket.signal
     } catch (error) {
       this.#entering = false
       throw error
@@ -66,22 +66,22 @@ class LineDoubleBarrier implements DoubleBarrier {
   async leave (options: AbortOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], 'the options of leave')
     if (this.#entered === undefined) throw new ConflictError(`${this.#line.what} was not entered: call enter first`)
-    const { place, round } = this.#entered
+    const { ticket, round } = this.#entered
     const signal = options.signal ?? this.context.signal
-    await retryTransient(this.context, signal, async () => { await place.leave({ signal }) })
-    await this.#waitFor(signal, ({ places }) => places.some(({ value }) => equalBytes(value, round)) ? undefined : round)
+    await retryTransient(this.context, signal, async () => { await ticket.leave({ signal }) })
+    await this.#waitFor(signal, ({ tickets }) => tickets.some(({ value }) => equalBytes(value, round)) ? undefined : round)
     this.#entered = undefined
     this.#entering = false
   }
 
-  /** Waits until the place belongs to a round, and returns the round. */
-  async #waitForRound (place: Place, caller: AbortSignal | undefined): Promise<Uint8Array> {
-    using linked = new LinkedSignal([caller, place.signal])
-    return await this.#waitFor(linked.signal, async ({ places }) => {
-      const mine = places.find(row => row.createRevision === place.token)
+  /** Waits until the ticket belongs to a round, and returns the round. */
+  async #waitForRound (ticket: Ticket, caller: AbortSignal | undefined): Promise<Uint8Array> {
+    using linked = new LinkedSignal([caller, ticket.signal])
+    return await this.#waitFor(linked.signal, async ({ tickets }) => {
+      const mine = tickets.find(row => row.createRevision === ticket.token)
       if (mine === undefined) throw new LockLostError(`${this.#line.what}: the place is lost, because its lease has ended`)
       if (!isWaiting(mine)) return mine.value
-      const waiting = places.filter(isWaiting)
+      const waiting = tickets.filter(isWaiting)
       // The first participant determines the count.
       this.#checkCounts(waiting.slice(0, waiting.indexOf(mine)))
       const group = waiting.slice(0, this.count)
@@ -122,5 +122,5 @@ class LineDoubleBarrier implements DoubleBarrier {
   }
 }
 
-/** A participant writes its place once when it joins. The second write starts its round. */
+/** A participant writes its ticket once when it joins. The second write starts its round. */
 function isWaiting ({ version }: Row): boolean { return version === 1 }

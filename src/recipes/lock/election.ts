@@ -5,11 +5,11 @@ import { byteString, copyOf, equalBytes } from '../../base/bytes.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { Line } from './line.js'
 import { ownPrefix } from '../shared/names.js'
-import { HeldPlace } from './place.js'
+import { HeldTicket } from './ticket.js'
 import { takeTurn } from './turns.js'
 import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import type { Held, Place } from './place.js'
+import type { Held, Ticket } from './ticket.js'
 import type { TurnOptions } from './turns.js'
 import type { RecipeContext, Row, Value, WatchEvent } from '../shared/types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -47,7 +47,7 @@ export function election (context: RecipeContext, name: string): Election {
       return new HeldLeadership(context, name, await takeTurn(context, line, { value: bytes, permits: 1 }, options))
     },
     async leader (options = {}) {
-      return leaderOf((await line.read(options)).places)
+      return leaderOf((await line.read(options)).tickets)
     },
     observe (options = {}) {
       checkOptions(options, ['signal'], 'the options of observe')
@@ -56,14 +56,14 @@ export function election (context: RecipeContext, name: string): Election {
   }
 }
 
-class HeldLeadership extends HeldPlace implements Leadership {
+class HeldLeadership extends HeldTicket implements Leadership {
   /** Revision of the last write to our key. Nobody else writes it. */
   #written: number
   #proclaiming: Promise<unknown> = Promise.resolve()
 
-  constructor (private readonly own: RecipeContext, name: string, place: Place) {
-    super(own, name, place)
-    this.#written = place.token
+  constructor (private readonly own: RecipeContext, name: string, ticket: Ticket) {
+    super(own, name, ticket)
+    this.#written = ticket.token
   }
 
   async proclaim (value: Value, options?: AbortOptions): Promise<void> {
@@ -83,7 +83,7 @@ class HeldLeadership extends HeldPlace implements Leadership {
    * changes nothing, and an older value never comes back.
    */
   async #write (value: Uint8Array, caller: AbortSignal | undefined): Promise<void> {
-    const { key, place: { lease } } = this
+    const { key, ticket: { lease } } = this
     using linked = new LinkedSignal([caller, this.signal])
     await retryTransient(this.own, linked.signal, async () => {
       const { succeeded, revision, results: [found] } = await this.own.kv.txn({
@@ -94,7 +94,7 @@ class HeldLeadership extends HeldPlace implements Leadership {
       const row = found?.type === 'get' ? found.row : undefined
       if (succeeded) this.#written = revision
       else if (row === undefined || row.createRevision !== this.token) {
-        throw new LockLostError(`${this.place.what} is lost, because its lease has ended`)
+        throw new LockLostError(`${this.ticket.what} is lost, because its lease has ended`)
       } else {
         // An earlier proclamation was written although its caller had given up. Continue from its revision.
         this.#written = row.modRevision
@@ -117,9 +117,9 @@ async function * observe (
     return !isSame
   }
   for (;;) {
-    const { places, revision } = await retryTransient(context, signal, async () => await line.read({ signal }))
-    const candidates = new Map(places.map(row => [byteString(row.key), row]))
-    const now = leaderOf(places)
+    const { tickets, revision } = await retryTransient(context, signal, async () => await line.read({ signal }))
+    const candidates = new Map(tickets.map(row => [byteString(row.key), row]))
+    const now = leaderOf(tickets)
     if (isNews(now)) yield copyOfLeader(now)
     try {
       await using watch = await context.kv.watch({ prefix: line.prefix, revision: revision + 1, signal })

@@ -1,31 +1,31 @@
 import { ConflictError, LockLostError } from '../../errors.js'
 import { byteString, equalBytes } from '../../base/bytes.js'
 import { numberedKey } from '../shared/names.js'
-import { Place, failureReason, revokeSoon } from './place.js'
+import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { LeaseOptions, RecipeContext, Row } from '../shared/types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
-/** The places in a line, in the order of their arrival, as of a revision. */
-export interface LineView { readonly places: readonly Row[], readonly revision: number }
+/** The tickets in a line, in the order of their arrival, as of a revision. */
+export interface LineView { readonly tickets: readonly Row[], readonly revision: number }
 
-/** Checks other places in the line, and throws if this participant does not match them. */
-export type CheckPlaces = (others: readonly Row[]) => void
+/** Checks other tickets in the line, and throws if this participant does not match them. */
+export type CheckTickets = (others: readonly Row[]) => void
 
 /**
  * A waiting line, the basis of locks, semaphores, elections and double barriers. Each participant creates a key under `prefix`, with a
  * lease of its own. The line is ordered by the create revisions of these keys. The log gives later writes higher revisions, so nobody can
- * get ahead of an existing place. Once nobody is ahead of a participant, it stays first for as long as its lease lives.
+ * get ahead of an existing ticket. Once nobody is ahead of a participant, it stays first for as long as its lease lives.
  *
- * A place costs one small key, which is deleted with its lease. A group has at most 100,000 leases.
+ * A ticket costs one small key, which is deleted with its lease. A group has at most 100,000 leases.
  */
 export class Line {
   /** @param what - names the line in messages, for example `The lock "backup"` */
   constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array) {}
 
-  /** Takes the last place. If that fails, revokes the lease again. */
-  async join (value: Uint8Array, options: LeaseOptions): Promise<Place> {
+  /** Takes a ticket at the end of the line. If that fails, revokes the lease again. */
+  async join (value: Uint8Array, options: LeaseOptions): Promise<Ticket> {
     const lease = await this.context.kv.lease(options).catch((error: unknown) => {
       options.signal?.throwIfAborted()
       throw error
@@ -33,7 +33,7 @@ export class Line {
     using linked = new LinkedSignal([options.signal, lease.signal])
     try {
       const { key, token } = await this.#createKey(lease.id, value, linked.signal)
-      return new Place(this.context, this.what, lease, key, token)
+      return new Ticket(this.context, this.what, lease, key, token)
     } catch (error) {
       await revokeSoon(this.context, lease)
       throw failureReason(error, options.signal, lease.signal, this.what)
@@ -62,7 +62,7 @@ export class Line {
   }
 
   /**
-   * Reads all places. A long line is read in pages, each at its own revision, and `revision` is that of the first page. So participants
+   * Reads all tickets. A long line is read in pages, each at its own revision, and `revision` is that of the first page. So participants
    * that leave during the read may or may not be included, but everyone who is there all the time is.
    */
   async read (options: AbortOptions): Promise<LineView> {
@@ -75,23 +75,23 @@ export class Line {
       page = await kv.scan({ ...options, prefix: this.prefix, after: page.next })
       rows.push(...page.rows)
     }
-    return { places: rows.sort((a, b) => a.createRevision - b.createRevision), revision }
+    return { tickets: rows.sort((a, b) => a.createRevision - b.createRevision), revision }
   }
 
-  /** Returns whether fewer than `permits` places are taken. */
-  async hasRoom (permits: number, options: AbortOptions, check?: CheckPlaces): Promise<boolean> {
+  /** Returns whether fewer than `permits` tickets are taken. */
+  async hasRoom (permits: number, options: AbortOptions, check?: CheckTickets): Promise<boolean> {
     const { rows } = await this.context.kv.scan({ ...options, prefix: this.prefix, limit: permits })
     check?.(rows)
     return rows.length < permits
   }
 
-  /** Returns whether fewer than `permits` participants are ahead of the place. */
-  async isTurn (place: Place, permits: number, caller: AbortSignal | undefined, check?: CheckPlaces): Promise<boolean> {
-    using linked = new LinkedSignal([caller, place.signal])
-    const { places } = await retryTransient(this.context, linked.signal, async () => await this.#readAhead(place, linked.signal, check))
+  /** Returns whether fewer than `permits` participants are ahead of the ticket. */
+  async isTurn (ticket: Ticket, permits: number, caller: AbortSignal | undefined, check?: CheckTickets): Promise<boolean> {
+    using linked = new LinkedSignal([caller, ticket.signal])
+    const { tickets } = await retryTransient(this.context, linked.signal, async () => await this.#readAhead(ticket, linked.signal, check))
     // See `waitForTurn`.
-    if (place.signal.aborted) throw place.signal.reason
-    return places.length < permits
+    if (ticket.signal.aborted) throw ticket.signal.reason
+    return tickets.length < permits
   }
 
   /** Waits for any change after the given revision. */
@@ -99,27 +99,27 @@ export class Line {
     await watchUntil(this.context, { prefix: this.prefix }, revision, signal, () => true)
   }
 
-  /** Returns the places ahead of a place, the nearest one last. `check` may reject them. */
-  async #readAhead (place: Place, signal: AbortSignal, check?: CheckPlaces): Promise<LineView> {
-    const { places, revision } = await this.read({ signal })
-    const mine = places.findIndex(row => row.createRevision === place.token && equalBytes(row.key, place.key))
+  /** Returns the tickets ahead of a ticket, the nearest one last. `check` may reject them. */
+  async #readAhead (ticket: Ticket, signal: AbortSignal, check?: CheckTickets): Promise<LineView> {
+    const { tickets, revision } = await this.read({ signal })
+    const mine = tickets.findIndex(row => row.createRevision === ticket.token && equalBytes(row.key, ticket.key))
     if (mine === -1) throw new LockLostError(`${this.what}: the place in the line is lost, because its lease has ended`)
-    const ahead = places.slice(0, mine)
+    const ahead = tickets.slice(0, mine)
     check?.(ahead)
-    return { places: ahead, revision }
+    return { tickets: ahead, revision }
   }
 
   /** Waits until fewer than `permits` participants are ahead. Rejects when the signal aborts or the place is lost. */
-  async waitForTurn (place: Place, permits: number, signal: AbortSignal, check?: CheckPlaces): Promise<void> {
-    using linked = new LinkedSignal([signal, place.signal])
+  async waitForTurn (ticket: Ticket, permits: number, signal: AbortSignal, check?: CheckTickets): Promise<void> {
+    using linked = new LinkedSignal([signal, ticket.signal])
     for (;;) {
       // Read the line again after each departure: the participant that left may have been a waiter, not a holder.
-      const read = async (): Promise<LineView> => await this.#readAhead(place, linked.signal, check)
-      const { places, revision } = await retryTransient(this.context, linked.signal, read)
+      const read = async (): Promise<LineView> => await this.#readAhead(ticket, linked.signal, check)
+      const { tickets, revision } = await retryTransient(this.context, linked.signal, read)
       // If the process was paused while it waited for the response, the lease may have ended in the meantime.
-      if (place.signal.aborted) throw place.signal.reason
-      if (places.length < permits) return
-      await this.#waitForDepartures(places, permits, revision, linked.signal)
+      if (ticket.signal.aborted) throw ticket.signal.reason
+      if (tickets.length < permits) return
+      await this.#waitForDepartures(tickets, permits, revision, linked.signal)
     }
   }
 

@@ -1,9 +1,9 @@
 import { checkOptions } from '../../base/arguments.js'
 import { Line } from './line.js'
 import { ownPrefix } from '../shared/names.js'
-import { HeldPlace } from './place.js'
+import { HeldTicket } from './ticket.js'
 import { takeIfFree, takeTurn } from './turns.js'
-import type { Held } from './place.js'
+import type { Held } from './ticket.js'
 import type { TurnRequest, TurnOptions } from './turns.js'
 import type { LeaseOptions, RecipeContext } from '../shared/types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -16,7 +16,7 @@ export interface Lock extends Held {
   release: (options?: AbortOptions) => Promise<void>
 }
 
-/** A lock has a single holder, whose place needs no value. */
+/** A lock has a single holder, whose ticket needs no value. */
 const TURN: TurnRequest = { value: new Uint8Array(0), permits: 1 }
 
 /**
@@ -25,14 +25,14 @@ const TURN: TurnRequest = { value: new Uint8Array(0), permits: 1 }
  */
 export async function lock (context: RecipeContext, name: string, options: LockOptions = {}): Promise<Lock> {
   checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a lock')
-  return new HeldPlace(context, name, await takeTurn(context, lineOf(context, name), TURN, options))
+  return new HeldTicket(context, name, await takeTurn(context, lineOf(context, name), TURN, options))
 }
 
 /** Acquires the lock if nobody holds it or waits for it. Otherwise returns undefined. */
 export async function tryLock (context: RecipeContext, name: string, options: LeaseOptions = {}): Promise<Lock | undefined> {
   checkOptions(options, ['ttl', 'signal'], 'the options of a lock')
-  const place = await takeIfFree(lineOf(context, name), TURN, options)
-  return place === undefined ? undefined : new HeldPlace(context, name, place)
+  const ticket = await takeIfFree(lineOf(context, name), TURN, options)
+  return ticket === undefined ? undefined : new HeldTicket(context, name, ticket)
 }
 
 function lineOf (context: RecipeContext, name: string): Line {

@@ -2,9 +2,9 @@ import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { Line } from './line.js'
 import { ownPrefix } from '../shared/names.js'
-import { HeldPlace } from './place.js'
+import { HeldTicket } from './ticket.js'
 import { takeIfFree, takeTurn } from './turns.js'
-import type { Held } from './place.js'
+import type { Held } from './ticket.js'
 import type { TurnRequest, TurnOptions } from './turns.js'
 import type { LeaseOptions, RecipeContext, Row } from '../shared/types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -31,7 +31,7 @@ export interface Semaphore {
 }
 
 /**
- * Creates a semaphore. Each place in the line contains the number of permits, and nobody may join behind a place with another number. So
+ * Creates a semaphore. Each ticket in the line contains the number of permits, and nobody may join behind a ticket with another number. So
  * all current users agree on it, and an unused semaphore leaves no data. To change the number, all users must release first.
  */
 export function semaphore (context: RecipeContext, name: string, permits: number): Semaphore {
@@ -45,12 +45,12 @@ export function semaphore (context: RecipeContext, name: string, permits: number
     permits,
     async acquire (options = {}) {
       checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a permit')
-      return new HeldPlace(context, name, await takeTurn(context, line, turn, options))
+      return new HeldTicket(context, name, await takeTurn(context, line, turn, options))
     },
     async tryAcquire (options = {}) {
       checkOptions(options, ['ttl', 'signal'], 'the options of a permit')
-      const place = await takeIfFree(line, turn, options)
-      return place === undefined ? undefined : new HeldPlace(context, name, place)
+      const ticket = await takeIfFree(line, turn, options)
+      return ticket === undefined ? undefined : new HeldTicket(context, name, ticket)
     }
   }
 }

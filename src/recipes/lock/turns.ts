@@ -1,9 +1,9 @@
 import { UnavailableError } from '../../errors.js'
-import { giveUpOnError } from './place.js'
+import { giveUpOnError } from './ticket.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
-import type { CheckPlaces, Line } from './line.js'
-import type { Place } from './place.js'
+import type { CheckTickets, Line } from './line.js'
+import type { Ticket } from './ticket.js'
 import type { LeaseOptions, RecipeContext } from '../shared/types.js'
 import type { Duration } from '../../base/values.js'
 
@@ -22,14 +22,14 @@ const JOIN_TIMEOUT_MS = 10_000
 export class WaitOverError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
 /**
- * The value that a participant writes into its place, how many participants may hold at a time, and an optional check of the places ahead.
+ * The value for the ticket, how many participants may hold at a time, and an optional check of the tickets ahead.
  */
-export interface TurnRequest { readonly value: Uint8Array, readonly permits: number, readonly check?: CheckPlaces }
+export interface TurnRequest { readonly value: Uint8Array, readonly permits: number, readonly check?: CheckTickets }
 
-/** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the place is given up. */
+/** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
   { clock }: RecipeContext, line: Line, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
-): Promise<Place> {
+): Promise<Ticket> {
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
   const { what } = line
@@ -42,24 +42,24 @@ export async function takeTurn (
   limit(joining, Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => new UnavailableError(
     `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
   ))
-  const place = await line.join(value, { ttl, signal: joining.signal })
-  const isFirst = async (): Promise<boolean> => await line.isTurn(place, permits, joining.signal, check)
-  if (wait !== undefined && await giveUpOnError(place, joining.signal, isFirst)) return place
+  const ticket = await line.join(value, { ttl, signal: joining.signal })
+  const isFirst = async (): Promise<boolean> => await line.isTurn(ticket, permits, joining.signal, check)
+  if (wait !== undefined && await giveUpOnError(ticket, joining.signal, isFirst)) return ticket
 
   using waiting = new LinkedSignal([signal])
   limit(waiting, wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
-  await giveUpOnError(place, waiting.signal, async () => { await line.waitForTurn(place, permits, waiting.signal, check) })
-  return place
+  await giveUpOnError(ticket, waiting.signal, async () => { await line.waitForTurn(ticket, permits, waiting.signal, check) })
+  return ticket
 }
 
 /** Like `takeTurn`, but returns undefined if it is not this participant's turn at once. */
-export async function takeIfFree (line: Line, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Place | undefined> {
+export async function takeIfFree (line: Line, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Ticket | undefined> {
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
   if (!await line.hasRoom(turn.permits, { signal }, turn.check)) return undefined
-  const place = await line.join(turn.value, { ttl, signal })
-  const first = await giveUpOnError(place, signal, async () => await line.isTurn(place, turn.permits, signal, turn.check))
-  if (first) return place
-  await place.giveUp()
+  const ticket = await line.join(turn.value, { ttl, signal })
+  const first = await giveUpOnError(ticket, signal, async () => await line.isTurn(ticket, turn.permits, signal, turn.check))
+  if (first) return ticket
+  await ticket.giveUp()
   return undefined
 }

@@ -8,7 +8,7 @@ import { MAJOR, MINOR, decodeLinkFrame, encodeHello, encodeRefusal, decodeHello 
 import { LinkSeal } from './link-seal.js'
 import { SnapshotChannel } from './snapshot-channel.js'
 import { SnapshotReceiver } from './snapshot-receiver.js'
-import type { GroupKeys } from './group-keys.js'
+import type { GroupKeyRings } from './group-key-rings.js'
 import type { Link } from './link.js'
 import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
@@ -32,7 +32,7 @@ export interface InboundHost {
   readonly maxSnapshotStreams: number
   /** This node's peer id. */
   readonly self: string
-  readonly groups: GroupKeys
+  readonly groups: GroupKeyRings
   /** Returns a new random salt for a stream. */
   readonly salt: () => Uint8Array
   /** Returns the link to a peer, and creates it if there is none. */

@@ -4,7 +4,7 @@ import { Arena } from '../../base/memory/arena.js'
 import { asError } from '../../errors.js'
 import { RareMap } from '../../base/memory/rare-collections.js'
 import { GATHERED_FRAME_BYTES, LARGE_FRAME_BYTES } from '../stream/frames.js'
-import type { GroupKeys, SealedGroup } from './group-keys.js'
+import type { GroupKeyRings, SealedGroup } from './group-key-rings.js'
 import type { Batch } from './link-frames.js'
 import type { LinkSeal } from './link-seal.js'
 import type { MemberId, Message } from '../../raft/types.js'
@@ -39,7 +39,7 @@ export class LaneQueue {
   constructor (
     readonly maxBytes: number,
     readonly maxFrameBytes: number,
-    private readonly groups: Pick<GroupKeys, 'sealed'>,
+    private readonly groups: Pick<GroupKeyRings, 'sealed'>,
     /** Called when a batch cannot be encoded, which is a bug in the sender. The batch is dropped, which Raft allows. */
     private readonly onUnencodable: (error: Error, messages: number) => void
   ) {}

@@ -3,7 +3,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { MalformedFrameError, UnavailableError, errorFromWire, asError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
-import { GroupKeys } from './group-keys.js'
+import { GroupKeyRings } from './group-key-rings.js'
 import { InboundStreams, maxStreamsPerPeer } from './inbound-streams.js'
 import { Link } from './link.js'
 import { namespaceTransportProtocol, TRANSPORT_PROTOCOL } from '../protocol-names.js'
@@ -40,7 +40,7 @@ const CLOSE_TIMEOUT_MS = 1_000
 /** Implements {@link Network} over libp2p, with one {@link Link} to each peer that all groups share. */
 export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   /** Encryption keys of the groups. A group must be added before the engine opens it. */
-  readonly groupKeys = new GroupKeys()
+  readonly keyRings = new GroupKeyRings()
   readonly #clock: Clock
   readonly #log: Logger
   readonly #self: string
@@ -86,7 +86,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
       maxLogQueueBytes: options.maxLogQueueBytes ?? 64 * 1024 * 1024,
       runOnLimitedConnection: options.runOnLimitedConnection ?? false,
       self: this.#self,
-      groups: this.groupKeys,
+      groups: this.keyRings,
       salt,
       connections: peer => this.#connections(peer),
       dial: async (peer, signal) => this.components.connectionManager.openConnection(peer, { signal }),
@@ -110,7 +110,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
       partial: options.partial,
       maxSnapshotStreams: options.maxSnapshotStreams ?? 4,
       self: this.#self,
-      groups: this.groupKeys,
+      groups: this.keyRings,
       salt,
       link: peer => this.#link(peer),
       existingLink: peer => this.#links.get(peer),
@@ -203,11 +203,11 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   }
 
   #snapshotSealing (peer: string, { clusterId }: SnapshotOffer): SnapshotSealing | undefined {
-    const group = this.groupKeys.sealed(clusterId)
+    const group = this.keyRings.sealed(clusterId)
     if (group === undefined) return undefined
     const salt = this.#host.salt()
     const ends = { lane: 'snapshot', side: 'opener', opener: this.#self, acceptor: peer, openerSalt: salt } as const
-    return { group, salt, createSeal: acceptorSalt => new LinkSeal(this.groupKeys, this.#counters, peer, { ...ends, acceptorSalt }) }
+    return { group, salt, createSeal: acceptorSalt => new LinkSeal(this.keyRings, this.#counters, peer, { ...ends, acceptorSalt }) }
   }
 
   /** Sends everything that is queued now, without waiting for the end of the turn. */
@@ -320,7 +320,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     link.heard()
     const budget = { entries: MAX_FRAME_ENTRIES }
     for (const batch of frame.batches) {
-      const group = this.groupKeys.sealed(batch.clusterId)
+      const group = this.keyRings.sealed(batch.clusterId)
       if (group === undefined) this.#take(batch, peer, budget)
       else this.#dropped(peer, unsealedFrame(peer, group))
     }

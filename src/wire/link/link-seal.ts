@@ -2,8 +2,8 @@ import { BrokenSealError } from '../stream/errors.js'
 import { MalformedFrameError } from '../../errors.js'
 import { decodeLinkFrame } from './link-frames.js'
 import { StreamSeal, keyName } from '../stream/stream-seal.js'
-import { isSealed } from './group-keys.js'
-import type { GroupKeys, SealedGroup } from './group-keys.js'
+import { isSealed } from './group-key-rings.js'
+import type { GroupKeyRings, SealedGroup } from './group-key-rings.js'
 import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
 import type { LinkFrame, SealedBox } from './pb/transport.js'
@@ -20,7 +20,7 @@ export class LinkSeal {
   readonly #stream: StreamSeal
 
   constructor (
-    private readonly groups: GroupKeys,
+    private readonly groups: GroupKeyRings,
     private readonly counters: Pick<LinkCounters, 'sealedOut' | 'sealedIn' | 'sealBroken'>,
     private readonly peer: string,
     { lane, ...init }: LaneSealInit

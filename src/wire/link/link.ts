@@ -3,7 +3,7 @@ import { TRANSPORT_PROTOCOL } from '../protocol-names.js'
 import { OutLane } from './out-lane.js'
 import { asError } from '../../errors.js'
 import type { FramedStream } from '../stream/framed-stream.js'
-import type { GroupKeys } from './group-keys.js'
+import type { GroupKeyRings } from './group-key-rings.js'
 import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
 import type { GroupFrame } from './types.js'
@@ -31,7 +31,7 @@ export interface LinkHost {
   readonly runOnLimitedConnection: boolean
   /** This node's peer id. */
   readonly self: string
-  readonly groups: GroupKeys
+  readonly groups: GroupKeyRings
   /** Returns a new random salt for a stream. */
   readonly salt: () => Uint8Array
   /** Returns the open connections to the peer that lanes may use, newest first. */

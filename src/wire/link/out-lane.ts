@@ -5,7 +5,7 @@ import { LaneQueue } from './lane-queue.js'
 import { LinkSeal } from './link-seal.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
-import type { GroupKeys } from './group-keys.js'
+import type { GroupKeyRings } from './group-key-rings.js'
 import type { LinkCounters } from './link-stats.js'
 import type { Lane } from './link-frames.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -19,7 +19,7 @@ export interface OutLaneInit {
   readonly maxFrameBytes: number
   readonly self: string
   readonly peer: string
-  readonly groups: GroupKeys
+  readonly groups: GroupKeyRings
   /** Returns a new random salt for a stream. */
   readonly salt: () => Uint8Array
   /** Called with a frame that the peer sends back on the stream: its hello, or a refusal. */

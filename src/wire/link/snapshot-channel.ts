@@ -2,7 +2,7 @@ import { EncryptionKeyError, MalformedFrameError, UnavailableError } from '../..
 import { encodeBatches } from './link-frames.js'
 import { unsealedFrame } from './link-seal.js'
 import type { FramedStream } from '../stream/framed-stream.js'
-import type { GroupKeys, SealedGroup } from './group-keys.js'
+import type { GroupKeyRings, SealedGroup } from './group-key-rings.js'
 import type { LinkSeal } from './link-seal.js'
 import type { LinkFrame } from './pb/transport.js'
 
@@ -17,7 +17,7 @@ export class SnapshotChannel {
     private readonly framed: FramedStream,
     private readonly peer: string,
     private readonly seal: LinkSeal | undefined,
-    private readonly groups: GroupKeys
+    private readonly groups: GroupKeyRings
   ) {}
 
   send (frame: Uint8Array): void {

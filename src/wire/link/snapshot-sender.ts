@@ -4,7 +4,7 @@ import { FramedStream } from '../stream/framed-stream.js'
 import {
   BOX_OVERHEAD, MAJOR, MINOR, decodeLinkFrame, encodeBatches, encodeChunk, encodeDone, encodeHello, encodeOffer, decodeHello
 } from './link-frames.js'
-import type { SealedGroup } from './group-keys.js'
+import type { SealedGroup } from './group-key-rings.js'
 import type { LinkSeal } from './link-seal.js'
 import type { LinkFrame } from './pb/transport.js'
 import type { SnapshotOffer } from './types.js'

@@ -132,7 +132,7 @@ describe('double barrier', () => {
     expect(world.group.keys()).toEqual([])
   })
 
-  it('aborts the signal of a participant that lost its place', async () => {
+  it('aborts the signal of a participant that lost its ticket', async () => {
     const [a, b] = [world.client(), world.client()]
     const barrier = a.doubleBarrier('d', 2)
     const [signal] = await world.run(Promise.all([barrier.enter({ ttl: 1_000 }), b.doubleBarrier('d', 2).enter()]))
@@ -155,7 +155,7 @@ describe('double barrier', () => {
     })
   }
 
-  it('refuses a different count and wrong use, and removes the place of a participant that gives up', async () => {
+  it('refuses a different count and wrong use, and removes the ticket of a participant that gives up', async () => {
     const [a, b] = [world.client(), world.client()]
     const giving = new AbortController()
     const barrier = a.doubleBarrier('d', 3)

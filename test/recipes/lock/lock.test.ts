@@ -76,7 +76,7 @@ describe('tryLock', () => {
     expect((await world.run(b.tryLock('x')))?.token).toBeGreaterThan(lock.token)
   })
 
-  it('removes its place in the line if another client was faster', async () => {
+  it('removes its ticket if another client was faster', async () => {
     const clients = Array.from({ length: 5 }, () => world.client())
     const got = await world.run(Promise.all(clients.map(async client => await client.tryLock('x'))))
     expect(got.filter(lock => lock !== undefined)).toHaveLength(1)
@@ -86,7 +86,7 @@ describe('tryLock', () => {
 })
 
 describe('a client that waits for a lock', () => {
-  it('stops when its signal aborts, and removes its place in the line', async () => {
+  it('stops when its signal aborts, and removes its ticket', async () => {
     const [a, b, c] = [world.client(), world.client(), world.client()]
     const holder = await world.run(a.lock('x'))
     const giving = new AbortController()
@@ -101,7 +101,7 @@ describe('a client that waits for a lock', () => {
     expect((await world.run(patient)).signal.aborted).toBe(false)
   })
 
-  it('removes its place in the line, whenever the signal aborts', async () => {
+  it('removes its ticket, whenever the signal aborts', async () => {
     const [a, b] = [world.client(), world.client()]
     await world.run(a.lock('x'))
     for (let ms = 0; ms < 80; ms += 3) {
@@ -250,7 +250,7 @@ describe('a holder whose process was paused', () => {
 describe('a lock whose requests or answers are lost', () => {
   const fates: Fate[] = ['refused', 'lost', 'unanswered', 'late']
   for (const fate of fates) {
-    it(`takes one place in the line, and removes it: ${fate} transactions`, async () => {
+    it(`takes one ticket, and removes it: ${fate} transactions`, async () => {
       const [a, b] = [world.client(), world.client()]
       let left = 2
       a.fate = what => what === 'txn' && left-- > 0 ? fate : 'done'
@@ -264,7 +264,7 @@ describe('a lock whose requests or answers are lost', () => {
       expect(world.group.keys()).toHaveLength(1)
     })
 
-    it(`leaves no place behind if the caller gives up: ${fate} transactions`, async () => {
+    it(`leaves no ticket behind if the caller gives up: ${fate} transactions`, async () => {
       const a = world.client()
       a.fate = what => what === 'txn' ? fate : 'done'
       await expect(world.run(a.lock('x', { wait: 300 }))).rejects.toBeInstanceOf(UnavailableError)

@@ -1,7 +1,7 @@
 import { LockLostError } from '../../../src/errors.js'
 import { Register } from './register.js'
 import { World } from './world.js'
-import type { Held } from '../../../src/recipes/lock/place.js'
+import type { Held } from '../../../src/recipes/lock/ticket.js'
 import type { TurnOptions } from '../../../src/recipes/lock/turns.js'
 import type { Fate, SimClient } from './client.js'
 import type { Random } from '../../simulation/random.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { from, fromPeer, to, toPeer } from '../arbitraries.js'
-import { GroupKeys } from '../../../src/wire/link/group-keys.js'
+import { GroupKeyRings } from '../../../src/wire/link/group-key-rings.js'
 import { LaneQueue } from '../../../src/wire/link/lane-queue.js'
 import { LinkSeal } from '../../../src/wire/link/link-seal.js'
 import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
@@ -18,7 +18,7 @@ const ends = { lane: 'log', opener: fromPeer, acceptor: toPeer, openerSalt: new 
 
 function queue (maxBytes: number, maxFrameBytes: number): { queue: LaneQueue, errors: Error[] } {
   const errors: Error[] = []
-  return { queue: new LaneQueue(maxBytes, maxFrameBytes, new GroupKeys(), err => { errors.push(err) }), errors }
+  return { queue: new LaneQueue(maxBytes, maxFrameBytes, new GroupKeyRings(), err => { errors.push(err) }), errors }
 }
 
 function takeAll (q: LaneQueue): Uint8Array[] {
@@ -45,7 +45,7 @@ describe('LaneQueue', () => {
   })
 
   it('delays only the messages of encrypted groups until they can be sealed', () => {
-    const groups = new GroupKeys()
+    const groups = new GroupKeyRings()
     const [open, sealed] = [group(1), group(2)]
     groups.open(sealed, { namespace: '/raft/sealed', keys: new KeyRing(generateEncryptionKey()) })
     const q = new LaneQueue(1e6, 700, groups, error => { throw error })

@@ -1,7 +1,7 @@
 import { streamPair } from '@libp2p/utils'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { expect, it, vi } from 'vitest'
-import { GroupKeys } from '../../../src/wire/link/group-keys.js'
+import { GroupKeyRings } from '../../../src/wire/link/group-key-rings.js'
 import { Link } from '../../../src/wire/link/link.js'
 import { linkCounters } from '../../../src/wire/link/link-stats.js'
 import { ManualClock, settle } from '../../node/support/manual-clock.js'
@@ -16,7 +16,7 @@ function held (clock: ManualClock, connection: Connection): { link: Link, counte
   const nothing = (): void => {}
   const host: LinkHost = {
     clock, counters, timings, random: () => 0.5, maxFrameBytes: 1 << 20, maxControlQueueBytes: 1 << 20, maxLogQueueBytes: 1 << 20,
-    runOnLimitedConnection: false, self: 'me', groups: new GroupKeys(), salt: () => new Uint8Array(32),
+    runOnLimitedConnection: false, self: 'me', groups: new GroupKeyRings(), salt: () => new Uint8Array(32),
     connections: () => [connection], dial: async () => connection, schedule: lane => { lane.flush() },
     onReply: nothing, onUp: nothing, onDown: nothing, onIdle: nothing, warn: nothing
   }

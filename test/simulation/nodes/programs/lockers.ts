@@ -3,7 +3,7 @@ import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { Held } from '../../../../src/recipes/lock/place.js'
+import type { Held } from '../../../../src/recipes/lock/ticket.js'
 
 /** A lock or permit, as its holder received it. */
 interface Taken { readonly who: string, readonly group: string, readonly name: string, readonly token: number, readonly at: number }

@@ -25,8 +25,8 @@ export interface Held extends AsyncDisposable {
   fence: () => Comparison
 }
 
-/** A place in a line: a key and the lease that it is deleted with. */
-export class Place {
+/** A participant's position in a line: a key and the lease that it is deleted with. */
+export class Ticket {
   readonly #ended = new AbortController()
   #leaving: Promise<void> | undefined
   #lost = false
@@ -55,7 +55,7 @@ export class Place {
   fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
 
   /**
-   * Gives up the place. Rejects if the group cannot be reached. The lease is no longer kept alive, so the place then ends after its ttl.
+   * Gives up the ticket. Rejects if the group cannot be reached. The lease is no longer kept alive, so the ticket then ends after its ttl.
    */
   async leave (options?: AbortOptions): Promise<void> {
     if (this.#lost) return
@@ -76,18 +76,18 @@ export class Place {
   #end (reason: Error): void { this.#ended.abort(reason) }
 }
 
-/** Waits for something that the place is needed for. If that fails, gives up the place and throws the reason. */
-export async function giveUpOnError<T> (place: Place, caller: AbortSignal | undefined, wait: () => Promise<T>): Promise<T> {
+/** Waits for something that the ticket is needed for. If that fails, gives up the ticket and throws the reason. */
+export async function giveUpOnError<T> (ticket: Ticket, caller: AbortSignal | undefined, wait: () => Promise<T>): Promise<T> {
   try {
     return await wait()
   } catch (error) {
-    const reason = failureReason(error, caller, place.signal, place.what)
-    await place.giveUp()
+    const reason = failureReason(error, caller, ticket.signal, ticket.what)
+    await ticket.giveUp()
     throw reason
   }
 }
 
-/** Returns the reason to report for an error: the caller's abort reason, the loss of the place, or the error itself. */
+/** Returns the reason to report for an error: the caller's abort reason, the loss of the ticket, or the error itself. */
 export function failureReason (error: unknown, caller: AbortSignal | undefined, held: AbortSignal, what: string): unknown {
   if (caller?.aborted === true) return caller.reason
   // The group may notice that a lease has ended before its holder does.
@@ -112,24 +112,24 @@ export async function revokeSoon ({ clock, log }: RecipeContext, lease: Lease): 
   })
 }
 
-/** A place whose turn has come. */
-export class HeldPlace implements Held {
-  constructor (private readonly context: RecipeContext, readonly name: string, protected readonly place: Place) {}
+/** A ticket whose turn has come. */
+export class HeldTicket implements Held {
+  constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {}
 
-  get key (): Uint8Array { return copyOf(this.place.key) }
-  get token (): number { return this.place.token }
-  get signal (): AbortSignal { return this.place.signal }
-  fence (): Comparison { return this.place.fence() }
+  get key (): Uint8Array { return copyOf(this.ticket.key) }
+  get token (): number { return this.ticket.token }
+  get signal (): AbortSignal { return this.ticket.signal }
+  fence (): Comparison { return this.ticket.fence() }
 
-  async release (options?: AbortOptions): Promise<void> { await this.place.leave(options) }
+  async release (options?: AbortOptions): Promise<void> { await this.ticket.leave(options) }
 
   async [Symbol.asyncDispose] (): Promise<void> {
     try {
-      await this.place.leave()
+      await this.ticket.leave()
     } catch (error) {
       // The lease ends by itself. An error thrown here would hide the one that the `using` block threw.
       if (!(error instanceof RaftMeshError)) throw error
-      this.context.log('%s was not released and ends after its ttl: %s', this.place.what, error.message)
+      this.context.log('%s was not released and ends after its ttl: %s', this.ticket.what, error.message)
     }
   }
 }

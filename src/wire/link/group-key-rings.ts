@@ -8,7 +8,7 @@ export interface SealedGroup extends HostedGroup { readonly keys: KeyRing }
  * The encryption keys of the groups on this node. A group must be added before the engine opens it. The engine itself
  * knows nothing of encryption.
  */
-export class GroupKeys {
+export class GroupKeyRings {
   readonly #groups = new Map<string, HostedGroup>()
   #sealedCount = 0
 
