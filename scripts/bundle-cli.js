@@ -1,5 +1,5 @@
 // Bundles the command line into dist/src/cli/main.js and chunks beside it, in place of what the compiler wrote there. Node then loads a few
-// files and not eight hundred, which takes a quarter of the CPU time. docs/decisions/0018-command-line.md tells more.
+// files and not eight hundred, which takes a quarter of the CPU time.
 import { readdirSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { build } from 'rolldown'

@@ -3,7 +3,7 @@ import type { Configuration } from '../raft/types.js'
 
 /**
  * Number of the newest command set, which is everything that this version understands in a log, a snapshot or a policy. Every change of
- * these, or of the result of a command, takes the next number. See docs/decisions/0020-versions.md.
+ * these, or of the result of a command, takes the next number. See docs/internals/versions.md.
  *
  * 1. The first one. It is in force in a configuration that names none.
  * 2. The command set in the configuration, and marks at which members compare their states.

@@ -26,7 +26,7 @@ import type {
 /** The empty list in every `Ready` that has nothing to report in a field. */
 const NONE: readonly never[] = Object.freeze([])
 
-/** Empties a list in place, and returns its items. Replacing it by a new list would fill V8's old generation (see decision 21). */
+/** Empties a list in place, and returns its items. Replacing it by a new list would fill V8's old generation. */
 const take = <T>(list: T[]): readonly T[] => list.length > 0 ? list.splice(0) : NONE
 
 /**

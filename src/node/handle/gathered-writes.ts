@@ -9,7 +9,7 @@ import type { ProposeOptions } from './handle.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Proposed } from '../protocol/proposed.js'
 
-/** A class, because V8 may decide to allocate the objects of a literal in its old generation (see decision 21). */
+/** A class, because V8 may decide to allocate the objects of a literal in its old generation. */
 class Write {
   constructor (readonly what: string, readonly command: Uint8Array) {}
 }

@@ -75,7 +75,7 @@ export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
 /** Maximum bytes of changes in one response. */
 const WATCH_BYTES = 1 << 20
 
-/** The query for one row. It is a class, because V8 may allocate object literals in its old generation (see decision 21). */
+/** The query for one row. It is a class, because V8 may allocate object literals in its old generation. */
 class RowQuery implements Query<'row'> {
   readonly type = 'row'
   readonly consistency: RequiredFreshness['consistency']
@@ -116,7 +116,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return await this.#set(key, value, options)
   }
 
-  /** Not async, so that the command's objects are not kept while the write is under way (see decision 21). */
+  /** Not async, so that the command's objects are not kept while the write is under way. */
   #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
     return command.type === 'txn' ? this.#setIf(toKey(key), command, options) : this.#write('set', handOver(encode(command)), options)

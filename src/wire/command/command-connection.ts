@@ -57,7 +57,7 @@ type Item = Pending | Cancel
 export class CommandConnection implements AsyncDisposable {
   readonly #framed: FramedStream
   readonly #outbox: Outbox<Item>
-  /** A slot is emptied when its request ends, because old tables of the Map would keep request and response (see decision 21). */
+  /** A slot is emptied when its request ends, because old tables of the Map would keep request and response. */
   readonly #pending = new Map<number, { pending: Pending | undefined }>()
   /**
    * One listener for each signal, even if many requests share it. With a listener for each request, removing them

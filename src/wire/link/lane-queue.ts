@@ -31,7 +31,7 @@ export class LaneQueue {
   readonly #pending: Pending[] = []
   /**
    * The batch of each group that still accepts messages. The key is the array itself, because the engine uses one
-   * array for each cluster id. A Map that lives long would keep sent batches in memory (see decision 21).
+   * array for each cluster id. A Map that lives long would keep sent batches in memory.
    */
   readonly #open = new RareMap<Uint8Array, Pending>()
   #queued = 0
