@@ -94,7 +94,7 @@ describe('a membership that ends', () => {
     }
     const feed = { wait: () => ({ end: () => {} }), page }
     const queries = new MemberQueries({
-      member, node: { clock: new ManualClock() }, kv: { readable: async () => ({ feed }) }, checkContact: () => {}
+      member, node: { clock: new ManualClock() }, kv: { readable: async () => ({ feed }) }, checkRoute: () => {}
     } as unknown as MemberQueriesInit)
     const query = { type: 'changes', span: { from: key }, position: { revision: 1, skip: 0 }, waitMs: 0, maxBytes: 0 } as const
     await expect(queries.ask(query, LIMITS)).rejects.toThrow(UnavailableError)

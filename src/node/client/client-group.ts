@@ -2,7 +2,7 @@ import { NoLeaderError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { RequestLostError } from '../../wire/index.js'
 import { peerOfAddress } from '../peers/addresses.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { PeerList } from '../../wire/index.js'
@@ -80,7 +80,7 @@ export class ClientGroup {
 
   /** Asks a peer which group it is in. This happens before any other request, so that concurrent requests cannot end up in two groups. */
   async learn (peer: PeerId, options: SendOptions): Promise<void> {
-    const peerList = part((await this.#ask(peer, options)).peerList, 'its group', peer)
+    const peerList = requireField((await this.#ask(peer, options)).peerList, 'its group', peer)
     if (peerList.clusterId.byteLength === 0) {
       throw new NotFormedError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
         'it looks for other nodes of the namespace')

@@ -16,7 +16,7 @@ import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy } from '../access/policy-edits.js'
 import { queryCodecs } from '../protocol/query-codec.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
@@ -98,7 +98,7 @@ export class Client extends KvHandle implements ClientApi {
 
   /** Sends a command for the log. `kv`: it is one for the key-value store. */
   async send (what: string, command: Uint8Array, kv: boolean, options?: ProposeOptions): Promise<Proposed> {
-    const read: Read<Proposed> = (response, peer) => part(response.proposed, 'the result of a proposal', peer, true)
+    const read: Read<Proposed> = (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
     return await this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, at: this.#chosen(options?.peer)
     })
@@ -148,20 +148,20 @@ export class Client extends KvHandle implements ClientApi {
   async barrier (options?: CallOptions): Promise<number> {
     warnOfIgnored(options, 'barrier', CALL_OPTIONS)
     const { index, revision = 0 } = await this.#requests.request('barrier', { barrier: {} },
-      (response, peer) => part(response.index, 'an index', peer), this.#route(options))
+      (response, peer) => requireField(response.index, 'an index', peer), this.#route(options))
     this.#barrierRevision = Math.max(this.#barrierRevision, revision)
     return index
   }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
-    const read: Read<number> = (response, peer) => part(response.index?.revision, 'a revision', peer)
+    const read: Read<number> = (response, peer) => requireField(response.index?.revision, 'a revision', peer)
     return await this.#requests.request('watch', { barrier: {} }, read, { signal: options?.signal })
   }
 
   async members (options?: CallOptions): Promise<RemoteMembers> {
     warnOfIgnored(options, 'members', CALL_OPTIONS)
     const { members, clusterId, configurationIndex, leader, term, provisional } = await this.#requests.request('members', { members: {} },
-      (response, peer) => part(response.memberList, 'a list of members', peer), this.#route(options))
+      (response, peer) => requireField(response.memberList, 'a list of members', peer), this.#route(options))
     return readable('a list of members', () => ({
       clusterId: hex(clusterId),
       ...(leader === undefined ? {} : { leader: peerIdFromString(leader) }),
@@ -180,7 +180,7 @@ export class Client extends KvHandle implements ClientApi {
     const { member, signal } = options
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     const { json } = await this.#requests.request('stats', { stats: {} },
-      (response, peer) => part(response.stats, 'its state', peer), { signal, at })
+      (response, peer) => requireField(response.stats, 'its state', peer), { signal, at })
     return readable('a state', () => JSON.parse(json) as ClusterStats)
   }
 
@@ -204,7 +204,7 @@ export class Client extends KvHandle implements ClientApi {
   async policy (options?: CallOptions): Promise<GroupPolicy> {
     warnOfIgnored(options, 'policy', CALL_OPTIONS)
     const { text } = await this.#requests.request('policy', { readPolicy: {} },
-      (response, peer) => part(response.policy, 'a policy', peer), this.#route(options))
+      (response, peer) => requireField(response.policy, 'a policy', peer), this.#route(options))
     return readable('a policy', () => viewPolicy(decodePolicy(text)))
   }
 
@@ -218,7 +218,7 @@ export class Client extends KvHandle implements ClientApi {
   async #takeSnapshot (options: AbortOptions | undefined): Promise<SnapshotReader> {
     const read = async (chunk: number, id?: string, at?: PeerId): Promise<{ part: SnapshotPart, peer: PeerId }> => {
       return await this.#administer('a backup', { readSnapshot: { chunk, ...(id === undefined ? {} : { id }) } },
-        (response, peer) => ({ part: part(response.snapshotPart, 'a part of the snapshot', peer), peer }),
+        (response, peer) => ({ part: requireField(response.snapshotPart, 'a part of the snapshot', peer), peer }),
         { signal: options?.signal, at, waitMs: id === undefined ? SNAPSHOT_MS : 0 })
     }
     const { part: { manifest: text }, peer } = await read(0)
@@ -273,7 +273,7 @@ export class Client extends KvHandle implements ClientApi {
     for (let ms = onProgress === undefined ? READY_MS : FIRST_PROGRESS_MS; ; ms = Math.min(2 * ms, READY_MS)) {
       const left = until - this.init.clock.now()
       try {
-        const read: Read<unknown> = (response, peer) => part(response.readiness, 'whether it is ready', peer)
+        const read: Read<unknown> = (response, peer) => requireField(response.readiness, 'whether it is ready', peer)
         const limits = { signal, at, timeoutMs: Math.min(left, ms), onFailedAttempt }
         await this.#requests.request('ready', { ready: { group: false } }, read, limits)
         return
@@ -293,7 +293,7 @@ export class Client extends KvHandle implements ClientApi {
       try {
         // Not a write, so it may be sent again. The group adds each incarnation only once.
         await this.#requests.request('joinVoter', { join },
-          (response, peer) => part(response.joined, 'the outcome of joining', peer), route)
+          (response, peer) => requireField(response.joined, 'the outcome of joining', peer), route)
         const changes = this.#changesAt(route.at === undefined ? undefined : peerOfAddress(route.at))
         return await requestVote(changes, checkPeer(this.init.self, 'this node'), { signal: options?.signal })
       } catch (error) {
@@ -306,7 +306,7 @@ export class Client extends KvHandle implements ClientApi {
   async exchangePeers (options?: CallOptions): Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>> {
     warnOfIgnored(options, 'exchangePeers', CALL_OPTIONS)
     const { peers } = await this.#requests.request('exchangePeers', { exchangePeers: { peers: [], serving: false } },
-      (response, peer) => part(response.peerList, 'a list of peers', peer), this.#route(options))
+      (response, peer) => requireField(response.peerList, 'a list of peers', peer), this.#route(options))
     const found = await Promise.all(peers.map(async (info: PeerInfo) => {
       const peer = peerIdOrNone(info.peer)
       if (peer === undefined) return []
@@ -357,7 +357,7 @@ export class Client extends KvHandle implements ClientApi {
 }
 
 /** Reads the log index in the response to a change. */
-const readIndex: Read<unknown> = (response, peer) => part(response.index, 'an index', peer, true)
+const readIndex: Read<unknown> = (response, peer) => requireField(response.index, 'an index', peer, true)
 
 /** Turns the error of a response that cannot be read into one that lets the client try another peer. For reads only. */
 function readable<T> (what: string, read: () => T): T {

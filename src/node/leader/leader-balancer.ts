@@ -4,7 +4,7 @@ import { pause } from '../../base/async/signals.js'
 import { BusyError, ClosedError, NotAuthorizedError } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { hex } from '../../base/bytes.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import { acceptedMoves, isUneven, planMoves } from './spread-plan.js'
 import type { Move } from './spread-plan.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -111,7 +111,7 @@ export class LeaderBalancer implements LeaderBalancing {
     const id = peerIdFromString(peer)
     const body = { namespace: '', forwarded: false, timeoutMs: REQUEST_MS, leaderLoad }
     const response = await this.init.port.request(id, body, { timeoutMs: REQUEST_MS, signal: this.#stopping.signal })
-    return part(response.leaderLoad, 'the number of groups that it leads', id)
+    return requireField(response.leaderLoad, 'the number of groups that it leads', id)
   }
 
   /** Number of groups that this node leads or is about to lead. */

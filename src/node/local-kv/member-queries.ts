@@ -4,7 +4,7 @@ import { copyOfRow, MAX_PAGE, PAGE } from '../handle/kv-operations.js'
 import { EarlyRead } from './early-read.js'
 import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkMessage } from '../../api/kv-limits.js'
-import { LOST_WORKER_TOPIC } from '../leader/worker-sight.js'
+import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
@@ -13,7 +13,7 @@ import type { LocalKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
 import type { LeaseAccess } from '../access/lease-rights.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
-import type { WorkerSight } from '../leader/worker-sight.js'
+import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { PollLimit } from '../peers/poll-limit.js'
 import type { CallLeader, LeaderCall, RequestOptions } from '../protocol/leader-call.js'
@@ -36,10 +36,10 @@ export interface MemberQueriesInit {
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
   readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
-  readonly workers: Pick<WorkerSight, 'kept' | 'lostElsewhere' | 'serves'>
+  readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
   readonly callLeader: CallLeader
   /** Throws CutOffError if this member has followed no leader for an election timeout. */
-  readonly checkContact: () => void
+  readonly checkRoute: () => void
 }
 
 type Serve<K extends QueryType> = (query: Query<K>, options: RequestOptions, sender: QuerySender | undefined) => Promise<Answer<K>>
@@ -236,11 +236,11 @@ export class MemberQueries {
   }
 
   async #changes (query: Query<'changes'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'changes'>> {
-    const { member, node: { clock }, checkContact } = this.init
+    const { member, node: { clock }, checkRoute } = this.init
     const { span, maxBytes } = query
     const endsAt = clock.now() + Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
     for (let position = query.position; ;) {
-      checkContact()
+      checkRoute()
       const { kv, feed } = await this.init.kv.readable(STALE, options)
       const { group } = member
       // The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there.

@@ -4,13 +4,13 @@ import { allMembers, isMember } from '../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 import type { Configuration, MemberId } from '../../raft/types.js'
 
-type Parts = Pick<MemberParts, 'contact' | 'member' | 'membership' | 'node'>
+type Parts = Pick<MemberParts, 'route' | 'member' | 'membership' | 'node'>
 
 /** The fields of `ClusterStats` with the same names. */
 interface Availability { readonly faultTolerance?: number | undefined, readonly unreachable?: readonly string[] }
 
 /** Returns how many voters may fail now, and which members this one cannot reach. A member outside its group knows neither. */
-export function availabilityOf ({ contact, member, membership, node }: Parts): Availability {
+export function availabilityOf ({ route, member, membership, node }: Parts): Availability {
   const status = member.group?.status()
   if (status === undefined || member.state === 'failed' || member.state === 'closed') return {}
   const { configuration, id, progress, role } = status
@@ -24,10 +24,10 @@ export function availabilityOf ({ contact, member, membership, node }: Parts): A
   if (role === 'leader') return { faultTolerance: counted, unreachable }
   if (member.leader !== undefined) return { faultTolerance: membership.health.faultTolerance, unreachable }
   // Another member reaches a leader, so the group has a majority that this one does not see.
-  if (contact.servedThrough !== undefined) return { unreachable }
+  if (route.servedThrough !== undefined) return { unreachable }
   if (counted < 0) return { faultTolerance: counted, unreachable }
   // A link does not prove that the group runs on that node. If no leader is elected in time, at least one vote is missing.
-  return { faultTolerance: contact.isCutOff ? -1 : undefined, unreachable }
+  return { faultTolerance: route.isCutOff ? -1 : undefined, unreachable }
 }
 
 /** A joint configuration needs a majority of both its halves. */

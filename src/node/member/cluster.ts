@@ -98,7 +98,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
-  makeScheduler (sight: NodePresence): CronScheduler { return new CronScheduler(this.recipes, sight) }
+  makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence) }
 
   async apply (command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
     warnOfIgnored(options, 'apply', ['signal', 'forward', 'timeoutMs'])
@@ -266,7 +266,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   stats (): ClusterStats {
-    const { member: { group, state }, membership, contact, node, atRest, setAside } = this.host
+    const { member: { group, state }, membership, route, node, atRest, setAside } = this.host
     const { access, peers, provisional, stranded } = membership
     const stats = group === undefined
       ? emptyStats(this.namespace, state)
@@ -280,7 +280,7 @@ export class Cluster extends KvHandle implements ClusterApi {
       })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
-    return { ...stats, ...pendingMerges, ...this.#soundness(), atRest, setAside, servedThrough: contact.servedThrough?.toString() }
+    return { ...stats, ...pendingMerges, ...this.#soundness(), atRest, setAside, servedThrough: route.servedThrough?.toString() }
   }
 
   async dropSetAside (incarnation?: string): Promise<void> {

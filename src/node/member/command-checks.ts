@@ -7,7 +7,7 @@ import type { Access } from '../access/access.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { KvCommand } from '../../machine/kv/commands/kv-types.js'
 
-/** A command that can be judged only with the present state of its leases. */
+/** A command that can be checked only with the present state of its leases. */
 interface Pending {
   readonly command: KvCommand
   /** The peer's own leases that the command gives up. If this is set, the peer's role was not checked yet. */

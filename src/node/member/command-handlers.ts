@@ -9,7 +9,7 @@ import { checkPeer } from '../../api/options.js'
 import { memberList } from '../protocol/group-view.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { decodeQuery, encodeResponse } from '../protocol/query-codec.js'
-import { bothRefused, siftInTurns } from '../protocol/refused-items.js'
+import { bothRefused, partitionInTurns } from '../protocol/refused-items.js'
 import { MAX_TIMEOUT_MS } from '../protocol/requests.js'
 import { encodeBundle } from '../../machine/index.js'
 import { memberId } from '../../wire/index.js'
@@ -37,8 +37,8 @@ export interface RequestSender { readonly peer: string, readonly signal?: AbortS
 
 type Answer = Omit<Response, 'id'>
 /** `by`: the peer whose rights decide. It is not the sender if a member forwarded the request. */
-interface Judged extends RequestSender { readonly by: string }
-type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Judged) => Promise<Answer>
+interface Caller extends RequestSender { readonly by: string }
+type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer'>
@@ -62,7 +62,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
   if (!membership.isReady && member.damage !== undefined) throw new UnavailableError(member.damage)
   // Requests can arrive while `join` still loads the namespace.
   if (!membership.isReady) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
-  const sender = judge(host, request, from)
+  const sender = resolveCaller(host, request, from)
   const options: RequestOptions = {
     timeoutMs: request.timeoutMs > 0 ? Math.min(request.timeoutMs, MAX_TIMEOUT_MS) : host.options.requestMs,
     // There is no signal, because a signal for each request costs more than a wait that nobody needs any more. The timeout ends that wait.
@@ -95,7 +95,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
 }
 
 /** Carries out a request that needs a member. */
-async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, options: RequestOptions, sender: Judged): Promise<Answer> {
+async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, options: RequestOptions, sender: Caller): Promise<Answer> {
   if (request.propose !== undefined) return await propose(host, request.propose, options, sender)
   const query = decodeQuery(request)
   if (query !== undefined) return await answer(host, query, options, sender)
@@ -115,10 +115,10 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
 }
 
 /**
- * Finds out whose rights decide. A request that a member has forwarded is judged by the rights of its caller, and is checked again here,
+ * Finds out whose rights decide. A request that a member has forwarded needs the rights of its caller. They are checked again here,
  * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller.
  */
-function judge (host: RequestHost, { forwarded, origin, operatorToken }: Omit<Request, 'id'>, sender: RequestSender): Judged {
+function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken }: Omit<Request, 'id'>, sender: RequestSender): Caller {
   if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { ...sender, by: host.node.self.toString() }
   const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(sender.peer)
   return { ...sender, by: isForOther ? origin : sender.peer }
@@ -161,7 +161,7 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
 const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>
   ({ index, result: result as Uint8Array<ArrayBuffer>, refused: [...refused ?? []] })
 
-async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, signal }: Judged): Promise<Answer> {
+async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, signal }: Caller): Promise<Answer> {
   host.kv.checkBuiltIn(query.type)
   if (query.type === 'rowsOf') return await answerMany(host, query, options, { by, signal })
   if ('key' in query) checkKey(query.key, host.options.limits)
@@ -175,12 +175,12 @@ async function answer (host: RequestHost, query: Query, options: RequestOptions,
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
 async function answerMany (
-  host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, { by, signal }: Pick<Judged, 'by' | 'signal'>
+  host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, { by, signal }: Pick<Caller, 'by' | 'signal'>
 ): Promise<Answer> {
   const { access } = host.membership
   access.check(by, [{ role: 'read', some: 'read' }])
   const holdsAll = access.holdsAll(by, 'read')
-  const checked = siftInTurns(query.keys, key => {
+  const checked = partitionInTurns(query.keys, key => {
     checkKey(key, host.options.limits)
     if (!holdsAll) access.check(by, [{ role: 'read', key }])
   }, host.node.turns)
@@ -244,7 +244,7 @@ const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, op
 }
 
 /** With `faultTolerance`, the leader reports how many voters may fail. Without it, a member asks for that. */
-function groupHealth ({ member, membership }: RequestHost, faultTolerance: number | undefined, { peer }: Judged): Answer {
+function groupHealth ({ member, membership }: RequestHost, faultTolerance: number | undefined, { peer }: Caller): Answer {
   const { access, health } = membership
   if (faultTolerance !== undefined) {
     health.heard(peer, faultTolerance)
@@ -259,13 +259,13 @@ const verify: Handler<unknown> = async (host, _body, options, { by }) => {
   return { verified: { json: JSON.stringify(await host.operations.verify(options)) } }
 }
 
-function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Judged): Answer {
+function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Caller): Answer {
   checkIncarnation(known.incarnation)
   membership.commandSets?.heard(memberId(peer, known.incarnation), known.commandSet)
   return {}
 }
 
-function readDigest ({ member, membership, scrubber }: RequestHost, { index }: { index: number }, { peer }: Judged): Answer {
+function readDigest ({ member, membership, scrubber }: RequestHost, { index }: { index: number }, { peer }: Caller): Answer {
   if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their states`)
   if (scrubber === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
   return { stateDigest: scrubber.digestAt(index) }

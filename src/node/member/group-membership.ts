@@ -7,9 +7,9 @@ import { Departures } from './departures.js'
 import { memberPeers } from './namespace-peers.js'
 import { membershipRecords } from '../access/membership-records.js'
 import { allowListOf, policyOf } from '../access/policy-edits.js'
-import { Probation } from '../merge/probation.js'
+import { ProvisionalTimer } from '../merge/provisional-timer.js'
 import { allMembers, isMember, peerPart } from '../protocol/group-view.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import type { Visited } from '../../base/async/rounds.js'
 import type { Log } from '../protocol/log.js'
 import type { GroupHealth } from './group-health.js'
@@ -53,7 +53,7 @@ export class GroupMembership implements Visited {
   #madeStrangers: Strangers | undefined
   /** Undefined if the group had the newest command set when it was opened. */
   readonly commandSets: CommandSets | undefined
-  readonly #probation: Probation
+  readonly #provisionalTimer: ProvisionalTimer
   readonly #departures = new Departures()
   #isEnforcing = false
   #isStarted = false
@@ -61,7 +61,7 @@ export class GroupMembership implements Visited {
 
   constructor (private readonly init: GroupMembershipInit) {
     const { group, member, node: { clock, policyTurns, random }, options: { bootstrap }, access, peers, editPolicy, log } = init
-    this.#probation = new Probation({
+    this.#provisionalTimer = new ProvisionalTimer({
       clock, editPolicy,
       phaseMs: bootstrap.timeout,
       takeTurn: () => policyTurns.take(),
@@ -97,7 +97,7 @@ export class GroupMembership implements Visited {
     this.init.node.memberChecks.delete(this)
     this.#isStarted = false
     await this.#madeJoiner?.stop()
-    this.#probation.stop()
+    this.#provisionalTimer.stop()
     this.commandSets?.close()
     // Both are made here if there are none yet, so that later events find closed ones.
     this.#strangers.close()
@@ -122,7 +122,7 @@ export class GroupMembership implements Visited {
     // Before the steward starts, because it measures the number at once.
     health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (leading) void this.#enforceAllowList()
-    this.#probation.lead(group, leading)
+    this.#provisionalTimer.lead(group, leading)
     this.commandSets?.changed()
     if (leading) this.#steward.setLeading(true)
     else this.#madeSteward?.setLeading(false)
@@ -209,7 +209,7 @@ export class GroupMembership implements Visited {
       sign: async (configurationIndex, byHand) => await this.#sign(configurationIndex, byHand),
       request: async (peer, join, { signal }) => {
         const response = await peers.request(peer, { join: join as Join }, signal)
-        const joined = part(response.joined, 'the outcome of joining', peerIdOf(peer))
+        const joined = requireField(response.joined, 'the outcome of joining', peerIdOf(peer))
         this.#strangers.introduced(peer, joined.members)
         return joined
       },

@@ -14,10 +14,10 @@ import { applyEdit } from '../access/policy-edits.js'
 import { parseAddresses } from '../peers/addresses.js'
 import { allMembers, isVoter, memberList } from '../protocol/group-view.js'
 import { mayRelay } from '../protocol/leader-call.js'
-import { part, peerTimeout } from '../protocol/requests.js'
+import { peerTimeout, requireField } from '../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retry } from '../protocol/retry.js'
 import { verificationOf } from '../protocol/verification.js'
-import type { LeaderContact } from './leader-contact.js'
+import type { LeaderRoute } from './leader-route.js'
 import type { ChangeRequestOptions } from './member-changes.js'
 import type { MemberState } from './member-state.js'
 import type { Membership } from './membership.js'
@@ -36,7 +36,7 @@ import type { PeerId } from '@libp2p/interface'
 
 export interface MemberOperationsInit {
   readonly member: MemberState
-  readonly contact: LeaderContact
+  readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
   readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'port' | 'random'>
   readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'timings'>
@@ -69,7 +69,7 @@ export class MemberOperations {
     }
     if (elsewhere && member.isGuest) return await throughMembers()
     try {
-      return await this.#proposeHere(command, kv, { elsewhere, ...options })
+      return await this.#proposeAtLeader(command, kv, { elsewhere, ...options })
     } catch (error) {
       // This node was removed before it had sent the write.
       if (error instanceof NotMemberError) return await throughMembers()
@@ -77,7 +77,7 @@ export class MemberOperations {
     }
   }
 
-  async #proposeHere (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+  async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
     return await this.callLeader({
       what: 'a write',
       write: true,
@@ -88,7 +88,7 @@ export class MemberOperations {
         return done
       },
       action: { propose: { command, kv } },
-      read: (response, peer) => part(response.proposed, 'the result of a proposal', peer, true)
+      read: (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
     }, options)
   }
 
@@ -123,7 +123,7 @@ export class MemberOperations {
         write: false,
         here: async group => ({ index: await group.readIndex(), ...revision() }),
         action: { barrier: {} },
-        read: (response, peer) => part(response.index, 'an index', peer)
+        read: (response, peer) => requireField(response.index, 'an index', peer)
       }, { ...options, timeoutMs: startedAt + options.timeoutMs - clock.now() })
     }
   }
@@ -134,14 +134,14 @@ export class MemberOperations {
    * @throws CutOffError at once if this member has followed no leader for an election timeout, because another member can serve the read
    */
   async readIndex (lease: boolean, options: RequestOptions): Promise<number> {
-    const { member, contact, node: { clock } } = this.init
+    const { member, route, node: { clock } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
       this.#checkMember(options)
-      contact.check()
+      route.check()
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
       const callAt = clock.now()
-      const index = await contact.whileHeard(group.readIndex({ lease: lease && this.init.options.leaseReads }), {
+      const index = await route.whileHeard(group.readIndex({ lease: lease && this.init.options.leaseReads }), {
         ms: startedAt + options.timeoutMs - callAt,
         signal: options.signal,
         late: () => new UnavailableError(`A read in ${member.namespace} was not confirmed by a leader ` +
@@ -172,7 +172,7 @@ export class MemberOperations {
         ...options, timeoutMs: Math.max(0, startedAt + options.timeoutMs - clock.now())
       }),
       action: { changeMembers: encodeChanges(changes, options) },
-      read: (response, peer) => part(response.index, 'an index', peer, true).index
+      read: (response, peer) => requireField(response.index, 'an index', peer, true).index
     }, options)
   }
 
@@ -192,7 +192,7 @@ export class MemberOperations {
       },
       action: { join },
       // The leader's list is returned unchanged: this member may not know the new configuration yet.
-      read: (response, peer) => part(response.joined, 'the outcome of joining', peer)
+      read: (response, peer) => requireField(response.joined, 'the outcome of joining', peer)
     }, options)
   }
 
@@ -203,7 +203,7 @@ export class MemberOperations {
       write: false,
       here: async () => await this.init.membership.readiness(),
       action: { ready: { group: true } },
-      read: (response, peer) => part(response.readiness, 'how the group stands', peer)
+      read: (response, peer) => requireField(response.readiness, 'how the group stands', peer)
     }, options)
   }
 
@@ -234,7 +234,7 @@ export class MemberOperations {
       write: true,
       here: async group => await this.#changePolicyHere(group, edit, expectedIndex),
       action: { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } },
-      read: (response, peer) => part(response.index, 'an index', peer, true).index
+      read: (response, peer) => requireField(response.index, 'an index', peer, true).index
     }, options)
   }
 
@@ -249,7 +249,7 @@ export class MemberOperations {
         return 0
       },
       action: { transfer: to === undefined ? {} : { peer: to } },
-      read: (response, peer) => part(response.index, 'an index', peer, true).index
+      read: (response, peer) => requireField(response.index, 'an index', peer, true).index
     }, options)
   }
 
@@ -318,7 +318,7 @@ export class MemberOperations {
   }
 
   async #tryLeader<T> (call: LeaderCall<T>, options: RequestOptions, remainingMs: number, startedAt: number): Promise<T> {
-    const { member, contact, node: { clock } } = this.init
+    const { member, route, node: { clock } } = this.init
     const { signal, timeoutMs, relayed = false } = options
     member.checkOpen()
     this.#checkMember(options)
@@ -328,10 +328,10 @@ export class MemberOperations {
       const who = leader === undefined ? ', and knows nobody who does' : `, ${leader.toString()} does`
       throw new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
     }
-    const peer = relayed ? leader : contact.peer
+    const peer = relayed ? leader : route.peer
     if (peer === undefined) {
       if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
-      await contact.whenServed(remainingMs, signal)
+      await route.whenServed(remainingMs, signal)
       const left = startedAt + timeoutMs - clock.now()
       if (left <= 0) throw new NoLeaderError(`${namespace} has no leader: a majority of its voters may be out of reach`)
       return await this.#tryLeader(call, options, left, startedAt)
@@ -356,8 +356,8 @@ export class MemberOperations {
   async #send (
     peer: PeerId, action: RequestAction, write: boolean, timeoutMs: number, { origin, signal }: RequestOptions
   ): Promise<Response> {
-    const { member: { namespace, groupId }, contact, node, options: { timings } } = this.init
-    const relayed = peer === contact.servedThrough
+    const { member: { namespace, groupId }, route, node, options: { timings } } = this.init
+    const relayed = peer === route.servedThrough
     const sent = node.port.request(peer, {
       namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
       ...(relayed ? { relayed } : {}),
@@ -365,15 +365,15 @@ export class MemberOperations {
       ...action
     }, { timeoutMs, signal, connectMs: timings.electionMs })
     // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
-    if (!relayed && action.listen === undefined && action.verify === undefined) contact.expect(sent)
+    if (!relayed && action.listen === undefined && action.verify === undefined) route.expect(sent)
     try {
       // A write must not be sent twice, so it waits for its response to the end.
       const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
-      const response = write || relayed ? await sent : await contact.whileHeard(sent, { ms: timeoutMs, late })
-      if (!relayed) contact.reached()
+      const response = write || relayed ? await sent : await route.whileHeard(sent, { ms: timeoutMs, late })
+      if (!relayed) route.reached()
       return response
     } catch (error) {
-      if (signal?.aborted !== true) contact.refused(peer, error)
+      if (signal?.aborted !== true) route.refused(peer, error)
       if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
       throw error
     }

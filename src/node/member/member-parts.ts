@@ -1,5 +1,5 @@
 import type { Log } from '../protocol/log.js'
-import type { LeaderContact } from './leader-contact.js'
+import type { LeaderRoute } from './leader-route.js'
 import type { MemberOperations } from './member-operations.js'
 import type { MemberState } from './member-state.js'
 import type { Membership } from './membership.js'
@@ -7,7 +7,7 @@ import type { SnapshotReads } from './snapshot-reads.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { LocalKv } from '../local-kv/local-kv.js'
 import type { MemberQueries } from '../local-kv/member-queries.js'
-import type { WorkerSight } from '../leader/worker-sight.js'
+import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
 import type { AtRest } from '../../storage/index.js'
 
@@ -20,12 +20,12 @@ export interface MemberParts {
   readonly options: ResolvedJoinOptions
   readonly log: Log
   readonly member: MemberState
-  readonly contact: LeaderContact
+  readonly route: LeaderRoute
   readonly membership: Membership
   readonly operations: MemberOperations
   readonly queries: MemberQueries
   readonly kv: LocalKv
-  readonly workers: WorkerSight
+  readonly workers: CronWorkerPresence
   readonly snapshots: SnapshotReads
   /** State of the encryption of this member's disk. Undefined until its storage is open. */
   readonly atRest: AtRest | undefined

@@ -6,7 +6,7 @@ import { Access } from '../access/access.js'
 import { encodePolicy, provisionalPolicy } from '../access/policy.js'
 import { editAsLeader } from '../leader/leader-edits.js'
 import { Merger } from '../merge/merger.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import { peerIdOf } from '../../wire/index.js'
 import type { Log } from '../protocol/log.js'
 import type { CommandSets } from './command-sets.js'
@@ -294,7 +294,7 @@ export class Membership {
       request: async (peer, message, { timeoutMs }) => {
         const formation = { message: message as Uint8Array<ArrayBuffer> }
         const response = await this.peers.request(peer, { formation }, undefined, timeoutMs)
-        return part(response.formation, 'its view of the formation', peerIdOf(peer)).message
+        return requireField(response.formation, 'its view of the formation', peerIdOf(peer)).message
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],

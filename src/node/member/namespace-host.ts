@@ -12,7 +12,7 @@ import { storageOfChosenGroup } from './chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage-mark.js'
 import { FormationEvents } from './formation-events.js'
-import { LeaderContact } from './leader-contact.js'
+import { LeaderRoute } from './leader-route.js'
 import { requestRemoval } from './leaving.js'
 import { MemberOperations } from './member-operations.js'
 import { MemberState } from './member-state.js'
@@ -24,7 +24,7 @@ import { splitWarning } from './split-warning.js'
 import { closesLog } from '../access/policy.js'
 import { LocalKv } from '../local-kv/local-kv.js'
 import { MemberQueries } from '../local-kv/member-queries.js'
-import { WorkerSight } from '../leader/worker-sight.js'
+import { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import { rareLog } from '../protocol/log.js'
 import type { Log } from '../protocol/log.js'
@@ -55,11 +55,11 @@ const OWN_ROW_MS = 3_000
 export class NamespaceHost implements ClusterHost, RequestHost {
   readonly log: Log
   readonly member: MemberState
-  readonly contact: LeaderContact
+  readonly route: LeaderRoute
   readonly membership: Membership
   readonly operations: MemberOperations
   readonly kv: LocalKv
-  readonly workers: WorkerSight
+  readonly workers: CronWorkerPresence
   readonly snapshots: SnapshotReads
   readonly formationEvents: FormationEvents
   readonly cluster: Cluster
@@ -92,7 +92,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       onState: change => { this.#emit('state', change) }
     })
     this.formationEvents = new FormationEvents(clock, progress => { this.#emit('formation', progress) })
-    const contact = this.contact = new LeaderContact({
+    const route = this.route = new LeaderRoute({
       member, node, options, log,
       onLost: () => {
         this.kv.wakeWatches()
@@ -109,7 +109,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       onOtherGroups: () => { this.#onOtherGroups() }
     })
     this.operations = new MemberOperations({
-      member, node, options, contact, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
+      member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
       scrubber: () => this.scrubber
     })
     this.kv = new LocalKv({
@@ -117,7 +117,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       readIndex: async (lease, options) => await this.operations.readIndex(lease, options),
       makeScheduler: () => this.cluster.makeScheduler(this.workers)
     })
-    this.workers = new WorkerSight({
+    this.workers = new CronWorkerPresence({
       log,
       self: node.self.toString(),
       connections: components.connectionManager,
@@ -141,8 +141,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
 
   get queries (): MemberQueries {
-    const { member, node, options, membership: { access }, kv, workers, operations: { callLeader }, contact } = this
-    return this.#queries ??= new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkContact: contact.check })
+    const { member, node, options, membership: { access }, kv, workers, operations: { callLeader }, route } = this
+    return this.#queries ??= new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: route.check })
   }
 
   get guest (): GuestClient {
@@ -374,7 +374,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.snapshots.close()
     this.kv.close()
     member.follow(undefined, false)
-    this.contact.reset()
+    this.route.reset()
     // Set before the state changes, because from then on members of that group serve this node's callers.
     if (successor !== undefined) member.groupId = successor
     member.setState(next)
@@ -463,7 +463,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (leader !== undefined) logInfo(this.log, 'the leader is %s, in term %d', peerPart(leader), term)
     else if (member.leader !== undefined) logInfo(this.log, 'there is no leader, in term %d', term)
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
-    this.contact.follows(member.leader)
+    this.route.follows(member.leader)
     member.updateRole(group)
     this.membership.onLeader(member.leading)
     this.node.balancer?.changed()
@@ -516,7 +516,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     member.stop()
     this.#forming?.abort(new ClosedError(`${this.namespace} is closing`))
     this.#electionTimer?.cancel()
-    this.contact.stop()
+    this.route.stop()
     this.snapshots.close()
     this.kv.close()
     await this.#running

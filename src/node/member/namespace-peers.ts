@@ -3,7 +3,7 @@ import { Candidates } from '../../formation/index.js'
 import { OtherGroups } from './other-groups.js'
 import { isOnlyClient, MAX_PEERS_EXCHANGED } from '../peers/peer-exchange.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import { peerIdOf } from '../../wire/index.js'
 import type { MemberState } from './member-state.js'
 import type { OtherGroupsPorts } from './other-groups.js'
@@ -122,7 +122,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
 
   /** See {@link NameSource}. */
   async exchangeNames (peer: string, name: string, signal: AbortSignal): ReturnType<NameSource['exchangeNames']> {
-    return part((await this.request(peer, { members: { name } }, signal)).memberList, 'a list of members', peerIdOf(peer)).members
+    return requireField((await this.request(peer, { members: { name } }, signal)).memberList, 'a list of members', peerIdOf(peer)).members
   }
 
   addressesOf (peer: string): Multiaddr[] {
@@ -133,7 +133,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
 
   /** Asks a peer who the members are. */
   async membersOf (peer: string, signal: AbortSignal): Promise<MembersReport> {
-    return part((await this.request(peer, { members: {} }, signal)).memberList, 'a list of members', peerIdOf(peer))
+    return requireField((await this.request(peer, { members: {} }, signal)).memberList, 'a list of members', peerIdOf(peer))
   }
 
   /** @throws UnknownNamespaceError also if the peer hosts no namespaces at all */

@@ -7,7 +7,7 @@ import { memberId, peerIdOf, peerOf } from '../../wire/index.js'
 import { writeDamageMark } from './damage-mark.js'
 import { DAMAGE_REASON, hasOtherVoters, irreparable } from './repair-rules.js'
 import { allMembers } from '../protocol/group-view.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import type { FormationEvents } from './formation-events.js'
 import type { MemberParts } from './member-parts.js'
 import type { Configuration } from '../../raft/types.js'
@@ -102,7 +102,7 @@ export class Repair {
     const { node, membership: { peers } } = this.init
     const { clusterId, incarnation } = this.#identity
     const from = peerIdOf(peer)
-    const facts = part((await peers.request(peer, { readGroupFacts: {} }, signal)).groupFacts, 'the facts of its group', from)
+    const facts = requireField((await peers.request(peer, { readGroupFacts: {} }, signal)).groupFacts, 'the facts of its group', from)
     if ([...facts.replaced, ...facts.absorbed].includes(hex(clusterId))) return copyOf(facts.clusterId)
     const { leader, pending, members } = await peers.membersOf(peer, signal)
     if (leader === undefined) throw new Error(`${peer} has no leader`)
@@ -110,7 +110,7 @@ export class Repair {
     // A member that was removed may have no right to ask more. The leader's list is used, because another one may be out of date.
     if (leader === peer && !pending && !members.some(member => memberId(member.peer, member.incarnation) === self)) return clusterId
     // The leader counts only the voters that respond after this request, which this member does not.
-    const readiness = part((await peers.request(peer, { ready: { group: true } }, signal)).readiness, 'how the group stands', from)
+    const readiness = requireField((await peers.request(peer, { ready: { group: true } }, signal)).readiness, 'how the group stands', from)
     if (readiness.faultTolerance < 0) throw new Error(readiness.why)
     return clusterId
   }

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, TooLargeError, UnknownOutcomeError } from '../../errors.js'
 import { CommandChecks } from './command-checks.js'
-import { bothRefused, sift, siftInTurns } from '../protocol/refused-items.js'
+import { bothRefused, partition, partitionInTurns } from '../protocol/refused-items.js'
 import { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES } from '../../machine/index.js'
 import { failureOf } from '../../wire/index.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -33,10 +33,10 @@ export async function checkWrite (host: RequestHost, bytes: Uint8Array, options:
     for (const refusal of (await checks.checkLeases(options)).values()) throw refusal
     return { command: checks.toPropose(bytes), refused: [], grantsLease: checks.grantsLease, onlyGivesUp: checks.givesUp(bytes) }
   }
-  const checked = siftInTurns(commandsIn(bytes), check, host.node.turns)
+  const checked = partitionInTurns(commandsIn(bytes), check, host.node.turns)
   const first = checked instanceof Promise ? await checked : checked
   const refusals = await checks.checkLeases(options)
-  const second = sift(first.accepted, one => {
+  const second = partition(first.accepted, one => {
     const refusal = refusals.get(one)
     if (refusal !== undefined) throw refusal
   })
@@ -57,7 +57,7 @@ const MAX_RESULT_BYTES = 4 << 20
 export function fitResults (proposed: Proposed): Proposed {
   if (!isBundle(proposed.result) || proposed.result.byteLength <= MAX_RESULT_BYTES) return proposed
   let bytes = 0
-  const { accepted, refused } = sift(decodeBundle(proposed.result), result => {
+  const { accepted, refused } = partition(decodeBundle(proposed.result), result => {
     if (bytes + result.byteLength > MAX_RESULT_BYTES) throw new TooLargeError('The result does not fit')
     bytes += result.byteLength
   })

@@ -5,7 +5,7 @@ import { hex } from '../../base/bytes.js'
 import { limited } from '../../base/async/signals.js'
 import { prove, WILLINGNESS } from '../../formation/index.js'
 import { queryCodecs } from '../protocol/query-codec.js'
-import { part, peerTimeout } from '../protocol/requests.js'
+import { requireField, peerTimeout } from '../protocol/requests.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { Query } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -47,7 +47,7 @@ export class OtherGroupReader {
       try {
         const id = peerIdFromString(peer)
         const response = await this.#request(id, { forwarded: false, readGroupFacts: {} }, signal)
-        return [witnessOf(peer, part(response.groupFacts, 'what its group has committed', id))]
+        return [witnessOf(peer, requireField(response.groupFacts, 'what its group has committed', id))]
       } catch {
         signal.throwIfAborted()
         // The peer is out of reach or has another key, so it proves nothing.

@@ -7,10 +7,11 @@ import { GroupKeys } from '../../storage/index.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { decodeReport, encodeReport } from './group-report.js'
-import { MeetingPlaces } from './meeting-places.js'
+import { RendezvousTable } from './rendezvous-table.js'
 import { MAX_RECORD_BYTES } from './peer-record.js'
 import type { AddressNotes } from './address-notes.js'
 import type { RaftComponents } from './node-context.js'
+import type { RendezvousKey } from './rendezvous-table.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Absence } from '../../formation/index.js'
@@ -28,7 +29,7 @@ const RETRY = { minMs: 500, maxMs: 5_000 }
 const REDIAL_MS = 15_000
 /** Maximum number of peers whose last failure is remembered. */
 const MAX_UNREACHABLE = 1_024
-const PLACE_BYTES = 32
+const DIGEST_BYTES = 32
 /** Maximum number of peers in one response. */
 const MAX_NAMED = 1_024
 /** Maximum number of peers in a list of those that serve one namespace. */
@@ -50,9 +51,9 @@ export interface Presence {
   readonly onNamed: (peer: string, isNews: boolean) => void
 }
 
-/** A namespace at one of its places. `key`: the encryption key that the place is derived from. */
+/** A namespace under one of its rendezvous keys. `key`: the encryption key that the rendezvous key is derived from. */
 interface Stand { readonly presence: Presence, readonly key: EncryptionKey | undefined }
-interface PlacedStand extends Stand { readonly place: Uint8Array }
+interface StandWithDigest extends Stand { readonly digest: Uint8Array }
 
 /** One peer, with the changes that it has not been sent yet. */
 interface Contact { readonly id: PeerId, readonly untold: Set<Presence>, isRunning: boolean, isInvited: boolean }
@@ -75,10 +76,10 @@ export interface PeerExchangeInit {
  * In a new mesh, the DHT alone takes seconds to find peers, and it may name a peer without an address.
  */
 export class PeerExchange {
-  readonly #meetings: MeetingPlaces
-  /** The names of the places of each namespace. */
-  readonly #presences = new Map<Presence, readonly string[]>()
-  readonly #stands = new Map<string, Stand>()
+  readonly #table: RendezvousTable
+  /** The rendezvous keys of each namespace. */
+  readonly #presences = new Map<Presence, readonly RendezvousKey[]>()
+  readonly #stands = new Map<RendezvousKey, Stand>()
   /** The connected raftmesh nodes, and those that are being dialled. */
   readonly #contacts = new Map<string, Contact>()
   /** Connections whose peers were told everything, or will be. */
@@ -94,7 +95,7 @@ export class PeerExchange {
   }
 
   constructor (private readonly init: PeerExchangeInit) {
-    this.#meetings = new MeetingPlaces(init.clock, init.components.connectionManager)
+    this.#table = new RendezvousTable(init.clock, init.components.connectionManager)
     // Each running exchange adds a listener.
     setMaxListeners(0, this.#stopping.signal)
   }
@@ -130,20 +131,20 @@ export class PeerExchange {
   /** Call it when a namespace has another group or other encryption keys. */
   changed (presence: Presence): void {
     if (!this.#presences.has(presence)) return
-    this.#forgetPlaces(presence)
+    this.#forgetStands(presence)
     const stands = standsOf(presence)
-    this.#presences.set(presence, stands.map(({ place }) => nameOf(place)))
-    for (const { place, key } of stands) this.#stands.set(nameOf(place), { presence, key })
+    this.#presences.set(presence, stands.map(({ digest }) => rendezvousKeyOf(digest)))
+    for (const { digest, key } of stands) this.#stands.set(rendezvousKeyOf(digest), { presence, key })
     for (const peer of this.#contacts.keys()) this.tell(peer, presence)
   }
 
   leave (presence: Presence): void {
-    this.#forgetPlaces(presence)
+    this.#forgetStands(presence)
     this.#presences.delete(presence)
     for (const { untold } of this.#contacts.values()) untold.delete(presence)
   }
 
-  #forgetPlaces (presence: Presence): void { for (const name of this.#presences.get(presence) ?? []) this.#stands.delete(name) }
+  #forgetStands (presence: Presence): void { for (const key of this.#presences.get(presence) ?? []) this.#stands.delete(key) }
 
   /** Returns the connected raftmesh nodes. */
   peers (): string[] { return [...this.#contacts].filter(([, contact]) => this.#isConnected(contact)).map(([peer]) => peer) }
@@ -187,14 +188,14 @@ export class PeerExchange {
     // Copied, so that the rest of the frame can be freed. The peers that receive the record check its signature.
     const visit = { record: meet.record.slice(0, MAX_RECORD_BYTES), at: this.init.clock.now() }
     const peers = new Map<string, { readonly position: number, readonly info: PeerInfo }>()
-    const places = meet.places.map((place, i): Place => {
-      if (place.length !== PLACE_BYTES) return { peers: [] }
-      const others = this.#meetings.enter(nameOf(place), from, visit)
+    const places = meet.places.map((digest, i): Place => {
+      if (digest.length !== DIGEST_BYTES) return { peers: [] }
+      const others = this.#table.enter(rendezvousKeyOf(digest), from, visit)
       for (const { peer, record, at } of others) {
         if (peers.has(peer) || peers.size >= MAX_NAMED) continue
         peers.set(peer, { position: peers.size, info: { peer, record, ageMs: Math.round(visit.at - at), member: false } })
       }
-      const stand = this.#stands.get(nameOf(place))
+      const stand = this.#stands.get(rendezvousKeyOf(digest))
       this.#heard(stand, from, meet.reports[i])
       if (stand !== undefined && meet.askBack === true) this.tell(from, stand.presence)
       return {
@@ -267,7 +268,7 @@ export class PeerExchange {
   async #exchange (peer: string, batch: readonly Presence[], askBack: boolean): Promise<void> {
     const stands = batch.flatMap(standsOf)
     const met = await this.#ask(peer, {
-      places: stands.map(({ place }) => place),
+      places: stands.map(({ digest }) => digest),
       reports: stands.map(stand => this.#report(stand)),
       record: await this.init.addresses.own(),
       ...(askBack ? { askBack } : {})
@@ -342,22 +343,23 @@ export function isOnlyClient (error: unknown): boolean {
   return error instanceof UnavailableError && error.cause instanceof Error && error.cause.name === 'UnsupportedProtocolError'
 }
 
-function standsOf (presence: Presence): PlacedStand[] {
+function standsOf (presence: Presence): StandWithDigest[] {
   const { namespace, keys } = presence
   const ring = keys?.keys
-  return rendezvousDigests(namespace, keys).map((place, i) => ({ presence, place, key: ring?.[i] }))
+  return rendezvousDigests(namespace, keys).map((digest, i) => ({ presence, digest, key: ring?.[i] }))
 }
 
-/** A short text for a digest, to use it as the key of a map. */
-function nameOf (place: Uint8Array): string { return Buffer.from(place.buffer, place.byteOffset, place.byteLength).toString('latin1') }
+function rendezvousKeyOf (digest: Uint8Array): RendezvousKey {
+  return Buffer.from(digest.buffer, digest.byteOffset, digest.byteLength).toString('latin1')
+}
 
 /** Removes as many entries as fit into one request. */
 function take (untold: Set<Presence>): Presence[] {
   const batch: Presence[] = []
-  let places = 0
+  let digests = 0
   for (const presence of untold) {
-    places += presence.keys?.keys.length ?? 1
-    if (places > MAX_PLACES && batch.length > 0) break
+    digests += presence.keys?.keys.length ?? 1
+    if (digests > MAX_PLACES && batch.length > 0) break
     untold.delete(presence)
     batch.push(presence)
   }

@@ -1,6 +1,6 @@
 import { UnavailableError } from '../../errors.js'
 import { checkChanges, checkRows } from './answers.js'
-import { decodeConsistency, encodeConsistency, part } from './requests.js'
+import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
 import type { Answer, Freshness, Query, QueryType, RequiredFreshness } from './queries.js'
 import type { KvChange, KvEvent, KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
@@ -32,7 +32,7 @@ const row: QueryCodec<'row'> = {
     got: { freshness: encodeFreshness({ revision, age }), ...encodeGot(row) }
   }),
   decodeResponse: (response, peer, { key }) => {
-    const got = part(response.got, 'a value', peer)
+    const got = requireField(response.got, 'a value', peer)
     return { row: decodeGot(got, key), ...decodeFreshness(got.freshness) }
   }
 }
@@ -46,7 +46,7 @@ const rowsOf: QueryCodec<'rowsOf'> = {
     gotMany: { values: rows.map(encodeGot), refused: [...refused], freshness: encodeFreshness({ revision, age }) }
   }),
   decodeResponse: (response, peer, { keys }) => {
-    const { values, refused, freshness } = part(response.gotMany, 'values', peer)
+    const { values, refused, freshness } = requireField(response.gotMany, 'values', peer)
     const count = values.length + refused.length
     if (count > keys.length || (count === 0 && keys.length > 0)) throw wrong(peer, `${count} values for ${keys.length} keys`)
     const isInOrder = refused.every(({ position }, i) => position < count && (i === 0 || position > refused[i - 1].position))
@@ -70,7 +70,7 @@ const rows: QueryCodec<'rows'> = {
     rowList: { rows: rows.map(writeRow), more, freshness: { ...encodeFreshness({ revision, age }), index } }
   }),
   decodeResponse: (response, peer, query) => {
-    const { rows, more, freshness } = part(response.rowList, 'rows', peer)
+    const { rows, more, freshness } = requireField(response.rowList, 'rows', peer)
     const read = rows.map(readRow)
     checkRows(read, more, query)
     return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more }
@@ -90,7 +90,7 @@ const changes: QueryCodec<'changes'> = {
     ? { changeList: { changes: [], next: 0, nextSkip: 0, compacted: answer.compacted } }
     : { changeList: { changes: answer.changes.flatMap(writeChange), next: answer.next.revision, nextSkip: answer.next.skip } },
   decodeResponse: (response, peer, query) => {
-    const { changes, next, nextSkip, compacted } = part(response.changeList, 'changes', peer)
+    const { changes, next, nextSkip, compacted } = requireField(response.changeList, 'changes', peer)
     if (compacted !== undefined) {
       // This response ends the watch, so the requested revision must really be compacted.
       if (compacted < query.position.revision) throw wrong(peer, 'a compaction that does not include the requested revision')
@@ -107,7 +107,7 @@ const keepAlive: QueryCodec<'keepAlive'> = {
   decodeRequest: ({ keepAlive }) => keepAlive === undefined ? undefined : { type: 'keepAlive', leases: keepAlive.leases },
   encodeResponse: leases => ({ leaseList: { leases: leases.map(({ id, ttl }) => ({ id, ttlMs: ttl })), more: false } }),
   decodeResponse: (response, peer, { leases }) => {
-    const kept = part(response.leaseList, 'leases', peer).leases
+    const kept = requireField(response.leaseList, 'leases', peer).leases
     // With the ttl of another lease, the program would believe that its own still exists.
     const isSame = kept.length === leases.length && kept.every(({ id }, i) => id === leases[i])
     if (!isSame) throw wrong(peer, 'other leases than requested')
@@ -120,7 +120,7 @@ const leaseStatus: QueryCodec<'leaseStatus'> = {
   decodeRequest: ({ leaseStatus }) => leaseStatus === undefined ? undefined : { type: 'leaseStatus', lease: leaseStatus.lease },
   encodeResponse: ({ ttl, remaining, keys }) => ({ leaseState: { ttlMs: ttl, remainingMs: Math.floor(remaining), keys: keys as Bytes[] } }),
   decodeResponse: (response, peer) => {
-    const { ttlMs, remainingMs, keys } = part(response.leaseState, 'the state of a lease', peer)
+    const { ttlMs, remainingMs, keys } = requireField(response.leaseState, 'the state of a lease', peer)
     return { ttl: ttlMs, remaining: remainingMs, keys }
   }
 }
@@ -132,7 +132,7 @@ const leases: QueryCodec<'leases'> = {
   },
   encodeResponse: ({ leases, more }) => ({ leaseList: { leases: leases.map(({ id, ttl }) => ({ id, ttlMs: ttl })), more } }),
   decodeResponse: (response, peer, { after }) => {
-    const { leases, more } = part(response.leaseList, 'leases', peer)
+    const { leases, more } = requireField(response.leaseList, 'leases', peer)
     // A page that repeats leases would make the list endless.
     const isInOrder = leases.every(({ id }, i) => id > (i === 0 ? after : leases[i - 1].id))
     if (!isInOrder) throw wrong(peer, 'leases that do not continue the last page')
@@ -144,7 +144,7 @@ const publish: QueryCodec<'publish'> = {
   encodeRequest: ({ topic, data }) => ({ publish: { topic, data: data as Bytes } }),
   decodeRequest: ({ publish }) => publish === undefined ? undefined : { type: 'publish', topic: publish.topic, data: publish.data },
   encodeResponse: subscribers => ({ published: { subscribers } }),
-  decodeResponse: (response, peer) => part(response.published, 'the number of subscribers', peer, true).subscribers
+  decodeResponse: (response, peer) => requireField(response.published, 'the number of subscribers', peer, true).subscribers
 }
 
 const listen: QueryCodec<'listen'> = {
@@ -158,7 +158,7 @@ const listen: QueryCodec<'listen'> = {
     messageList: { messages: messages.map(({ data, publisher }) => ({ data: data as Bytes, publisher })), epoch, position, missed }
   }),
   decodeResponse: (response, peer) => {
-    const { messages, epoch, position, missed } = part(response.messageList, 'messages', peer)
+    const { messages, epoch, position, missed } = requireField(response.messageList, 'messages', peer)
     return { messages, position: { epoch, position }, missed }
   }
 }

@@ -7,7 +7,7 @@ import type { Refused } from '../../wire/index.js'
 export type RefusedItem = Refused
 
 /** The items of a request that passed a check, and the others. */
-export interface Sifted<T> {
+export interface Partition<T> {
   readonly accepted: readonly T[]
   /** In the order of their positions. */
   readonly refused: readonly RefusedItem[]
@@ -17,7 +17,7 @@ export interface Sifted<T> {
  * Checks each item of a request. An item that would be refused each time is left out. Any other error is thrown, because the caller can
  * send the whole request again.
  */
-export function sift<T> (items: readonly T[], check: (item: T) => void): Sifted<T> {
+export function partition<T> (items: readonly T[], check: (item: T) => void): Partition<T> {
   const refused: RefusedItem[] = []
   checkItems(items, 0, items.length, check, refused)
   return without(items, refused)
@@ -27,10 +27,12 @@ export function sift<T> (items: readonly T[], check: (item: T) => void): Sifted<
 const STEP = 64
 
 /**
- * Like {@link sift}, but lets other work run if there is much to check. A frame can contain a million commands, and a peer that may write a
- * single key could stop this node with them. Returns a promise only if it had to wait, so that most requests keep their order.
+ * Like {@link partition}, but lets other work run if there is much to check. A frame can contain a million commands, and a peer that may
+ * write a single key could stop this node with them. Returns a promise only if it had to wait, so that most requests keep their order.
  */
-export function siftInTurns<T> (items: readonly T[], check: (item: T) => void, turns: TurnShare): Sifted<T> | Promise<Sifted<T>> {
+export function partitionInTurns<T> (
+  items: readonly T[], check: (item: T) => void, turns: TurnShare
+): Partition<T> | Promise<Partition<T>> {
   const refused: RefusedItem[] = []
   let next = 0
   const isDone = (): boolean => {
@@ -40,7 +42,7 @@ export function siftInTurns<T> (items: readonly T[], check: (item: T) => void, t
     }
     return true
   }
-  const rest = async (): Promise<Sifted<T>> => {
+  const rest = async (): Promise<Partition<T>> => {
     do await turns.next()
     while (!isDone())
     return without(items, refused)
@@ -60,7 +62,7 @@ function checkItems<T> (items: readonly T[], from: number, to: number, check: (i
   }
 }
 
-function without<T> (items: readonly T[], refused: readonly RefusedItem[]): Sifted<T> {
+function without<T> (items: readonly T[], refused: readonly RefusedItem[]): Partition<T> {
   if (refused.length === 0) return { accepted: items, refused }
   const out = new Set(refused.map(({ position }) => position))
   return { accepted: items.filter((_, position) => !out.has(position)), refused }

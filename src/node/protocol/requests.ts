@@ -37,11 +37,11 @@ export function peerTimeout (remainingMs: number): number {
 }
 
 /**
- * Returns a part that the response must have. `name`: what is missing, for the error message.
+ * Returns a field that the response must have. `name`: what is missing, for the error message.
  *
  * @throws UnavailableError if it is missing, or for a write UnknownOutcomeError
  */
-export function part<T> (value: T | undefined, name: string, peer: PeerId, write = false): T {
+export function requireField<T> (value: T | undefined, name: string, peer: PeerId, write = false): T {
   if (value !== undefined) return value
   const message = `The response of peer ${peer.toString()} lacks ${name}: it may run an incompatible version`
   throw write ? new UnknownOutcomeError(message) : new UnavailableError(message)

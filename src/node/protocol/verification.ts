@@ -1,5 +1,5 @@
 import { checkDuration, checkOptions } from '../../base/arguments.js'
-import { MAX_TIMEOUT_MS, part } from './requests.js'
+import { MAX_TIMEOUT_MS, requireField } from './requests.js'
 import type { Verification, VerifyOptions } from '../../api/api.js'
 import type { Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -11,5 +11,5 @@ export function checkVerify (options: VerifyOptions | undefined): { timeoutMs: n
 }
 
 export function verificationOf (response: Response, peer: PeerId): Verification {
-  return JSON.parse(part(response.verified, 'the result of a check', peer).json) as Verification
+  return JSON.parse(requireField(response.verified, 'the result of a check', peer).json) as Verification
 }

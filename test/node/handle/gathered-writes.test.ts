@@ -4,7 +4,7 @@ import { handOver } from '../../../src/base/memory/free.js'
 import { decodeBundle, encodeBundle, isBundle } from '../../../src/machine/index.js'
 import { GatheredReads } from '../../../src/node/handle/gathered-reads.js'
 import { GatheredWrites } from '../../../src/node/handle/gathered-writes.js'
-import { bothRefused, sift, siftInTurns, withRefused } from '../../../src/node/protocol/refused-items.js'
+import { bothRefused, partition, partitionInTurns, withRefused } from '../../../src/node/protocol/refused-items.js'
 import { TurnShare } from '../../../src/base/async/turn-share.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { SendRead } from '../../../src/node/handle/gathered-reads.js'
@@ -20,12 +20,12 @@ describe('refused items', () => {
   const even = (item: number): void => { if (item % 2 === 1) throw new NotAuthorizedError(`not ${item}`) }
 
   it('are left out, and get their errors back at their places', () => {
-    const { accepted, refused } = sift([1, 2, 3, 4, 5], even)
+    const { accepted, refused } = partition([1, 2, 3, 4, 5], even)
     expect(accepted).toEqual([2, 4])
     expect(withRefused(['two', 'four'], refused).map(item => item instanceof Error ? item.message : item)).toEqual(['not 1', 'two', 'not 3', 'four', 'not 5'])
     const all = [2, 4]
-    expect(sift(all, even).accepted).toBe(all)
-    expect(() => sift(all, () => { throw new BusyError('later') })).toThrow(BusyError)
+    expect(partition(all, even).accepted).toBe(all)
+    expect(() => partition(all, () => { throw new BusyError('later') })).toThrow(BusyError)
   })
 
   it('are found in several turns if the checks take long', async () => {
@@ -33,10 +33,10 @@ describe('refused items', () => {
     const share = new TurnShare({ now: () => time, setImmediate: fire => { setImmediate(() => { turns++; fire() }); return { cancel: () => {} } } }, 5)
     const items = Array.from({ length: 1_000 }, (_, i) => i)
     const slow = (item: number): void => { time += 0.05; even(item) }
-    expect(siftInTurns(items.slice(0, 50), slow, share)).toEqual(sift(items.slice(0, 50), even))
-    const all = siftInTurns(items, slow, share)
+    expect(partitionInTurns(items.slice(0, 50), slow, share)).toEqual(partition(items.slice(0, 50), even))
+    const all = partitionInTurns(items, slow, share)
     expect(all).toBeInstanceOf(Promise)
-    expect(await all).toEqual(sift(items, even))
+    expect(await all).toEqual(partition(items, even))
     // 50 ms of work, at most about 8 ms in a turn.
     expect(turns).toBeGreaterThan(6)
   })
@@ -44,8 +44,8 @@ describe('refused items', () => {
   it('of two checks are combined', () => {
     const items = Array.from({ length: 30 }, (_, i) => i)
     const not = (by: number) => (item: number): void => { if (item % by === 0) throw new TooLargeError(String(item)) }
-    const first = sift(items, not(3))
-    const second = sift(first.accepted, not(5))
+    const first = partition(items, not(3))
+    const second = partition(first.accepted, not(5))
     const refused = bothRefused(first.refused, second.refused)
     expect(refused.map(({ position, failure }) => [position, failure?.message])).toEqual(items.filter(i => i % 3 === 0 || i % 5 === 0).map(i => [i, String(i)]))
   })

@@ -100,7 +100,7 @@ describe('a poll', () => {
       member,
       node: { clock, polls, deadlines: new Deadlines(clock) },
       kv: { readable: async () => ({ kv: history, feed, age: () => 0 }) },
-      checkContact: () => {}
+      checkRoute: () => {}
     } as unknown as MemberQueriesInit)
   })
   const inquirer = (more: Partial<QuerySender> = {}): QuerySender => ({ by: 'p', check: () => {}, ...more })

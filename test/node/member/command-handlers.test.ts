@@ -75,7 +75,7 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     workers: { serves: () => {}, kept: () => {}, lostElsewhere: () => {} },
     node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), turns: new TurnShare(systemClock, 5), readTurns: new TurnShare(systemClock, 1), ...fields.node }
   }
-  const queries = new MemberQueries({ ...parts, access, callLeader: operations.callLeader, checkContact: () => {} } as unknown as MemberQueriesInit)
+  const queries = new MemberQueries({ ...parts, access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
   return { host: { ...parts, membership, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
 

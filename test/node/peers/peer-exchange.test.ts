@@ -22,7 +22,7 @@ class Mesh {
   readonly clock = new ManualClock()
   readonly nodes = new Map<string, PeerExchange>()
   readonly topologies = new Map<string, Topology>()
-  /** The number of places in each request, in order. */
+  /** The number of rendezvous keys in each request, in order. */
   readonly requests: number[] = []
   readonly cut = new Set<string>()
   /** Peers whose addresses cannot be stored. */
@@ -313,7 +313,7 @@ describe('a node that two others know', () => {
     expect((await third.answer(ids[3].toString(), { namespace: '', meet })).peers.map(({ peer }) => peer)).toEqual([b.toString()])
   })
 
-  it('keeps a limited number of peers, and ignores invalid places', async () => {
+  it('keeps a limited number of peers, and ignores invalid rendezvous keys', async () => {
     const node = await mesh.add(between)
     const meet = { places: [...rendezvousDigests('/raft/x'), new Uint8Array(5)], reports: [], record: new Uint8Array(0) }
     for (let i = 0; i < 100; i++) await node.answer(`peer${i}`, { namespace: '', meet })
@@ -376,7 +376,7 @@ describe('a namespace with an encryption key', () => {
     expect(mine.hosts[0]).toEqual([b.toString(), groupB])
     const heard = mine.hosts.length
 
-    // Every peer that received the place can send it, and can replay the report of another node.
+    // Every peer that received the rendezvous key can send it, and can replay the report of another node.
     const places = rendezvousDigests('/raft/x', mine.keys)
     const replayed = (await two.answer(ids[3].toString(), { namespace: '', meet: { places, reports: [], record: new Uint8Array(0) } })).places[0].report
     for (const report of [groupB, new Uint8Array(0), new Uint8Array(64), replayed as Uint8Array]) {

@@ -8,7 +8,7 @@ const PHASES = 6
 const MIN_MS = 60_000
 const LOOK_AGAIN_MS = 5_000
 
-export interface ProbationInit {
+export interface ProvisionalTimerInit {
   readonly clock: Clock
   /** Duration of a formation phase, in ms. */
   readonly phaseMs: number
@@ -24,10 +24,10 @@ export interface ProbationInit {
  * Ends the time in which a group is provisional. The leader does this with a committed change of the policy, so that all members agree on
  * it. The group stays provisional while another group of the same name is in sight.
  */
-export class Probation {
+export class ProvisionalTimer {
   #timer: Timer | undefined
 
-  constructor (private readonly init: ProbationInit) {}
+  constructor (private readonly init: ProvisionalTimerInit) {}
 
   /** `leading`: whether this member leads the group now. */
   lead (group: GroupHandle, leading: boolean): void {

@@ -2,7 +2,7 @@ import { ClosedError, ForeignClusterError, NoLeaderError, NotLeaderError, Unavai
 import { peerIdOf, RequestLostError } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
-import { part } from '../protocol/requests.js'
+import { requireField } from '../protocol/requests.js'
 import { CutOffError } from '../protocol/retry.js'
 import type { Log } from '../protocol/log.js'
 import type { MemberState } from './member-state.js'
@@ -22,7 +22,7 @@ const AWAY = [RequestLostError, ForeignClusterError, UnavailableError, UnknownNa
 
 export interface WaitLimits { readonly ms: number, readonly signal?: AbortSignal, readonly late: () => Error }
 
-export interface LeaderContactInit {
+export interface LeaderRouteInit {
   readonly member: MemberState
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'random' | 'port'>
   readonly options: Pick<ResolvedJoinOptions, 'timings'>
@@ -37,7 +37,7 @@ export interface LeaderContactInit {
  * The leader counts as lost once it could not be used for an election timeout. The delay matters: by then the other members have noticed a
  * leader that died as well. A relay that still believed in it would send writes to a dead node, and their outcome would be unknown.
  */
-export class LeaderContact {
+export class LeaderRoute {
   #lost = false
   #relay: PeerId | undefined
   #timer: Timer | undefined
@@ -47,7 +47,7 @@ export class LeaderContact {
   #unanswered = 0
   #overdue: Deadline | undefined
 
-  constructor (private readonly init: LeaderContactInit) {}
+  constructor (private readonly init: LeaderRouteInit) {}
 
   /** Whether this member has followed no leader for an election timeout. Its own state may be out of date then, and stay so. */
   get isCutOff (): boolean { return this.#lost && this.#leader === undefined }
@@ -213,7 +213,7 @@ export class LeaderContact {
     const { member: { namespace, groupId: clusterId }, node } = this.init
     const timeoutMs = this.#graceMs
     const response = await node.port.request(peer, { namespace, clusterId, forwarded: false, timeoutMs, members: {} }, { timeoutMs })
-    const list = part(response.memberList, 'a list of members', peer)
+    const list = requireField(response.memberList, 'a list of members', peer)
     if (list.leader === undefined || list.leader === node.self.toString()) throw new NoLeaderError(`${peer.toString()} follows no leader`)
     return peer
   }

@@ -8,7 +8,7 @@ export const LOST_WORKER_TOPIC = '\0cron/lost\0'
 /** Bounded, because an attacker can generate any number of peer ids. */
 const MAX_SERVED = 1_024
 
-export interface WorkerSightInit {
+export interface CronWorkerPresenceInit {
   /** Peer id of this node. */
   readonly self: string
   readonly connections: Pick<ConnectionManager, 'getConnections'>
@@ -27,11 +27,11 @@ export interface WorkerSightInit {
  * The leader sees most workers itself. A worker that can reach only another member is served through that member, which tells the leader
  * when the connection closes. A worker that was taken for gone by mistake is back with its next keep-alive.
  */
-export class WorkerSight implements NodePresence {
+export class CronWorkerPresence implements NodePresence {
   /** Peers whose writes or keep-alives this member has forwarded to the leader. */
   readonly #served = new RareSet<string>()
 
-  constructor (private readonly init: WorkerSightInit) {}
+  constructor (private readonly init: CronWorkerPresenceInit) {}
 
   isPresent (peer: string): boolean {
     // Members are connected to each other. A client may be connected to another member only.

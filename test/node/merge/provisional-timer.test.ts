@@ -1,12 +1,12 @@
 import { describe, expect, it, vi } from 'vitest'
 import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
-import { Probation } from '../../../src/node/merge/probation.js'
+import { ProvisionalTimer } from '../../../src/node/merge/provisional-timer.js'
 import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
 import type { RaftStatus } from '../../../src/raft/types.js'
 
-interface Setup { turn: { ms: number }, clock: ManualClock, probation: Probation, group: GroupHandle, changeMembers: ReturnType<typeof vi.fn>, others: unknown[], state: { policy: string } }
+interface Setup { turn: { ms: number }, clock: ManualClock, provisionalTimer: ProvisionalTimer, group: GroupHandle, changeMembers: ReturnType<typeof vi.fn>, others: unknown[], state: { policy: string } }
 
 function setup (): Setup {
   const clock = new ManualClock()
@@ -15,7 +15,7 @@ function setup (): Setup {
   const turn = { ms: 0 }
   const changeMembers = vi.fn(async (_changes: unknown, { policy }: { policy: string }) => { state.policy = policy })
   const group = { changeMembers } as unknown as GroupHandle
-  const probation = new Probation({
+  const provisionalTimer = new ProvisionalTimer({
     clock,
     phaseMs: 1_000,
     takeTurn: () => turn.ms,
@@ -31,41 +31,41 @@ function setup (): Setup {
       }, group, edit)
     }
   })
-  return { turn, clock, probation, group, changeMembers, others, state }
+  return { turn, clock, provisionalTimer, group, changeMembers, others, state }
 }
 
 describe('a provisional group', () => {
   it('is established by its leader after a minute, with a committed change', async () => {
-    const { clock, probation, group, changeMembers, state } = setup()
-    probation.lead(group, true)
+    const { clock, provisionalTimer, group, changeMembers, state } = setup()
+    provisionalTimer.lead(group, true)
     await clock.advance(59_000)
     expect(changeMembers).not.toHaveBeenCalled()
     await clock.advance(2_000)
     expect(changeMembers).toHaveBeenCalledExactlyOnceWith([], { expectedIndex: 4, policy: state.policy })
     expect(decodePolicy(state.policy)).toEqual({ authorized: [], roles: [] })
-    probation.lead(group, false)
-    probation.lead(group, true)
+    provisionalTimer.lead(group, false)
+    provisionalTimer.lead(group, true)
     expect(clock.pending).toBe(0)
   })
 
   it('waits for its turn among the other groups of the node, and not at all once it has lost the leadership', async () => {
-    const { turn, clock, probation, group, changeMembers } = setup()
+    const { turn, clock, provisionalTimer, group, changeMembers } = setup()
     turn.ms = 30_000
-    probation.lead(group, true)
+    provisionalTimer.lead(group, true)
     await clock.advance(89_000)
     expect(changeMembers).not.toHaveBeenCalled()
-    probation.lead(group, false)
+    provisionalTimer.lead(group, false)
     await clock.advance(60_000)
     expect(changeMembers).not.toHaveBeenCalled()
-    probation.lead(group, true)
+    provisionalTimer.lead(group, true)
     await clock.advance(91_000)
     expect(changeMembers).toHaveBeenCalledTimes(1)
   })
 
   it('stays provisional while another group with its name is visible', async () => {
-    const { clock, probation, group, changeMembers, others } = setup()
+    const { clock, provisionalTimer, group, changeMembers, others } = setup()
     others.push({})
-    probation.lead(group, true)
+    provisionalTimer.lead(group, true)
     await clock.advance(300_000)
     expect(changeMembers).not.toHaveBeenCalled()
     others.pop()
@@ -74,9 +74,9 @@ describe('a provisional group', () => {
   })
 
   it('is not changed by a member that no longer leads', async () => {
-    const { clock, probation, group, changeMembers } = setup()
-    probation.lead(group, true)
-    probation.lead(group, false)
+    const { clock, provisionalTimer, group, changeMembers } = setup()
+    provisionalTimer.lead(group, true)
+    provisionalTimer.lead(group, false)
     await clock.advance(300_000)
     expect(changeMembers).not.toHaveBeenCalled()
   })

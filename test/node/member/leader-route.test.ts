@@ -2,7 +2,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ForeignClusterError, NotAuthorizedError } from '../../../src/errors.js'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
-import { LeaderContact } from '../../../src/node/member/leader-contact.js'
+import { LeaderRoute } from '../../../src/node/member/leader-route.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock, settle } from '../support/manual-clock.js'
 import type { MemberState } from '../../../src/node/member/member-state.js'
@@ -17,7 +17,7 @@ const CLUSTER = Uint8Array.of(1)
 describe('a leader that sends heartbeats but is unreachable for requests', () => {
   const lost = new RequestLostError('no stream', false)
   let clock: ManualClock
-  let contact: LeaderContact
+  let route: LeaderRoute
   /** The peers that respond to requests, with their cluster ids. */
   let answering: Map<PeerId, Uint8Array>
   let member: { leader: PeerId | undefined } & Record<string, unknown>
@@ -33,7 +33,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
       signal: new AbortController().signal,
       wake: () => {}
     }
-    contact = new LeaderContact({
+    route = new LeaderRoute({
       member: member as unknown as MemberState,
       options: { timings: { heartbeatMs: ELECTION_MS / 10, electionMs: ELECTION_MS, leaseMs: ELECTION_MS } },
       node: {
@@ -53,73 +53,73 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
       log: (() => {}) as unknown as Logger,
       onLost: () => {}
     })
-    contact.follows(leader)
+    route.follows(leader)
   })
 
   const failFor = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 100) {
-      contact.refused(leader, lost)
+      route.refused(leader, lost)
       await clock.advance(100)
     }
   }
 
   it('gets requests until an election timeout has passed, and then another member forwards them', async () => {
     await failFor(ELECTION_MS - 100)
-    expect(contact.peer).toBe(leader)
-    expect(contact.servedThrough).toBeUndefined()
+    expect(route.peer).toBe(leader)
+    expect(route.servedThrough).toBeUndefined()
     await failFor(100)
-    expect(contact.peer).toBe(leader)
+    expect(route.peer).toBe(leader)
     await settle()
-    expect(contact.peer?.equals(other)).toBe(true)
-    expect(contact.isCutOff).toBe(false)
+    expect(route.peer?.equals(other)).toBe(true)
+    expect(route.isCutOff).toBe(false)
   })
 
   it('is used again when it responds', async () => {
     await failFor(ELECTION_MS)
-    void contact.peer
+    void route.peer
     await settle()
     answering.set(leader, CLUSTER)
-    expect(contact.peer?.equals(other)).toBe(true)
+    expect(route.peer?.equals(other)).toBe(true)
     await clock.advance(10_000)
-    void contact.peer
+    void route.peer
     await settle()
-    expect(contact.peer).toBe(leader)
-    expect(contact.servedThrough).toBeUndefined()
+    expect(route.peer).toBe(leader)
+    expect(route.servedThrough).toBeUndefined()
   })
 
   it('is still used after refused requests, or after single failures', async () => {
     for (let i = 0; i < 20; i++) {
-      contact.refused(leader, i % 2 === 0 ? lost : new NotAuthorizedError('no'))
-      if (i % 2 === 0) contact.reached()
+      route.refused(leader, i % 2 === 0 ? lost : new NotAuthorizedError('no'))
+      if (i % 2 === 0) route.reached()
       await clock.advance(ELECTION_MS / 4)
     }
-    void contact.peer
+    void route.peer
     await settle()
-    expect(contact.servedThrough).toBeUndefined()
+    expect(route.servedThrough).toBeUndefined()
   })
 
   it('is not treated as reachable because of a late response after Raft has lost it', async () => {
     member.leader = undefined
-    contact.follows(undefined)
-    contact.reached()
+    route.follows(undefined)
+    route.reached()
     await clock.advance(ELECTION_MS)
-    contact.reached()
-    expect(contact.isCutOff).toBe(true)
+    route.reached()
+    expect(route.isCutOff).toBe(true)
   })
 
   it('is not replaced by a member of another group with the same name', async () => {
     answering.set(other, Uint8Array.of(2))
     await failFor(ELECTION_MS)
-    void contact.peer
+    void route.peer
     await settle()
-    expect(contact.peer).toBe(leader)
+    expect(route.peer).toBe(leader)
   })
 
   it('is replaced only by members that have responded since their last failure', async () => {
     await failFor(ELECTION_MS)
-    void contact.peer
+    void route.peer
     await settle()
-    contact.refused(other, lost)
-    expect(contact.servedThrough).toBeUndefined()
+    route.refused(other, lost)
+    expect(route.servedThrough).toBeUndefined()
   })
 })

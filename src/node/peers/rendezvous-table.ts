@@ -1,0 +1,93 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import type { Clock } from '../../base/async/clock.js'
+import type { PeerId } from '@libp2p/interface'
+import type { ConnectionManager } from '@libp2p/interface-internal'
+
+/** How long a peer is named to others after its last request, in ms. Connected peers are named without a time limit. */
+const KEPT_MS = 2 * 60_000
+/** Maximum number of visits that are remembered. A peer that looks for a thousand namespaces makes a thousand. */
+const MAX_VISITS = 131_072
+/** Maximum number of peers for one key. */
+const MAX_PEERS = 64
+
+/** The digest that a namespace has in the DHT, as text. It depends on the encryption key, if there is one, and so hides the namespace. */
+export type RendezvousKey = string
+
+/** A peer's request: its signed addresses, and the time (monotonic, ms). One request can be for many keys. */
+export interface Visit { readonly record: Uint8Array, readonly at: number }
+export interface Visitor extends Visit { readonly peer: string }
+
+interface Known {
+  /** The last request of the peer. */
+  visit: Visit
+  /** The keys that it has named, in the order of its last request for each. */
+  readonly keys: Set<RendezvousKey>
+  /** Set when it is first needed. Parsing it takes about 15 µs, and one request can be about 65,536 peers at their keys. */
+  id?: PeerId
+}
+
+/**
+ * Remembers which peers host or look for which namespace, so that this node can introduce them to each other. So nodes that know only this
+ * node's address find each other, even if this node does not host their namespace.
+ *
+ * The table never learns the name of a namespace, only its {@link RendezvousKey}.
+ */
+export class RendezvousTable {
+  /** Peer ids by key, in the order of the last request. */
+  readonly #peersByKey = new Map<RendezvousKey, Set<string>>()
+  /** Only the newest record of each peer is kept, however many requests it sends. */
+  readonly #peers = new Map<string, Known>()
+  #visits = 0
+
+  constructor (private readonly clock: Clock, private readonly connections: Pick<ConnectionManager, 'getConnections'>) {}
+
+  /** Remembers that `peer` has named this key, and returns the others that have. */
+  enter (key: RendezvousKey, peer: string, visit: Visit): Visitor[] {
+    this.#leave(key, peer)
+    const others = this.at(key)
+    const known: Known = this.#peers.get(peer) ?? { visit, keys: new Set() }
+    known.visit = visit
+    known.keys.add(key)
+    this.#peers.set(peer, known)
+    const here = this.#peersByKey.get(key) ?? new Set<string>()
+    here.add(peer)
+    this.#peersByKey.set(key, here)
+    this.#visits++
+    if (here.size > MAX_PEERS) this.#leave(key, here.values().next().value as string)
+    if (this.#visits > MAX_VISITS) this.#makeRoom()
+    return others
+  }
+
+  /** Returns the peers that have named this key, and forgets those that are gone. */
+  at (key: RendezvousKey): Visitor[] {
+    const now = this.clock.now()
+    const visitors: Visitor[] = []
+    for (const peer of this.#peersByKey.get(key) ?? []) {
+      const known = this.#peers.get(peer) as Known
+      if (now - known.visit.at > KEPT_MS && !this.#isConnected(known.id ??= peerIdFromString(peer))) this.#leave(key, peer)
+      else visitors.push({ peer, ...known.visit })
+    }
+    return visitors
+  }
+
+  /**
+   * Forgets the oldest visits of the peer that has named the most keys. So nobody can make this node forget the others by naming many keys.
+   * It forgets an eighth at once, because each search for that peer takes time.
+   */
+  #makeRoom (): void {
+    let [busiest, most]: [string, ReadonlySet<RendezvousKey>] = ['', new Set()]
+    for (const [peer, { keys }] of this.#peers) if (keys.size > most.size) [busiest, most] = [peer, keys]
+    for (const key of [...most].slice(0, Math.ceil(most.size / 8))) this.#leave(key, busiest)
+  }
+
+  #leave (key: RendezvousKey, peer: string): void {
+    const [here, known] = [this.#peersByKey.get(key), this.#peers.get(peer)]
+    if (here === undefined || known === undefined || !here.delete(peer)) return
+    this.#visits--
+    known.keys.delete(key)
+    if (here.size === 0) this.#peersByKey.delete(key)
+    if (known.keys.size === 0) this.#peers.delete(peer)
+  }
+
+  #isConnected (peer: PeerId): boolean { return this.connections.getConnections(peer).length > 0 }
+}
