@@ -61,7 +61,15 @@ export default defineConfig({
     'typescript/triple-slash-reference': 'error'
   },
   overrides: [
-    { files: ['src/cli/**', 'bench/**', 'examples/**'], rules: { 'no-console': 'off' } },
+    { files: ['src/cli/**', 'bench/**', 'demo/**', 'examples/**'], rules: { 'no-console': 'off' } },
+    {
+      files: ['examples/**'],
+      rules: {
+        'no-restricted-imports': ['error', {
+          patterns: [{ group: ['../**', '!../shared/*'], message: 'Users copy the examples: import only raftmesh, npm packages and examples/shared.' }]
+        }]
+      }
+    },
     {
       files: ['src/**/*.ts'],
       rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames] }

@@ -18,7 +18,7 @@ export default defineConfig({
         test: {
           name: 'integration',
           alias,
-          include: ['integration/**/*.test.ts', 'examples/**/*.test.ts'],
+          include: ['integration/**/*.test.ts'],
           exclude: ['integration/long/**'],
           globalSetup: 'integration/support/bundle.ts',
           isolate: false,

@@ -11,6 +11,9 @@ const names = readdirSync(new URL('.', import.meta.url), { recursive: true, enco
 const [name = ''] = process.argv.splice(2, 1)
 if (names.includes(name)) {
   await import(new URL(`${name}/main.js`, import.meta.url).href)
+} else if (name === 'demo') {
+  // Another name for `npm start`.
+  await import(new URL('../demo/main.js', import.meta.url).href)
 } else {
   console.error(`${name === '' ? 'Name an example' : `There is no example "${name}"`}: npm run example -- NAME\n\n${names.join('\n')}`)
   process.exitCode = 2

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { Child } from '../../examples/support/child.js'
+import { Child } from '../../test/support/child.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { startHashicorp } from '../systems/hashicorp-system.js'
 import { median } from '../support/measure.js'
@@ -14,7 +14,7 @@ import type { LoadMethods, LoadOptions } from '../support/load-api.js'
 import type { Measurement } from '../support/measure.js'
 import type { System } from '../systems/system.js'
 import type { Usage } from '../support/usage.js'
-import type { RpcEvent } from '../../examples/support/rpc.js'
+import type { RpcEvent } from '../../test/support/rpc.js'
 
 type Operation = 'write' | 'read'
 

@@ -1,5 +1,5 @@
 /** Measures whether a group becomes slower or needs more memory under long load. */
-import { figure, table } from '../../examples/support/table.js'
+import { figure, table } from '../../test/support/table.js'
 import { median } from '../support/measure.js'
 import { COST_COLUMNS, costCells, WriteLoad } from './write-load.js'
 import type { BenchOptions } from '../support/options.js'

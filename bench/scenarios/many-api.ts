@@ -1,4 +1,4 @@
-import type { ProfilerMethods } from '../../examples/support/profiler.js'
+import type { ProfilerMethods } from '../../test/support/profiler.js'
 
 export interface ManyConfig {
   readonly dataDir: string

@@ -1,10 +1,10 @@
 /** A raftmesh node in a process of its own that hosts many namespaces. */
 import { setImmediate } from 'node:timers/promises'
 import v8 from 'node:v8'
-import { collectGarbage } from '../../examples/support/collect-garbage.js'
+import { collectGarbage } from '../../test/support/collect-garbage.js'
 import { createNode } from '../../src/index.js'
-import { profilerMethods } from '../../examples/support/profiler.js'
-import { now, release, serve } from '../../examples/support/rpc.js'
+import { profilerMethods } from '../../test/support/profiler.js'
+import { now, release, serve } from '../../test/support/rpc.js'
 import { measure, median } from '../support/measure.js'
 import type { ManyMethods } from './many-api.js'
 import type { Cluster } from '../../src/index.js'

@@ -1,5 +1,5 @@
 /** Measures whether the cost of a write stays the same with many keys, large values and more members. */
-import { figure, table } from '../../examples/support/table.js'
+import { figure, table } from '../../test/support/table.js'
 import { COST_COLUMNS, costCells, WriteLoad } from './write-load.js'
 import type { BenchOptions } from '../support/options.js'
 import type { WriteCost } from './write-load.js'

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
-import { Child } from '../../examples/support/child.js'
-import { figure } from '../../examples/support/table.js'
+import { Child } from '../../test/support/child.js'
+import { figure } from '../../test/support/table.js'
 import { TIMEOUTS } from './bench.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { watchUsage } from '../support/usage.js'

@@ -1,5 +1,5 @@
 import type { Target } from '../systems/driver.js'
-import type { ProfilerMethods } from '../../examples/support/profiler.js'
+import type { ProfilerMethods } from '../../test/support/profiler.js'
 import type { MeasureOptions, Measurement } from './measure.js'
 
 export interface LoadOptions extends MeasureOptions {

@@ -1,6 +1,6 @@
 /** Generates the load for one system in a separate process, so that its CPU time is not counted for the servers. */
-import { profilerMethods } from '../../examples/support/profiler.js'
-import { emit, release, serve } from '../../examples/support/rpc.js'
+import { profilerMethods } from '../../test/support/profiler.js'
+import { emit, release, serve } from '../../test/support/rpc.js'
 import { fill, measureLoad, randomValue } from './load.js'
 import { probe } from './measure.js'
 import type { Driver, Target } from '../systems/driver.js'

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { table } from '../../examples/support/table.js'
+import { table } from '../../test/support/table.js'
 
 interface ProfileNode {
   readonly id: number

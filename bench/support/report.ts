@@ -1,4 +1,4 @@
-import { figure, table } from '../../examples/support/table.js'
+import { figure, table } from '../../test/support/table.js'
 import type { FailoverResult, LoadResult } from '../scenarios/bench.js'
 import type { System } from '../systems/system.js'
 

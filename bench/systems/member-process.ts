@@ -1,5 +1,5 @@
 /** A node that can also put load on its own handle, as a program does that embeds raftmesh. */
-import { cluster, served } from '../../examples/support/node-process.js'
+import { cluster, served } from '../../test/support/node-process.js'
 import { tuneHeap } from '../../src/cli/tune-heap.js'
 import { measureLoad } from '../support/load.js'
 import type { MemberMethods } from '../support/load-api.js'

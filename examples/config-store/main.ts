@@ -3,12 +3,14 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { programPath } from '../support/program.js'
-import { runThreeNodes, showRequest } from '../support/three-nodes.js'
+import { fileURLToPath } from 'node:url'
+import { runThreeNodes, showRequest } from '../shared/three-nodes.js'
 import type { Readable } from 'node:stream'
 
+const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url))
+
 await runThreeNodes({
-  program: 'examples/config-store/server.js',
+  program: new URL('./server.js', import.meta.url),
   settings: ({ number, http, raft, dataDir }, [first]) => ({
     RAFT_NODE_ID: `node${number}`,
     RAFT_BIND_ADDR: raft,
@@ -22,9 +24,9 @@ await runThreeNodes({
     await showRequest('POST', `${first.url}/configs`, { type: 'CREATE_CONFIG', ...theme, content: { color: 'red' } })
 
     console.log('\nA service starts with this configuration:')
-    const service = [programPath('examples/config-store/sample-service.js'), join(dirname(first.dataDir), 'web-shop.json')]
+    const service = [beside('sample-service.js'), join(dirname(first.dataDir), 'web-shop.json')]
     const reloader = spawn(process.execPath, [
-      programPath('examples/config-store/reload.js'), 'web-shop', service[1], '--', process.execPath, ...service
+      beside('reload.js'), 'web-shop', service[1], '--', process.execPath, ...service
     ], { env: { ...process.env, RAFT_JOIN_ADDRESSES: nodes.map(({ raft }) => raft).join() }, stdio: ['ignore', 'pipe', 'inherit', 'ipc'] })
     signal.addEventListener('abort', () => { reloader.kill() })
     const lines = createInterface({ input: reloader.stdout as Readable }).on('line', line => { console.log(line) })

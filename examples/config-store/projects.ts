@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { ConflictError, NotFoundError, RaftMeshError } from 'raftmesh'
-import { keepTrying } from '../support/keep-trying.js'
-import { lastingSession } from '../support/lasting-session.js'
+import { keepTrying } from '../shared/keep-trying.js'
+import { lastingSession } from '../shared/lasting-session.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Member, RaftNode, Session } from 'raftmesh'
 
 /** Prefix of the names in the list of projects. */

@@ -1,8 +1,8 @@
 /** Starts three nodes on this machine: `npm run example -- control-plane` */
-import { runThreeNodes, showRequest } from '../support/three-nodes.js'
+import { runThreeNodes, showRequest } from '../shared/three-nodes.js'
 
 await runThreeNodes({
-  program: 'examples/control-plane/server.js',
+  program: new URL('./server.js', import.meta.url),
   settings: ({ number, http, raft, dataDir }, all) => ({
     NODE_ID: `node-${number}`,
     RAFT_ADDR: raft,

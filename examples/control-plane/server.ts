@@ -1,9 +1,9 @@
 /** One node of the control plane, with an HTTP API. See README.md for its settings. */
 import { z } from 'zod'
 import { InvalidArgumentError } from 'raftmesh'
-import { apiToken, createApp } from '../support/http-app.js'
-import { serveUntilStopped } from '../support/http-server.js'
-import { readSettings } from '../support/settings.js'
+import { apiToken, createApp } from '../shared/http-app.js'
+import { serveUntilStopped } from '../shared/http-server.js'
+import { readSettings } from '../shared/settings.js'
 import { Node } from './node.js'
 import { mutation, Tenants } from './tenants.js'
 

@@ -1,14 +1,14 @@
 import { z } from 'zod'
 import { NotFoundError } from 'raftmesh'
-import { createApp, sendEvents } from '../support/http-app.js'
-import { lastingSession } from '../support/lasting-session.js'
+import { createApp, sendEvents } from '../shared/http-app.js'
+import { lastingSession } from '../shared/lasting-session.js'
 import { decodeEvent, encodeEvent, gameEvent } from './events.js'
 import { parseJson, toJson } from './json.js'
 import { workerNumber } from './worker-number.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Context, Hono } from 'hono'
 import type { Cluster, EventLog, LogEvent } from 'raftmesh'
-import type { NodeDirectory } from '../support/node-directory.js'
+import type { NodeDirectory } from '../shared/node-directory.js'
 
 /** Number of critical events to keep. */
 const RETAIN = 100_000

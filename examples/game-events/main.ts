@@ -1,11 +1,11 @@
 /** Starts three workers on this machine: `npm run example -- game-events` */
 import { generateEncryptionKey } from 'raftmesh'
-import { runThreeNodes, showRequest } from '../support/three-nodes.js'
+import { runThreeNodes, showRequest } from '../shared/three-nodes.js'
 
 const key = generateEncryptionKey()
 
 await runThreeNodes({
-  program: 'examples/game-events/server.js',
+  program: new URL('./server.js', import.meta.url),
   settings: ({ number, http, raft, dataDir }, [first]) => ({
     HTTP_ADDR: http,
     RAFT_ADDR: raft,

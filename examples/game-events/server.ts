@@ -1,11 +1,11 @@
 /** One worker. See README.md for its settings. */
 import { z } from 'zod'
 import { createNode } from 'raftmesh'
-import { toMultiaddr } from '../support/address.js'
-import { apiToken } from '../support/http-app.js'
-import { serveUntilStopped } from '../support/http-server.js'
-import { NodeDirectory } from '../support/node-directory.js'
-import { readSettings } from '../support/settings.js'
+import { toMultiaddr } from '../shared/address.js'
+import { apiToken } from '../shared/http-app.js'
+import { serveUntilStopped } from '../shared/http-server.js'
+import { NodeDirectory } from '../shared/node-directory.js'
+import { readSettings } from '../shared/settings.js'
 import { gameApi } from './api.js'
 
 const RAFT_PORT = 5_000

@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { jwt, sign } from 'hono/jwt'
 import { z } from 'zod'
-import { createApp } from '../support/http-app.js'
-import { besideSource } from '../support/program.js'
+import { createApp } from '../shared/http-app.js'
 import { action } from './actions.js'
 import type { Hono } from 'hono'
 import type { Action, Documents } from './actions.js'
@@ -19,6 +18,9 @@ export interface ScoresApiOptions {
 const TOKEN_SECONDS = 24 * 60 * 60
 const login = z.strictObject({ user: z.string().trim().min(1).max(40) })
 
+/** The pages stay beside the source of this file, because the compiler does not copy them to `dist`. */
+const PAGES_FOLDER = new URL('pages/', import.meta.url.replace(/\/dist\/(bundled\/)?(?=examples\/)/, '/'))
+
 /** Paths of the web pages and their files. */
 const pages: Record<string, { file: string, type: string }> = {
   '/': { file: 'scores.html', type: 'text/html' },
@@ -33,7 +35,7 @@ const pages: Record<string, { file: string, type: string }> = {
 export function scoresApi ({ act, latest, tokenKey }: ScoresApiOptions): Hono {
   const app = createApp({})
   for (const [path, { file, type }] of Object.entries(pages)) {
-    app.get(path, async c => c.body(await readFile(besideSource(import.meta.url, `pages/${file}`)), 200, {
+    app.get(path, async c => c.body(await readFile(new URL(file, PAGES_FOLDER)), 200, {
       'Content-Type': `${type}; charset=utf-8`,
       'Content-Security-Policy': "default-src 'self'; frame-ancestors 'none'"
     }))

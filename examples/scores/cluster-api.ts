@@ -1,7 +1,7 @@
 import { HTTPException } from 'hono/http-exception'
 import { z } from 'zod'
 import { InvalidArgumentError, MembershipError } from 'raftmesh'
-import { toUrl } from '../support/address.js'
+import { toUrl } from '../shared/address.js'
 import { discoverAddresses } from './discovery.js'
 import { nodeId, peerOf, publicKeyOf } from './identity.js'
 import { SECRET_HEADER } from './secret.js'

@@ -1,8 +1,8 @@
 /** Starts three nodes on this machine: `npm run example -- scores` */
-import { get, post } from '../support/request.js'
-import { runThreeNodes, showRequest } from '../support/three-nodes.js'
+import { get, post } from '../shared/request.js'
+import { runThreeNodes, showRequest } from '../shared/three-nodes.js'
 import { DocumentFiles } from './files.js'
-import type { NodePlan } from '../support/three-nodes.js'
+import type { NodePlan } from '../shared/three-nodes.js'
 
 const secret = 'supersecret'
 
@@ -14,7 +14,7 @@ async function join (first: NodePlan, { url }: NodePlan): Promise<void> {
 }
 
 await runThreeNodes({
-  program: 'examples/scores/server.js',
+  program: new URL('./server.js', import.meta.url),
   args: ({ number, http, raft, dataDir, url }) => [
     '--raft', '--raft-secret', secret, ...(number === 1 ? ['--raft-bootstrap'] : []),
     '--addr', http, '--cluster-advertise', url, '--raft-bind', raft, '--raft-advertise', raft,

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { parseAddress, toUrl } from '../support/address.js'
+import { parseAddress, toUrl } from '../shared/address.js'
 
 export interface Options {
   readonly addr: string

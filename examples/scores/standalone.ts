@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { ConflictError } from 'raftmesh'
-import { serveUntilStopped } from '../support/http-server.js'
+import { serveUntilStopped } from '../shared/http-server.js'
 import { perform } from './actions.js'
 import { scoresApi } from './api.js'
 import { DocumentFiles } from './files.js'

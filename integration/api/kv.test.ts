@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
+import { Mesh } from '../../test/support/mesh.js'
 import { CompactedError, ConflictError, createNode, NotAuthorizedError } from '../../src/index.js'
 import type { Client, RaftNode, Watch, WatchEvent } from '../../src/index.js'
 

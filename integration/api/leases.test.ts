@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
+import { Mesh } from '../../test/support/mesh.js'
 import { createNode, LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../src/index.js'
 import type { Client, Lease, LiveSubscription, RaftNode } from '../../src/index.js'
 

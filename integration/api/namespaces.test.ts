@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
+import { Mesh } from '../../test/support/mesh.js'
 
 const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
 

@@ -1,8 +1,8 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
+import { Mesh } from '../../test/support/mesh.js'
 import { createNode } from '../../src/index.js'
-import type { NodeProcess } from '../../examples/support/node.js'
+import type { NodeProcess } from '../../test/support/node.js'
 import type { Client, RaftNode } from '../../src/index.js'
 
 const NS = '/raft/requests'

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { findFreePorts } from '../../examples/support/free-ports.js'
-import { programPath } from '../../examples/support/program.js'
+import { findFreePorts } from '../../examples/shared/free-ports.js'
+import { programPath } from '../../test/support/program.js'
 import type { ChildProcess } from 'node:child_process'
 
 /** Runs the procedures of docs/operations.md as they are written. Only paths, addresses and timeouts are others. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { diskFaultsMissing, leaveRoom, makeRoom } from './disk.js'
 import { startChild } from './spawn.js'
-import type { Child } from '../../examples/support/child.js'
+import type { Child } from '../../test/support/child.js'
 import type { StoreMethods } from './store-process.js'
 
 const missing = await diskFaultsMissing()

@@ -3,7 +3,7 @@
  *
  * Exit code 0: no violation. 1: a violation, whose history and logs are kept. 2: an option that is wrong or not supported on this machine.
  */
-import { figure, ms, table } from '../../examples/support/table.js'
+import { figure, ms, table } from '../../test/support/table.js'
 import { NamespacesMissing } from './namespace-network.js'
 import { help, parseOptions, UsageError } from './options.js'
 import { run } from './run.js'

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { NamespaceNetwork, NamespacesMissing } from './namespace-network.js'
 import { openNetwork } from './open-network.js'
 import { startChild } from './spawn.js'
-import type { Child } from '../../examples/support/child.js'
+import type { Child } from '../../test/support/child.js'
 import type { NodePlace } from './network.js'
 import type { PeerMethods } from './peer-process.js'
 

@@ -1,5 +1,5 @@
 import type { ClientOptions } from '../../src/index.js'
-import type { NodeMethods } from '../../examples/support/node-api.js'
+import type { NodeMethods } from '../../test/support/node-api.js'
 
 /** Exit code of a node that could not close cleanly, which is not a crash. */
 export const CLOSING_FAILED = 3

@@ -1,9 +1,9 @@
 /** A node under test, or a client. Unlike an ordinary node, it listens on and dials from given addresses only. */
 import { tcp } from '@libp2p/tcp'
 import { createNode } from '../../src/index.js'
-import { emit, release, serve } from '../../examples/support/rpc.js'
+import { emit, release, serve } from '../../test/support/rpc.js'
 import { CLOSING_FAILED } from './node-api.js'
-import type { NodeEvents } from '../../examples/support/node-api.js'
+import type { NodeEvents } from '../../test/support/node-api.js'
 import type { FaultNodeMethods } from './node-api.js'
 import type { Cluster, KeyValue } from '../../src/index.js'
 

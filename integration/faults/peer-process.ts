@@ -1,7 +1,7 @@
 /** One end of a TCP connection, for tests of the network. It can also open a network of its own, for a test that kills the owner. */
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
-import { serve } from '../../examples/support/rpc.js'
+import { serve } from '../../test/support/rpc.js'
 import { NamespaceNetwork } from './namespace-network.js'
 import { startChild } from './spawn.js'
 import type { Socket } from 'node:net'

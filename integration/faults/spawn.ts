@@ -1,5 +1,5 @@
-import { Child } from '../../examples/support/child.js'
-import { programPath } from '../../examples/support/program.js'
+import { Child } from '../../test/support/child.js'
+import { programPath } from '../../test/support/program.js'
 
 export interface SpawnOptions {
   readonly name: string

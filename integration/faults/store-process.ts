@@ -3,7 +3,7 @@ import { closeSync, openSync } from 'node:fs'
 import { Key } from 'interface-datastore'
 import { Level } from 'level'
 import { openNodeStore } from '../../src/index.js'
-import { serve } from '../../examples/support/rpc.js'
+import { serve } from '../../test/support/rpc.js'
 import type { NodeStore } from '../../src/index.js'
 
 export interface StoreMethods {

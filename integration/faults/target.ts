@@ -1,5 +1,5 @@
 import { NAMESPACE } from './serving.js'
-import type { Child } from '../../examples/support/child.js'
+import type { Child } from '../../test/support/child.js'
 import type { BatchOperation, KeyValue } from '../../src/index.js'
 import type { FaultNodeMethods } from './node-api.js'
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { programPath } from '../../examples/support/program.js'
+import { programPath } from '../../test/support/program.js'
 import type { ChildProcess } from 'node:child_process'
 
 const CLI = programPath('src/cli/main.js')

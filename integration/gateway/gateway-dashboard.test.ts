@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
+import { Mesh } from '../../test/support/mesh.js'
 import { createNode } from '../../src/index.js'
 import { serveHttp } from '../../src/gateway/index.js'
 import { hasBrowser, launchBrowser } from '../support/browser.js'
 import type { Browser, Page } from 'playwright-core'
-import type { NodeProcess } from '../../examples/support/node.js'
+import type { NodeProcess } from '../../test/support/node.js'
 import type { Cluster, RaftNode } from '../../src/index.js'
 import type { HttpServer } from '../../src/gateway/index.js'
 

@@ -1,6 +1,6 @@
 import { Ledger } from '../../test/compatibility/ledger.js'
-import type { NodeMethods } from '../../examples/support/node-api.js'
-import type { Method } from '../../examples/support/rpc.js'
+import type { NodeMethods } from '../../test/support/node-api.js'
+import type { Method } from '../../test/support/rpc.js'
 import type { Verification } from '../../src/index.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { programPath } from '../../examples/support/program.js'
+import { programPath } from '../../test/support/program.js'
 import { TIMEOUTS } from '../../bench/scenarios/bench.js'
 import { RaftmeshSystem } from '../../bench/systems/raftmesh-system.js'
 import { watchUsage } from '../../bench/support/usage.js'

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { programPath } from '../../examples/support/program.js'
+import { programPath } from '../../test/support/program.js'
 import { migrateNode, migrationReport } from '../../src/offline/migrate.js'
 import { APP, expected, LIST, recordsOf, SECRET, stateOf, useFixtures } from '../../test/offline/format-1.js'
 

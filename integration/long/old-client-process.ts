@@ -1,7 +1,7 @@
 /** A client of an earlier version that uses keys, a watch, a lock, a queue and a ledger without a break, and records what it sees. */
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
-import { serve } from '../../examples/support/rpc.js'
+import { serve } from '../../test/support/rpc.js'
 import { importBuilt } from '../../test/compatibility/old-version.js'
 import { KV, LEDGER } from './ledger-member.js'
 import type { Client, CommandSession, RaftNode } from '../../src/index.js'

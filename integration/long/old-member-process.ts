@@ -2,7 +2,7 @@
 import { importBuilt } from '../../test/compatibility/old-version.js'
 import { addLedger } from './ledger-member.js'
 import type { OldMemberMethods } from './ledger-member.js'
-import type * as nodeProcess from '../../examples/support/node-process.js'
+import type * as nodeProcess from '../../test/support/node-process.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
 
 const checkout = process.env.BASELINE_CHECKOUT

@@ -1,18 +1,19 @@
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { Child } from '../../examples/support/child.js'
-import { Mesh } from '../../examples/support/mesh.js'
-import { NodeProcess } from '../../examples/support/node.js'
-import { programPath } from '../../examples/support/program.js'
+import { Child } from '../../test/support/child.js'
+import { Mesh } from '../../test/support/mesh.js'
+import { NodeProcess } from '../../test/support/node.js'
+import { programPath } from '../../test/support/program.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { BASELINE, buildCommit, hasCommit } from '../../test/compatibility/old-version.js'
 import { KV, LEDGER } from './ledger-member.js'
 import { Writer } from './writer.js'
 import type { LedgerMethods, NewMemberMethods, OldMemberMethods } from './ledger-member.js'
 import type { Observations, OldClientMethods } from './old-client-process.js'
-import type { RemoteJoinOptions } from '../../examples/support/node-api.js'
+import type { RemoteJoinOptions } from '../../test/support/node-api.js'
 import type { Verification } from '../../src/index.js'
 
 const NAMES = ['a', 'b', 'c']
@@ -242,7 +243,10 @@ const OLDER = process.env.UPGRADE_FROM ?? '39b0141'
 it(`a rolling upgrade from ${OLDER} loses no acknowledged write, whichever version leads`, async ({ skip }) => {
   if (!await hasCommit(OLDER)) skip(`This test needs git, and a clone that has ${OLDER}`)
   await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
-  const program = join(await buildCommit(OLDER, join(mesh.directory, 'previous')), 'dist/examples/support/node-process.js')
+  const previous = await buildCommit(OLDER, join(mesh.directory, 'previous'))
+  // Older commits have the harness in examples/.
+  const harness = existsSync(join(previous, 'test/support')) ? 'test/support' : 'examples/support'
+  const program = join(previous, 'dist', harness, 'node-process.js')
   for (const name of NAMES) await mesh.start(name, { program })
   await mesh.joinAll(KV, options)
   await mesh.leader(KV)

@@ -1,5 +1,5 @@
 import { EventEmitter, once } from 'node:events'
-import type { Mesh } from '../../examples/support/mesh.js'
+import type { Mesh } from '../../test/support/mesh.js'
 
 /** Writes one key after the other, through all running nodes in turn, and remembers the acknowledged ones. */
 export class Writer implements AsyncDisposable {

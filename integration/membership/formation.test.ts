@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
-import type { NodeProcess } from '../../examples/support/node.js'
-import type { RemoteJoinOptions } from '../../examples/support/node-api.js'
+import { Mesh } from '../../test/support/mesh.js'
+import type { NodeProcess } from '../../test/support/node.js'
+import type { RemoteJoinOptions } from '../../test/support/node-api.js'
 
 const auto: RemoteJoinOptions = { preset: 'local', bootstrap: { timeout: 3_000 } }
 

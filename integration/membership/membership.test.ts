@@ -1,9 +1,9 @@
 import { rm } from 'node:fs/promises'
 import { generateKeyPair, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
-import type { NodeProcess } from '../../examples/support/node.js'
-import type { RemoteJoinOptions } from '../../examples/support/node-api.js'
+import { Mesh } from '../../test/support/mesh.js'
+import type { NodeProcess } from '../../test/support/node.js'
+import type { RemoteJoinOptions } from '../../test/support/node-api.js'
 
 const NS = '/raft/membership'
 // One test expects that the term stays the same, and a busy machine can delay heartbeats for longer than the preset's election timeout.

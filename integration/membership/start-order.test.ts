@@ -2,14 +2,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join as pathOf } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../examples/support/mesh.js'
+import { Mesh } from '../../test/support/mesh.js'
 import { parseCommand } from '../../src/cli/args.js'
 import { runStart } from '../../src/cli/commands/start.js'
 import { generateEncryptionKey } from '../../src/index.js'
 import { DeadPorts } from '../support/dead-ports.js'
 import type { Parsed } from '../../src/cli/args.js'
-import type { NodeProcess } from '../../examples/support/node.js'
-import type { RemoteJoinOptions } from '../../examples/support/node-api.js'
+import type { NodeProcess } from '../../test/support/node.js'
+import type { RemoteJoinOptions } from '../../test/support/node-api.js'
 
 const auto: RemoteJoinOptions = { preset: 'local', bootstrap: { timeout: 1_000 } }
 

@@ -7,7 +7,7 @@ import { packageAlias } from './package-alias.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const output = join(root, 'dist/bundled')
-const folders = ['src/cli', 'examples', 'bench', 'integration/faults', 'integration/long']
+const folders = ['src/cli', 'examples', 'demo', 'bench', 'test/support', 'integration']
 
 /**
  * Bundles all programs that the tests start, before the first test. A bundled program needs a quarter of the CPU time to start, because

@@ -8,10 +8,10 @@ import { readStatus } from '../../bench/systems/etcd-messages.js'
 import { RequestHeaders } from '../../bench/systems/hpack.js'
 import { measure } from '../../bench/support/measure.js'
 import { parseOptions, UsageError } from '../../bench/support/options.js'
-import { Mesh } from '../../examples/support/mesh.js'
-import { programPath } from '../../examples/support/program.js'
-import { percentile, table } from '../../examples/support/table.js'
-import { WriteStream } from '../../examples/support/write-stream.js'
+import { Mesh } from '../../test/support/mesh.js'
+import { programPath } from '../../test/support/program.js'
+import { percentile, table } from '../../test/support/table.js'
+import { WriteStream } from '../../test/support/write-stream.js'
 
 /** Other tests rely on it to find lost writes, so it needs a test of its own. */
 describe('the write stream', () => {
@@ -59,7 +59,7 @@ describe('node processes', () => {
   })
 
   it('child processes end with their parent, even if it is killed', async () => {
-    const demo = spawn(process.execPath, [programPath('examples/demo/main.js')], { stdio: ['ignore', 'pipe', 'inherit'] })
+    const demo = spawn(process.execPath, [programPath('demo/main.js')], { stdio: ['ignore', 'pipe', 'inherit'] })
     const pids: number[] = []
     let directory = ''
     for await (const line of createInterface({ input: demo.stdout })) {

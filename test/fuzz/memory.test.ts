@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { collectGarbage } from '../../examples/support/collect-garbage.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 import { joined } from './mutations.js'
 import { wireDecoders } from './wire-decoders.js'
 

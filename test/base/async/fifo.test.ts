@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { collectGarbage } from '../../../examples/support/collect-garbage.js'
+import { collectGarbage } from '../../support/collect-garbage.js'
 import { Fifo } from '../../../src/base/async/fifo.js'
 
 it('a queue does not keep an item in memory that has left it', async () => {

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { programPath } from './support/program.js'
-import { runExample } from './support/run-example.js'
+import { programPath } from '../../test/support/program.js'
+import { runExample } from '../../test/support/run-example.js'
 
 describe('examples', () => {
   it('kv: two namespaces have separate states', async () => {
@@ -32,7 +32,7 @@ describe('examples', () => {
   })
 
   it('demo --stay: all checks pass, the printed commands work, and Ctrl-C stops it cleanly', async () => {
-    const demo = spawn(process.execPath, [programPath('examples/demo/main.js'), '--stay'], { stdio: ['ignore', 'pipe', 'pipe'] })
+    const demo = spawn(process.execPath, [programPath('demo/main.js'), '--stay'], { stdio: ['ignore', 'pipe', 'pipe'] })
     const exit = once(demo, 'exit')
     let output = ''
     demo.stderr.setEncoding('utf8').on('data', (text: string) => { output += text })

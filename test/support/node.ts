@@ -13,7 +13,7 @@ export class NodeProcess extends Child<NodeMethods> {
   }
 
   /** Starts a node. Resolves when it listens. `program` must offer at least the methods of node-process.ts. */
-  static async start (name: string, config: NodeConfig, program = 'examples/support/node-process.js'): Promise<NodeProcess> {
+  static async start (name: string, config: NodeConfig, program = 'test/support/node-process.js'): Promise<NodeProcess> {
     const started = new NodeProcess(name, config, program)
     try {
       started.info = await started.call('start', config)

@@ -1,14 +1,14 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { Child } from '../support/child.js'
-import { findFreePorts } from '../support/free-ports.js'
-import { programPath } from '../support/program.js'
-import { get, post } from '../support/request.js'
-import { RunningExample } from '../support/running-example.js'
-import { seconds } from '../support/settings.js'
-import { diff } from './diff.js'
-import { bootstrapOf } from './projects.js'
+import { Child } from '../../test/support/child.js'
+import { findFreePorts } from '../../examples/shared/free-ports.js'
+import { programPath } from '../../test/support/program.js'
+import { get, post } from '../../examples/shared/request.js'
+import { RunningExample } from '../../test/support/running-example.js'
+import { seconds } from '../../examples/shared/settings.js'
+import { diff } from '../../examples/config-store/diff.js'
+import { bootstrapOf } from '../../examples/config-store/projects.js'
 
 let example: RunningExample
 beforeAll(async () => {

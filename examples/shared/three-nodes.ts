@@ -3,9 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { styleText } from 'node:util'
-import { Child } from './child.js'
 import { findFreePorts, isFree } from './free-ports.js'
-import { programPath } from './program.js'
+import { ServerProcess } from './server-process.js'
 
 /** One of the nodes, as its program needs to know it. */
 export interface NodePlan {
@@ -21,8 +20,8 @@ export interface NodePlan {
 }
 
 export interface ThreeNodes {
-  /** Program of a node, such as `examples/scores/server.js`. It uses `serveUntilStopped`. */
-  readonly program: string
+  /** Compiled program of a node. It uses `serveUntilStopped`. */
+  readonly program: URL
   /** Called before the nodes start. */
   readonly prepare?: (nodes: readonly NodePlan[]) => Promise<void>
   /** Returns the environment variables of one node. */
@@ -67,24 +66,22 @@ export async function runThreeNodes ({ program, prepare, settings, args, form, s
 
   const stopping = new AbortController()
   const { signal } = stopping
-  const children = new Set<Child<object>>()
+  const children = new Set<ServerProcess>()
   const stop = (): void => {
     stopping.abort()
     for (const child of children) child.signal('SIGTERM')
   }
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, stop)
 
-  const start = async (plan: NodePlan): Promise<Child<object>> => {
-    const child = new Child<object>({
-      name: `node ${plan.number}`, script: programPath(program), args: args?.(plan), env: settings?.(plan, plans)
-    })
+  const start = async (plan: NodePlan): Promise<ServerProcess> => {
+    const child = new ServerProcess(`node ${plan.number}`, program, args?.(plan), settings?.(plan, plans))
     children.add(child)
     void child.exited.then(() => { children.delete(child) })
-    await child.until('the start of its server', ({ event }) => event === 'listening')
+    await child.until('listening')
     console.log(`node ${plan.number}  ${plan.url}  pid ${child.pid}`)
     return child
   }
-  const keepRunning = async (plan: NodePlan, first: Child<object>): Promise<void> => {
+  const keepRunning = async (plan: NodePlan, first: ServerProcess): Promise<void> => {
     for (let child = first; ; child = await start(plan)) {
       const exit = await child.exited
       if (!signal.aborted) {
@@ -102,7 +99,7 @@ export async function runThreeNodes ({ program, prepare, settings, args, form, s
     const first = await Promise.all(plans.map(start))
     const running = Promise.all(first.map(async (child, i) => { await keepRunning(plans[i], child) }))
     await form?.(plans)
-    await Promise.race([running, Promise.all(first.map(async child => await child.until('its cluster', ({ event }) => event === 'ready')))])
+    await Promise.race([running, Promise.all(first.map(async child => { await child.until('ready') }))])
     if (!signal.aborted) {
       await show(plans, signal)
       console.log('\nCtrl-C stops the nodes and deletes their data.')

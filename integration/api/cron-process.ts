@@ -2,7 +2,7 @@
 import { createNode } from 'raftmesh'
 import { Cron } from '../../src/recipes/cron/cron.js'
 import { systemClock } from '../../src/base/async/clock.js'
-import { emit, release, serve } from '../support/rpc.js'
+import { emit, release, serve } from '../../test/support/rpc.js'
 import type { Cluster, KeyValue, RaftNode, Txn } from 'raftmesh'
 import type { NewJob, Run } from '../../src/recipes/cron/types.js'
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { programPath } from './program.js'
 import { now } from './rpc.js'
-import { RAFT_PORTS } from './three-nodes.js'
+import { RAFT_PORTS } from '../../examples/shared/three-nodes.js'
 import { WriteStream } from './write-stream.js'
 import type { ChildProcess } from 'node:child_process'
 
@@ -126,7 +126,7 @@ export class RunningExample {
 
   /** Returns the commands of the example's README that send requests, one for each block of code. */
   async readmeRequests (): Promise<string[]> {
-    const readme = await readFile(fileURLToPath(new URL(`../${this.#name}/README.md`, import.meta.url)), 'utf8')
+    const readme = await readFile(fileURLToPath(new URL(`../../examples/${this.#name}/README.md`, import.meta.url)), 'utf8')
     return [...readme.matchAll(/^```sh\n([^]*?)^```$/mg)].map(([, code]) => code).filter(code => code.includes('curl'))
   }
 

@@ -1,4 +1,4 @@
-import { now } from '../support/rpc.js'
+import { now } from '../test/support/rpc.js'
 
 const tty = process.stdout.isTTY && process.env['NO_COLOR'] === undefined
 const paint = (code: string) => (text: string): string => tty ? `\x1b[${code}m${text}\x1b[0m` : text

@@ -7,8 +7,8 @@
  */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Mesh } from '../support/mesh.js'
-import { BrokenPromise } from './checks.js'
+import { Mesh } from '../test/support/mesh.js'
+import { BrokenPromise } from '../test/support/checks.js'
 import { CRON, DEMO, Story } from './story.js'
 import { bold, dim, green, red, Timeline } from './timeline.js'
 
@@ -56,7 +56,7 @@ async function demo (): Promise<number> {
 }
 
 async function stay (mesh: Mesh): Promise<void> {
-  const cli = `node ${fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))}`
+  const cli = `node ${fileURLToPath(new URL('../src/cli/main.js', import.meta.url))}`
   const nodes = mesh.nodes
   const [first] = nodes
   console.log(`\n${bold('The nodes keep running')} until you press Ctrl-C:\n`)
