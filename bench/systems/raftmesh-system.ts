@@ -1,4 +1,5 @@
 import { Mesh } from '../../test/support/mesh.js'
+import { programPath } from '../../test/support/program.js'
 import { now } from '../../test/support/rpc.js'
 import { programOf } from '../support/program-of.js'
 import type { Child } from '../../test/support/child.js'
@@ -20,7 +21,9 @@ export class RaftmeshSystem implements System {
   private constructor (readonly mesh: Mesh, readonly names: readonly string[], readonly options: RemoteJoinOptions) {}
 
   /** @param options - `root`: directory with the compiled programs of another version. Default: those of this one */
-  static async start (timeouts: Timeouts, { members = 3, root = '' }: { members?: number, root?: string } = {}): Promise<RaftmeshSystem> {
+  static async start (
+    timeouts: Timeouts, { members = 3, root = programPath('') }: { members?: number, root?: string } = {}
+  ): Promise<RaftmeshSystem> {
     const names = Array.from({ length: members }, (_, i) => `raftmesh-${i + 1}`)
     const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js') })
     const system = new RaftmeshSystem(mesh, names, { timeouts: { ...timeouts, request: 5_000 }, bootstrap: { mode: 'expect', expect: members } })
