@@ -116,7 +116,7 @@ describe('raftmesh', () => {
   it('names the namespaces that exist when one is misspelt, and a port or data directory that is in use', async () => {
     const plain = address.slice(0, address.indexOf('/p2p/'))
     expect(await run('get', '/raft/dmeo', 'k', ...at)).toEqual({ code: 1, out: '', err: `raftmesh: The node on ${node.dataDir} does not host /raft/dmeo. It hosts ${NS}` })
-    expect(await run('get', '/raft/dmeo', 'k', '--peer', plain)).toMatchObject({ code: 1, err: expect.stringMatching(`does not host /raft/dmeo. It hosts ${NS}(?![/,])`) as string })
+    expect(await run('get', '/raft/dmeo', 'k', '--peer', plain)).toMatchObject({ code: 1, err: expect.stringMatching(`does not host /raft/dmeo. It hosts ${NS}, and perhaps`) as string })
     expect(await run('set', NS, 'k', 'v', '--peer', plain)).toMatchObject({ code: 0 })
     const { code, err } = await run('start', '-n', NS, '--data', join(directory, 'two'), '--listen', plain)
     expect({ code, err }).toEqual({ code: 1, err: `raftmesh: Cannot listen on ${plain}: another program uses this port. Choose another address or port` })
