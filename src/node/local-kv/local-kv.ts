@@ -1,9 +1,12 @@
-import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { encodeKvCommand } from '../../machine/index.js'
+import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
-import { KvServices } from './kv-services.js'
+import { HistoryKeeper } from '../leader/history-keeper.js'
+import { LeaseKeeper } from '../leader/lease-keeper.js'
+import { LiveTopics } from '../leader/live.js'
 import { isMember } from '../protocol/group-view.js'
 import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
-import type { ChangeFeed } from './change-feed.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
@@ -49,10 +52,16 @@ export interface ReadableKv {
   readonly age: () => number
 }
 
+/** The services that only the leader provides. */
+interface LeaderServices { readonly leases: LeaseKeeper, readonly live: LiveTopics, readonly history: HistoryKeeper }
+
 interface OpenKv {
+  readonly group: GroupHandle
   readonly state: KvState
-  readonly services: KvServices
+  readonly feed: ChangeFeed
   readonly cron: CronOnDemand
+  /** Created when this member first leads. */
+  leader?: LeaderServices
   /**
    * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
    * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
@@ -61,7 +70,7 @@ interface OpenKv {
   readableFrom: number
 }
 
-/** The built-in KV on this member, with everything that serves it while a group is open. */
+/** The built-in KV on this member while a group is open: reads and watches, and on the leader also leases, topics, history and cron. */
 export class LocalKv {
   #open: OpenKv | undefined
 
@@ -80,9 +89,9 @@ export class LocalKv {
    *
    * @throws UnavailableError while no KV is open
    */
-  get atLeader (): Pick<KvServices['atLeader'], 'leases' | 'live'> {
+  get atLeader (): Pick<LeaderServices, 'leases' | 'live'> {
     if (this.#open === undefined) throw this.#loading()
-    return this.#open.services.atLeader
+    return this.#leaderServices(this.#open)
   }
 
   /** @throws InvalidArgumentError if the program gave the namespace its own state machine. `what`: the operation, for the message. */
@@ -93,10 +102,10 @@ export class LocalKv {
   }
 
   open (group: GroupHandle, state: KvState): void {
-    const { member: { namespace }, clock, options, log, makeScheduler } = this.init
-    const services = new KvServices({ namespace, group, state, clock, options, log })
-    const cron = new CronOnDemand({ state, feed: services.feed, makeScheduler, prefix: CRON_ROWS, log })
-    const open = this.#open = { state, services, cron, readableFrom: 0 }
+    const { log, makeScheduler } = this.init
+    const feed = new ChangeFeed(state)
+    const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
+    const open = this.#open = { group, state, feed, cron, readableFrom: 0 }
     if (isMember(group.status().configuration, group.self)) return
     open.readableFrom = Infinity
     const onConfiguration = (): void => {
@@ -110,17 +119,28 @@ export class LocalKv {
 
   /** Starts or stops what only a leader does: leases, topics, history and cron. `term`: the term in which this member leads, if it does. */
   lead (term: number | undefined): void {
-    this.#open?.services.lead(term)
-    if (term !== undefined) this.#open?.cron.start()
-    else this.#open?.cron.stop()
+    const open = this.#open
+    if (open === undefined) return
+    const leads = term !== undefined
+    const services = leads ? this.#leaderServices(open) : open.leader
+    services?.leases.update(leads)
+    services?.live.lead(term)
+    services?.history.update(leads)
+    if (leads) open.cron.start()
+    else open.cron.stop()
   }
 
   /** Wakes the waiting watches, so that they continue with another member if this one cannot serve them. */
-  wakeWatches (): void { this.#open?.services.feed.lookAgain() }
+  wakeWatches (): void { this.#open?.feed.lookAgain() }
 
   close (): void {
-    this.#open?.cron.stop()
-    this.#open?.services.close()
+    if (this.#open === undefined) return
+    const { cron, leader, feed } = this.#open
+    cron.stop()
+    leader?.leases.close()
+    leader?.live.close()
+    leader?.history.close()
+    feed.close()
     this.#open = undefined
   }
 
@@ -140,7 +160,7 @@ export class LocalKv {
       member.checkOpen()
       // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
       if (member.group !== undefined && member.group === group && this.#open !== undefined) {
-        const { state, services: { feed } } = this.#open
+        const { state, feed } = this.#open
         return { kv: state, index, feed, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
       }
       if (clock.now() >= endsAt) throw this.#loading()
@@ -150,7 +170,35 @@ export class LocalKv {
 
   get #isCatchingUp (): boolean { return this.#open !== undefined && this.#open.state.appliedIndex < this.#open.readableFrom }
 
+  #leaderServices (open: OpenKv): LeaderServices { return open.leader ??= makeLeaderServices(open, this.init) }
+
   #loading (): UnavailableError {
     return new UnavailableError(`${this.init.member.namespace} is being loaded on this node: try again`)
+  }
+}
+
+function makeLeaderServices ({ group, state }: OpenKv, { member: { namespace }, clock, options, log }: LocalKvInit): LeaderServices {
+  const propose = async (command: Uint8Array): Promise<{ result: Uint8Array }> => {
+    const [done] = await group.propose([command])
+    if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
+    return done
+  }
+  const leads = (): number | undefined => {
+    if (group.failure !== undefined) return undefined
+    const { role, term } = group.status()
+    return role === 'leader' ? term : undefined
+  }
+  return {
+    live: new LiveTopics(namespace, clock),
+    leases: new LeaseKeeper({
+      namespace, state, clock, log,
+      heartbeatMs: options.timings.heartbeatMs,
+      group: { leads, propose, readIndex: async () => await group.readIndex() }
+    }),
+    history: new HistoryKeeper({
+      state, clock, log,
+      policy: options.history,
+      compact: async revision => { await propose(encodeKvCommand({ type: 'compact', revision })) }
+    })
   }
 }
