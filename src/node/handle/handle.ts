@@ -1,17 +1,16 @@
-import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, LeaseNotFoundError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
 import { handOver } from '../../base/memory/free.js'
 import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
-  spanAfter, checkHeld, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan, toBatch,
-  toCompact, toDelete, toDeleteRange, toKey, toSet, toText, toTxn
+  spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
+  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toText, toTxn
 } from './kv-operations.js'
 import { formatJson, parseJson } from '../../api/json.js'
 import { readResult, readResultOf } from '../protocol/kv-results.js'
 import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'
 import { holdLease } from './lease.js'
-import { leaseCalls } from './lease-calls.js'
 import type { KeptLeases } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
@@ -74,6 +73,8 @@ export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
 
 /** Maximum bytes of changes in one response. */
 const WATCH_BYTES = 1 << 20
+/** Maximum number of leases in one page of a list. */
+const LEASES_PAGE = 10_000
 
 /** The query for one row. It is a class, because V8 may allocate object literals in its old generation. */
 class RowQuery implements Query<'row'> {
@@ -335,6 +336,47 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
     this.#checkPeer(options)
     return readTxn((await this.propose(what, encode(command), options)).result, command)
+  }
+}
+
+/** The operations on leases of a handle. */
+function leaseCalls (handle: KvHandle): KeptLeases {
+  const noLease = (id: number): LeaseNotFoundError => {
+    return new LeaseNotFoundError(`There is no lease ${id} in ${handle.namespace} (any more): it has expired or was revoked`)
+  }
+  return {
+    grant: async options => {
+      checkOptions(options, ['ttl', 'signal'], 'the options of grant')
+      const command = toGrant(options?.ttl)
+      const { result } = await handle.propose('grant', encode(command), options)
+      return { id: readResultOf('written', result).revision, ttl: command.ttl }
+    },
+    keepAlive: async (id, options) => {
+      checkOptions(options, ['signal', 'timeoutMs'], 'the options of keepAlive')
+      const [kept] = await handle.ask({ type: 'keepAlive', leases: [checkLease(id)] }, options)
+      if (kept === undefined || kept.ttl === 0) throw noLease(id)
+      return { ttl: kept.ttl }
+    },
+    revoke: async (id, options) => {
+      checkSignal(options, 'revoke')
+      const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
+      if (readResultOf('counted', result).count === 0) throw noLease(id)
+    },
+    timeToLive: async (id, options) => {
+      checkSignal(options, 'timeToLive')
+      const { ttl, remaining, keys } = await handle.ask({ type: 'leaseStatus', lease: checkLease(id) }, options)
+      if (ttl === 0) throw noLease(id)
+      return { id, ttl, remaining, keys }
+    },
+    list: async options => {
+      checkSignal(options, 'list')
+      const found: Array<{ id: number, ttl: number }> = []
+      for (;;) {
+        const { leases, more } = await handle.ask({ type: 'leases', after: found.at(-1)?.id ?? 0, limit: LEASES_PAGE }, options)
+        found.push(...leases)
+        if (!more || leases.length === 0) return found
+      }
+    }
   }
 }
 

@@ -3,7 +3,6 @@ import { checkBoolean, checkDuration, checkOptions } from '../../base/arguments.
 import { ChangeOp } from '../../wire/index.js'
 import { checkPeer } from '../../api/options.js'
 import { checkMemberChange } from '../../api/validate.js'
-import type { WhenReadyOptions } from './when-ready.js'
 import type { LeaveOptions, MemberChangeOptions, MemberOperations, ReadyOptions, VoteResult } from '../../api/api.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { ManualChange } from '../../formation/index.js'
@@ -117,6 +116,14 @@ export function checkLeave (options: LeaveOptions = {}): { timeoutMs: number, si
   checkOptions(options, ['signal', 'timeout', 'force'], 'the options of leave')
   const timeoutMs = checkDuration(options.timeout, DEFAULT_LEAVE_MS, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
   return { timeoutMs, signal: options.signal, force: checkBoolean(options.force, false, 'force') }
+}
+
+export interface WhenReadyOptions {
+  /** In ms. Infinity: no timeout. */
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  /** Called whenever what is missing has changed. */
+  readonly onProgress?: (missing: string) => void
 }
 
 /** `more`: names of further options that the caller reads itself. */

@@ -1,16 +1,9 @@
 import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError } from '../../errors.js'
 import { pause } from '../../base/async/signals.js'
 import { isMember } from '../protocol/group-view.js'
+import type { WhenReadyOptions } from './member-changes.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../formation/index.js'
-
-export interface WhenReadyOptions {
-  /** In ms. Infinity: no timeout. */
-  readonly timeoutMs: number
-  readonly signal?: AbortSignal
-  /** Called whenever what is missing has changed. */
-  readonly onProgress?: (missing: string) => void
-}
 
 type Parts = Pick<MemberParts, 'atRest' | 'member' | 'node' | 'operations' | 'options'>
 

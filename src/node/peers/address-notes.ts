@@ -1,7 +1,7 @@
 import { MAX_ADDRESSES, readRecord, signRecord } from './peer-record.js'
 import { peerIdOf } from '../../wire/index.js'
 import type { SignedAddresses } from './peer-record.js'
-import type { RaftComponents } from './node-context.js'
+import type { RaftComponents } from './raft-components.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'

@@ -7,6 +7,7 @@ import type { JoinLimit } from './join-limit.js'
 import type { NodeNames } from './node-names.js'
 import type { PeerExchange } from './peer-exchange.js'
 import type { PollLimit } from './poll-limit.js'
+import type { RaftComponents } from './raft-components.js'
 import type { Scrubs } from './scrubs.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -21,28 +22,7 @@ import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index
 import type { KvBudgets } from '../../machine/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { GroupKeyRings, LeaderLoad } from '../../wire/index.js'
-import type {
-  ComponentLogger, ContentRouting, Libp2pEvents, Metrics, PeerId, PeerRouting, PeerStore, PrivateKey, Upgrader
-} from '@libp2p/interface'
-import type { AddressManager, ConnectionManager, Registrar } from '@libp2p/interface-internal'
-import type { TypedEventTarget } from 'main-event'
-
-/** The libp2p components that the raft service uses. */
-export interface RaftComponents {
-  readonly peerId: PeerId
-  readonly privateKey: PrivateKey
-  readonly registrar: Registrar
-  readonly connectionManager: ConnectionManager
-  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'>
-  readonly addressManager: AddressManager
-  readonly peerStore: PeerStore
-  readonly contentRouting: ContentRouting
-  readonly peerRouting: PeerRouting
-  readonly events: TypedEventTarget<Libp2pEvents>
-  readonly logger: ComponentLogger
-  /** Absent if the program collects no metrics. */
-  readonly metrics?: Metrics | undefined
-}
+import type { ComponentLogger, PeerId } from '@libp2p/interface'
 
 interface GuestOptions { readonly signal?: AbortSignal, readonly timeoutMs?: number }
 

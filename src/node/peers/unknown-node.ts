@@ -1,5 +1,5 @@
 import type { CreateNodeOptions } from '../../api/api.js'
-import type { RaftComponents } from './node-context.js'
+import type { RaftComponents } from './raft-components.js'
 
 /** Returns whether these options give a node a random port on loopback, and no way to find other nodes or to be found. */
 export function isUnlisted ({ listen, bootstrap, mdns, announce, libp2p }: CreateNodeOptions): boolean {

@@ -2,7 +2,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { asError, UnavailableError } from '../../errors.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Dialer } from '../../wire/index.js'
-import type { RaftComponents } from '../peers/node-context.js'
+import type { RaftComponents } from '../peers/raft-components.js'
 import type { Libp2pEvents, PeerId } from '@libp2p/interface'
 
 type Components = Pick<RaftComponents, 'connectionManager' | 'events' | 'peerRouting' | 'peerStore'>

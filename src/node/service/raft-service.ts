@@ -45,7 +45,8 @@ import { isTokenName } from '../access/policy.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../../api/api.js'
-import type { NodeContext, RaftComponents } from '../peers/node-context.js'
+import type { NodeContext } from '../peers/node-context.js'
+import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/command-handlers.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { KvMachine } from '../../../src/machine/index.js'
-import { verdictOf } from '../../../src/node/member/digest-verdict.js'
+import { verdictOf } from '../../../src/node/member/comparison.js'
 import { Scrubber } from '../../../src/node/member/scrubber.js'
 import { Scrubs } from '../../../src/node/peers/scrubs.js'
 import { MemoryOrderedStore, prefixRange } from '../../../src/storage/index.js'
