@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Raft } from '../../../src/raft/raft.js'
-import { GroupMembership } from '../../../src/node/member/group-membership.js'
+import { Departures } from '../../../src/node/member/departures.js'
 import { Steward } from '../../../src/formation/index.js'
 import { inMacrotask } from './drain.js'
 import { runMerge } from './merge.js'
@@ -9,14 +9,15 @@ describe('two provisional groups that meet', () => {
   afterEach(() => { vi.restoreAllMocks() })
 
   it('stop everything that a node ran for its old group when it moves', async () => {
-    const started = vi.spyOn(GroupMembership.prototype, 'start')
-    const stopped = vi.spyOn(GroupMembership.prototype, 'close')
+    // Each membership has one Departures, and closes one Steward as the last step of its end.
+    const noted = vi.spyOn(Departures.prototype, 'note')
     const leading = vi.spyOn(Steward.prototype, 'setLeading')
     const closed = vi.spyOn(Steward.prototype, 'close')
     await inMacrotask(() => runMerge(1, { faults: false }))
     // There is one for each node, and another one for each node that moved.
-    expect(new Set(started.mock.contexts).size).toBeGreaterThan(2)
-    for (const membership of started.mock.contexts) expect(stopped.mock.contexts.includes(membership)).toBe(true)
+    const memberships = new Set(noted.mock.contexts).size
+    expect(memberships).toBeGreaterThan(2)
+    expect(new Set(closed.mock.contexts).size).toBe(memberships)
     for (const steward of leading.mock.contexts) expect(closed.mock.contexts.includes(steward)).toBe(true)
   })
 
