@@ -1,3 +1,6 @@
+import { pause } from './signals.js'
+import type { Clock } from './clock.js'
+
 export interface BackoffLimits { readonly minMs: number, readonly maxMs: number }
 
 /**
@@ -18,4 +21,33 @@ export class Backoff {
   next (): number { return backoffMs(this.#failures++, this.limits, this.random) }
 
   reset (): void { this.#failures = 0 }
+}
+
+export interface RetryPolicy {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly backoff: BackoffLimits
+  /** Ends a pause, with the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** Called with the error of each attempt. It throws if another attempt is not safe or cannot help. */
+  readonly check: (error: unknown) => void
+  /** Returns whether the next attempt needs no pause. Default: it does. */
+  readonly skipsPause?: (earlierFailures: number) => boolean
+  /** No attempt is repeated at the time `at` (monotonic, ms) or later. The call then rejects with `error`. Default: no limit. */
+  readonly deadline?: { readonly at: number, readonly error: () => Error }
+}
+
+/** Repeats `attempt` until it succeeds, with a back-off between the attempts. */
+export async function retry<T> (attempt: () => Promise<T>, policy: RetryPolicy): Promise<T> {
+  const { clock, random, backoff, signal, check, skipsPause, deadline } = policy
+  for (let failures = 0; ; failures++) {
+    try {
+      return await attempt()
+    } catch (error) {
+      check(error)
+    }
+    const left = deadline === undefined ? Infinity : deadline.at - clock.now()
+    if (left > 0 && skipsPause?.(failures) !== true) await pause(clock, Math.min(backoffMs(failures, backoff, random), left), signal)
+    if (deadline !== undefined && clock.now() >= deadline.at) throw deadline.error()
+  }
 }

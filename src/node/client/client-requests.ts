@@ -8,7 +8,7 @@ import { pause } from '../../base/async/signals.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { peerTimeout } from '../protocol/requests.js'
-import { HandleClosedError, NoPeerError, retry } from '../protocol/retry.js'
+import { HandleClosedError, NoPeerError, retryRequest } from '../protocol/retry.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
 import type { FormingNotice } from '../peers/forming-notice.js'
@@ -119,12 +119,11 @@ export class ClientRequests {
   /** Sends a request, and tries again until it succeeds or the timeout has passed. `read` takes the result out of the response. */
   async request<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions = {}): Promise<T> {
     const { signal, write = false, waitMs = 0, anyone = false, at } = options
-    const { clock, formingNotice, options: { requestMs } } = this.init
+    const { formingNotice, options: { requestMs } } = this.init
     signal?.throwIfAborted()
     if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
       await this.#whenFormed(what, formingNotice, options)
     }
-    const startedAt = clock.now()
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     const attempt = async (remainingMs: number): Promise<T> => {
       try {
@@ -134,21 +133,16 @@ export class ClientRequests {
         throw error
       }
     }
-    try {
-      return await attempt(timeoutMs)
-    } catch (err) {
-      return await this.#retry(what, err, attempt, startedAt, { signal, write, timeoutMs, at })
-    }
+    return await this.#retry(what, attempt, { signal, write, timeoutMs, at })
   }
 
   async #retry<T> (
-    what: string, failed: unknown, attempt: Attempt<T>, startedAt: number,
-    { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
+    what: string, attempt: Attempt<T>, { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
   ): Promise<T> {
     const { clock, random, namespace } = this.init
     const report = (): string => this.routing.report()
     const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
-    return await retry(failed, attempt, startedAt, { ...limits, clock, random, report, what: `${what} in ${where}` })
+    return await retryRequest(attempt, { ...limits, clock, random, report, what: `${what} in ${where}` })
   }
 
   /**
@@ -170,12 +164,7 @@ export class ClientRequests {
       }
     }
     try {
-      while (this.#group.id === undefined) {
-        const startedAt = clock.now()
-        await meet(requestMs).catch(async (error: unknown) => {
-          await this.#retry(what, error, meet, startedAt, { signal, write, timeoutMs: requestMs, at })
-        })
-      }
+      while (this.#group.id === undefined) await this.#retry(what, meet, { signal, write, timeoutMs: requestMs, at })
     } finally {
       waiting?.cancel()
     }

@@ -1,8 +1,7 @@
-import { backoffMs } from '../../base/async/backoff.js'
+import { retry } from '../../base/async/backoff.js'
 import {
   ClosedError, EncryptionKeyError, GroupFailedError, InvalidArgumentError, NotAuthorizedError, RaftMeshError, StorePoisonedError
 } from '../../errors.js'
-import { pause } from '../../base/async/signals.js'
 import type { Answer, TopicPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { LiveEvent, LiveSubscription } from '../../recipes/shared/types.js'
@@ -100,15 +99,14 @@ class Subscription implements LiveSubscription {
   async #ask (): Promise<ListenAnswer> {
     const { clock, random, poll } = this.init
     const { signal } = this.#ending
-    for (let failures = 0; ; failures++) {
-      try {
-        return await poll(this.#from, signal)
-      } catch (error) {
+    return await retry(async () => await poll(this.#from, signal), {
+      clock, random, signal,
+      backoff: RETRY,
+      check: error => {
         signal.throwIfAborted()
         if (isLasting(error)) throw error
-        await pause(clock, backoffMs(failures, RETRY, random), signal)
       }
-    }
+    })
   }
 
   #take ({ messages, position, missed }: ListenAnswer): void {

@@ -1,7 +1,6 @@
-import { backoffMs } from '../../base/async/backoff.js'
+import { retry } from '../../base/async/backoff.js'
 import { ClosedError, CompactedError } from '../../errors.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
-import { pause } from '../../base/async/signals.js'
 import type { Answer, WatchPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvChange } from '../../machine/kv/commands/kv-types.js'
@@ -116,16 +115,15 @@ export class KvWatch implements Watch {
   async #ask (): Promise<Answer<'changes'>> {
     const { clock, random, log, namespace, poll } = this.init
     const { signal } = this.#ending
-    for (let failures = 0; ; failures++) {
-      try {
-        return await poll(this.#position, signal)
-      } catch (error) {
+    return await retry(async () => await poll(this.#position, signal), {
+      clock, random, signal,
+      backoff: RETRY,
+      check: error => {
         signal.throwIfAborted()
         if (!isTransient(error)) throw error
         log('%s: a watch at revision %d was not served, and is tried again: %s', namespace, this.#position.revision, error.message)
-        await pause(clock, backoffMs(failures, RETRY, random), signal)
       }
-    }
+    })
   }
 
   #take (answer: Answer<'changes'>): void {

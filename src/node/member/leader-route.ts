@@ -2,14 +2,16 @@ import { ClosedError, ForeignClusterError, NoLeaderError, NotLeaderError, Unavai
 import { peerIdOf, RequestLostError } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
-import { requireField } from '../protocol/requests.js'
+import { peerTimeout, requireField } from '../protocol/requests.js'
 import { CutOffError } from '../protocol/retry.js'
 import type { Log } from '../protocol/log.js'
+import type { LeaderCall, RequestOptions } from '../protocol/leader-call.js'
 import type { MemberState } from './member-state.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Deadline } from '../../base/async/deadlines.js'
+import type { Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** Members that one search sends a request to. */
@@ -62,6 +64,33 @@ export class LeaderRoute {
     return this.#relay ?? this.#leader
   }
 
+  /** Sends a request to the leader, or to the relay. Its outcome decides where the next request goes. */
+  async send (
+    peer: PeerId, { action, write }: Pick<LeaderCall<unknown>, 'action' | 'write'>, { timeoutMs, origin, signal }: RequestOptions
+  ): Promise<Response> {
+    const { member: { namespace, groupId }, node, options: { timings } } = this.init
+    const relayed = peer === this.#relay
+    const sent = node.port.request(peer, {
+      namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
+      ...(relayed ? { relayed } : {}),
+      ...(origin === undefined ? {} : { origin }),
+      ...action
+    }, { timeoutMs, signal, connectMs: timings.electionMs })
+    // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
+    if (!relayed && action.listen === undefined && action.verify === undefined) this.#expect(sent)
+    try {
+      // A write must not be sent twice, so it waits for its response to the end.
+      const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
+      const response = write || relayed ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late })
+      if (!relayed) this.reached()
+      return response
+    } catch (error) {
+      if (signal?.aborted !== true) this.refused(peer, error)
+      if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
+      throw error
+    }
+  }
+
   /** Raft follows this leader now, or none. */
   follows (leader: PeerId | undefined): void {
     if (leader === undefined) this.#failed()
@@ -94,7 +123,7 @@ export class LeaderRoute {
   }
 
   /** Watches a request to the leader that is no long poll. While its response is overdue, the group does not stay quiet. */
-  expect (response: Promise<unknown>): void {
+  #expect (response: Promise<unknown>): void {
     if (this.#unanswered++ === 0) this.#checkLater()
     const settled = (): void => { if (--this.#unanswered === 0) this.#overdue?.cancel() }
     response.then(settled, (error: unknown) => {

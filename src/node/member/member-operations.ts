@@ -14,8 +14,8 @@ import { applyEdit } from '../access/policy-edits.js'
 import { parseAddresses } from '../peers/addresses.js'
 import { allMembers, isVoter, memberList } from '../protocol/group-view.js'
 import { mayRelay } from '../protocol/leader-call.js'
-import { peerTimeout, requireField } from '../protocol/requests.js'
-import { CutOffError, NotMemberError, refusalOf, retry } from '../protocol/retry.js'
+import { requireField } from '../protocol/requests.js'
+import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../protocol/retry.js'
 import { verificationOf } from '../protocol/verification.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { ChangeRequestOptions } from './member-changes.js'
@@ -27,19 +27,19 @@ import type { PolicyEdit } from '../access/policy-edits.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { LeaderCall, RequestAction, RequestOptions } from '../protocol/leader-call.js'
+import type { LeaderCall, RequestOptions } from '../protocol/leader-call.js'
 import type { GroupHandle } from '../../engine/loop/types.js'
 import type { ManualChange, Readiness } from '../../formation/index.js'
 import type { MemberChange, MemberId } from '../../raft/types.js'
-import type { Join, Joined, Response } from '../../wire/index.js'
+import type { Join, Joined } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
-  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'port' | 'random'>
-  readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'timings'>
+  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'random'>
+  readonly options: Pick<ResolvedJoinOptions, 'leaseReads'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
   /** Returns the scrubber of the open group. */
@@ -59,22 +59,53 @@ const POLICY_TRIES = 10
 export class MemberOperations {
   constructor (private readonly init: MemberOperationsInit) {}
 
+  /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
+  readonly callLeader = async <T>(call: LeaderCall<T>, options: RequestOptions): Promise<T> => {
+    const { member, route, node: { clock, deadlines, random } } = this.init
+    const { signal, timeoutMs, origin, forward = true, forwarded = false, relayed = false } = options
+    const { namespace } = member
+    const { write } = call
+    const what = `${call.what} in ${namespace}`
+    const endsAt = clock.now() + timeoutMs
+    signal?.throwIfAborted()
+
+    const attempt = async (ms: number): Promise<T> => {
+      member.checkOpen()
+      this.#checkMember(options)
+      const { group, leader } = member
+      if (member.leading && group !== undefined) {
+        return await bounded(call.here(group), { deadlines, ms, signal, ...unknownOutcome(what, timeoutMs) })
+      }
+      if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
+      // A relay does not use another relay.
+      const peer = relayed ? leader : route.peer
+      if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: ms, signal, origin }), peer)
+      if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
+      await route.whenServed(ms, signal)
+      const left = endsAt - clock.now()
+      if (left <= 0) throw new NoLeaderError(`${namespace} has no leader: a majority of its voters may be out of reach`)
+      return await attempt(left)
+    }
+
+    // Only the first member that gets a request repeats it. All others make one attempt, and report its outcome.
+    if (forwarded || !forward) return await attempt(timeoutMs)
+    if (relayed) return await attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
+    return await retryRequest(attempt, { clock, random, signal, timeoutMs, what, write })
+  }
+
   async propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, guest, node: { clock } } = this.init
     const elsewhere = options.forwarded !== true && options.forward !== false
-    const startedAt = clock.now()
-    const throughMembers = async (): Promise<Proposed> => {
-      const timeoutMs = Math.max(0, startedAt + options.timeoutMs - clock.now())
-      return await guest().send('a write', command, kv, { signal: options.signal, timeoutMs })
+    const endsAt = clock.now() + options.timeoutMs
+    if (!elsewhere || !member.isGuest) {
+      try {
+        return await this.#proposeAtLeader(command, kv, { elsewhere, ...options })
+      } catch (error) {
+        if (!(error instanceof NotMemberError)) throw error
+      }
     }
-    if (elsewhere && member.isGuest) return await throughMembers()
-    try {
-      return await this.#proposeAtLeader(command, kv, { elsewhere, ...options })
-    } catch (error) {
-      // This node was removed before it had sent the write.
-      if (error instanceof NotMemberError) return await throughMembers()
-      throw error
-    }
+    // This node is not a member, or was removed before it had sent the write.
+    return await guest().send('a write', command, kv, { signal: options.signal, timeoutMs: Math.max(0, endsAt - clock.now()) })
   }
 
   async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
@@ -134,7 +165,7 @@ export class MemberOperations {
    * @throws CutOffError at once if this member has followed no leader for an election timeout, because another member can serve the read
    */
   async readIndex (lease: boolean, options: RequestOptions): Promise<number> {
-    const { member, route, node: { clock } } = this.init
+    const { member, route, node: { clock, random } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
       this.#checkMember(options)
@@ -155,11 +186,8 @@ export class MemberOperations {
       if (!lease) member.confirmUpToDate(group, callAt)
       return index
     }
-    try {
-      return await attempt(options.timeoutMs)
-    } catch (error) {
-      return await this.#again(error, attempt, startedAt, 'a read', false, options)
-    }
+    const { timeoutMs, signal } = options
+    return await retryRequest(attempt, { clock, random, signal, timeoutMs, what: `a read in ${member.namespace}`, write: false })
   }
 
   async changeMembers (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
@@ -296,95 +324,19 @@ export class MemberOperations {
     const { member } = this.init
     if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
   }
+}
 
-  /**
-   * Carries out the call here if this member leads, or else sends it to the leader. Waits for a leader while there is none. If this member
-   * cannot reach the leader, another member forwards the request.
-   */
-  readonly callLeader = async <T>(call: LeaderCall<T>, options: RequestOptions): Promise<T> => {
-    const { namespace } = this.init.member
-    const { what, write } = call
-    const { signal, timeoutMs } = options
-    signal?.throwIfAborted()
-    const startedAt = this.init.node.clock.now()
-    const attempt = async (remainingMs: number): Promise<T> => await this.#tryLeader(call, options, remainingMs, startedAt)
-    try {
-      return await attempt(timeoutMs)
-    } catch (error) {
-      if (options.forward === false || options.forwarded === true) throw error
-      if (options.relayed === true) throw refusalOf(error, { what: `${what} in ${namespace}`, write, signal })
-      return await this.#again(error, attempt, startedAt, what, write, options)
-    }
-  }
+function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderError {
+  const who = leader === undefined ? ', and knows nobody who does' : `, ${leader.toString()} does`
+  return new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
+}
 
-  async #tryLeader<T> (call: LeaderCall<T>, options: RequestOptions, remainingMs: number, startedAt: number): Promise<T> {
-    const { member, route, node: { clock } } = this.init
-    const { signal, timeoutMs, relayed = false } = options
-    member.checkOpen()
-    this.#checkMember(options)
-    if (member.leading && member.group !== undefined) return await this.#lead(call, member.group, options, remainingMs)
-    const { leader, namespace } = member
-    if (options.forwarded === true || (options.forward === false && member.group !== undefined)) {
-      const who = leader === undefined ? ', and knows nobody who does' : `, ${leader.toString()} does`
-      throw new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
-    }
-    const peer = relayed ? leader : route.peer
-    if (peer === undefined) {
-      if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
-      await route.whenServed(remainingMs, signal)
-      const left = startedAt + timeoutMs - clock.now()
-      if (left <= 0) throw new NoLeaderError(`${namespace} has no leader: a majority of its voters may be out of reach`)
-      return await this.#tryLeader(call, options, left, startedAt)
-    }
-    return call.read(await this.#send(peer, call.action, call.write, remainingMs, options), peer)
-  }
-
-  async #lead<T> ({ what, here }: LeaderCall<T>, group: GroupHandle, { signal, timeoutMs }: RequestOptions, ms: number): Promise<T> {
-    const name = (): string => `${what} in ${this.init.member.namespace}`
-    return await bounded(here(group), {
-      deadlines: this.init.node.deadlines,
-      ms,
-      signal,
-      late: () => new UnknownOutcomeError(`${name()} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
-        'it may have happened or may still happen; a majority of the voters may be out of reach'),
-      aborted: reason => new UnknownOutcomeError(`${name()} was given up by its caller while under way: ` +
-        'it may have happened or may still happen', { cause: reason })
-    })
-  }
-
-  /** Sends a request to the leader, or to the member that forwards it. */
-  async #send (
-    peer: PeerId, action: RequestAction, write: boolean, timeoutMs: number, { origin, signal }: RequestOptions
-  ): Promise<Response> {
-    const { member: { namespace, groupId }, route, node, options: { timings } } = this.init
-    const relayed = peer === route.servedThrough
-    const sent = node.port.request(peer, {
-      namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
-      ...(relayed ? { relayed } : {}),
-      ...(origin === undefined ? {} : { origin }),
-      ...action
-    }, { timeoutMs, signal, connectMs: timings.electionMs })
-    // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
-    if (!relayed && action.listen === undefined && action.verify === undefined) route.expect(sent)
-    try {
-      // A write must not be sent twice, so it waits for its response to the end.
-      const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
-      const response = write || relayed ? await sent : await route.whileHeard(sent, { ms: timeoutMs, late })
-      if (!relayed) route.reached()
-      return response
-    } catch (error) {
-      if (signal?.aborted !== true) route.refused(peer, error)
-      if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
-      throw error
-    }
-  }
-
-  async #again<T> (
-    error: unknown, attempt: (ms: number) => Promise<T>, startedAt: number, what: string, write: boolean, options: RequestOptions
-  ): Promise<T> {
-    const { member: { namespace }, node: { clock, random } } = this.init
-    return await retry(error, attempt, startedAt, {
-      clock, random, write, what: `${what} in ${namespace}`, timeoutMs: options.timeoutMs, signal: options.signal
-    })
+/** Returns the errors for a call that the leader has begun, and that has not ended when its caller stops waiting. */
+function unknownOutcome (what: string, timeoutMs: number): { late: () => Error, aborted: (reason: unknown) => Error } {
+  return {
+    late: () => new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
+      'it may have happened or may still happen; a majority of the voters may be out of reach'),
+    aborted: reason => new UnknownOutcomeError(`${what} was given up by its caller while under way: ` +
+      'it may have happened or may still happen', { cause: reason })
   }
 }

@@ -1,10 +1,9 @@
-import { backoffMs } from '../../base/async/backoff.js'
+import { retry } from '../../base/async/backoff.js'
 import {
   ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError, NoLeaderError, NotAuthorizedError,
   NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
 } from '../../errors.js'
 import { RequestLostError } from '../../wire/index.js'
-import { pause } from '../../base/async/signals.js'
 import type { Clock } from '../../base/async/clock.js'
 
 const RETRY = { minMs: 5, maxMs: 250 }
@@ -27,33 +26,26 @@ export interface RetryOptions {
 /** Makes one attempt. It gets the time that is left, in ms. */
 export type Attempt<T> = (remainingMs: number) => Promise<T>
 
-/**
- * Repeats an operation until it succeeds, the timeout has passed, or another attempt would not be safe. `failed` is the error of the first
- * attempt, which the caller makes itself, so that a request that succeeds at once costs nothing extra.
- */
-export async function retry<T> (failed: unknown, attempt: Attempt<T>, startedAt: number, options: RetryOptions): Promise<T> {
+/** Repeats a request until it succeeds, the timeout has passed, or another attempt would not be safe. */
+export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOptions): Promise<T> {
   const { clock, random, signal, timeoutMs } = options
-  let error = checkAgain(failed, options)
-  let keyless = error instanceof EncryptionKeyError ? 1 : 0
-  for (let tries = 0; ; tries++) {
-    // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
-    if (tries >= 2 || !(error instanceof NotLeaderError && error.leader !== undefined)) {
-      const left = startedAt + timeoutMs - clock.now()
-      if (left <= 0) throw outOfTime(error, options)
-      await pause(clock, Math.min(backoffMs(tries, RETRY, random), left), signal)
-    }
-    const left = startedAt + timeoutMs - clock.now()
-    if (left <= 0) throw outOfTime(error, options)
-    try {
-      return await attempt(left)
-    } catch (err) {
-      const again = checkAgain(err, options)
+  const endsAt = clock.now() + timeoutMs
+  let last: RaftMeshError | undefined
+  let keyless = 0
+  return await retry(async () => await attempt(last === undefined ? timeoutMs : endsAt - clock.now()), {
+    clock, random, signal,
+    backoff: RETRY,
+    check: failure => {
+      const error = checkAgain(failure, options)
       // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
-      if (again instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw again
+      if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
       // If no peer is left because all have failed, the error of the last one says more.
-      if (!(again instanceof NoPeerError)) error = again
-    }
-  }
+      if (last === undefined || !(error instanceof NoPeerError)) last = error
+    },
+    // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
+    skipsPause: earlierFailures => earlierFailures < 2 && last instanceof NotLeaderError && last.leader !== undefined,
+    deadline: { at: endsAt, error: () => outOfTime(last as RaftMeshError, options) }
+  })
 }
 
 /** Returns the error if another attempt is safe and can help. Otherwise throws the error for the caller. */

@@ -2,7 +2,7 @@ import {
   BusyError, CompactedError, GroupFailedError, NoLeaderError, NotLeaderError, RaftMeshError, StorePoisonedError, UnavailableError,
   UnknownNamespaceError
 } from '../../errors.js'
-import { backoffMs } from '../../base/async/backoff.js'
+import { retry } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
 import type { KeyRange, RecipeContext, WatchEvent } from './types.js'
 
@@ -24,17 +24,19 @@ export function isTransient (error: unknown): error is RaftMeshError {
 export async function retryTransient<T> (
   { clock, random, log }: RecipeContext, signal: AbortSignal, operation: () => Promise<T>
 ): Promise<T> {
-  for (let tries = 0; ; tries++) {
+  const attempt = async (): Promise<T> => {
     signal.throwIfAborted()
-    try {
-      return await operation()
-    } catch (error) {
+    return await operation()
+  }
+  return await retry(attempt, {
+    clock, random, signal,
+    backoff: RETRY,
+    check: error => {
       signal.throwIfAborted()
       if (!isTransient(error)) throw error
       log('retries after: %s', error.message)
-      await pause(clock, backoffMs(tries, RETRY, random), signal)
     }
-  }
+  })
 }
 
 /**

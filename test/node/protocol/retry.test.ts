@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest'
 import { BusyError, ClosedError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
-import { HandleClosedError, NoPeerError, retry } from '../../../src/node/protocol/retry.js'
+import { HandleClosedError, NoPeerError, retryRequest } from '../../../src/node/protocol/retry.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
-import type { RetryOptions } from '../../../src/node/protocol/retry.js'
+import type { Attempt, RetryOptions } from '../../../src/node/protocol/retry.js'
 
 async function run<T> (clock: ManualClock, promise: Promise<T>): Promise<T> {
   let done = false
@@ -18,7 +18,13 @@ function setup (options: Partial<RetryOptions> = {}): { clock: ManualClock, opti
   return { clock, options: { clock, random: () => 0.5, what: 'a test', write: true, timeoutMs: 1_000, ...options } }
 }
 
-describe('retry', () => {
+/** Makes a request whose first attempt fails with `first`. */
+async function retryAfter<T> (first: Error, attempt: Attempt<T>, options: RetryOptions): Promise<T> {
+  let attempts = 0
+  return await retryRequest(async ms => attempts++ === 0 ? await Promise.reject(first) : await attempt(ms), options)
+}
+
+describe('retryRequest', () => {
   it('repeats an attempt until it succeeds, and passes it the remaining time', async () => {
     const { clock, options } = setup()
     const left: number[] = []
@@ -27,7 +33,7 @@ describe('retry', () => {
       if (left.length < 4) throw new BusyError('busy')
       return 'done'
     })
-    expect(await run(clock, retry(new BusyError('busy'), attempt, clock.now(), options))).toBe('done')
+    expect(await run(clock, retryAfter(new BusyError('busy'), attempt, options))).toBe('done')
     expect(left).toHaveLength(4)
     expect([...left].sort((a, b) => b - a)).toEqual(left)
     expect(left[0]).toBeLessThan(1_000)
@@ -38,18 +44,18 @@ describe('retry', () => {
   ])('does not repeat a write after %o', async error => {
     const { clock, options } = setup()
     const attempt = vi.fn(async () => 'done')
-    await expect(retry(error, attempt, clock.now(), options)).rejects.toBe(error)
+    await expect(retryAfter(error, attempt, options)).rejects.toBe(error)
     expect(attempt).not.toHaveBeenCalled()
   })
 
   it.each([new UnknownOutcomeError('x'), new StorePoisonedError('x'), new RequestLostError('x', true), new ClosedError('of the peer')])('repeats a read after %o', async error => {
     const { clock, options } = setup({ write: false })
-    expect(await run(clock, retry(error, async () => 'done', clock.now(), options))).toBe('done')
+    expect(await run(clock, retryAfter(error, async () => 'done', options))).toBe('done')
   })
 
   it('reports the lost response of a write as an unknown outcome, and says why it was lost', async () => {
     const { clock, options } = setup()
-    const outcome = retry(new RequestLostError('the stream ended', true), async () => 'done', clock.now(), options)
+    const outcome = retryAfter(new RequestLostError('the stream ended', true), async () => 'done', options)
     await expect(outcome).rejects.toThrow(UnknownOutcomeError)
     await expect(outcome).rejects.toThrow('was lost (the stream ended)')
   })
@@ -62,7 +68,7 @@ describe('retry', () => {
     ]
     for (const [failure, expected] of cases) {
       const startedAt = clock.now()
-      const error = await run(clock, retry(failure, async () => { throw failure }, startedAt, options).catch((e: unknown) => e)) as Error
+      const error = await run(clock, retryAfter(failure, async () => { throw failure }, options).catch((e: unknown) => e)) as Error
       expect(error).toBeInstanceOf(expected)
       expect(error.message).toMatch(/a test gave up after 1000 ms, nothing was written/)
       expect(clock.now() - startedAt).toBeLessThanOrEqual(1_040)
@@ -71,21 +77,21 @@ describe('retry', () => {
 
   it('reports the last real failure, not that there were no peers left', async () => {
     const { clock, options } = setup()
-    const error = await run(clock, retry(new BusyError('busy'), async () => { throw new NoPeerError('nobody') }, clock.now(), options).catch((e: unknown) => e))
+    const error = await run(clock, retryAfter(new BusyError('busy'), async () => { throw new NoPeerError('nobody') }, options).catch((e: unknown) => e))
     expect(error).toBeInstanceOf(BusyError)
   })
 
   it('stops if two members name each other as leader', async () => {
     const { clock, options } = setup()
     const attempt = vi.fn(async () => { throw new NotLeaderError('not me', 'the other') })
-    await expect(run(clock, retry(new NotLeaderError('not me', 'the other'), attempt, clock.now(), options))).rejects.toThrow(NoLeaderError)
+    await expect(run(clock, retryAfter(new NotLeaderError('not me', 'the other'), attempt, options))).rejects.toThrow(NoLeaderError)
     expect(attempt.mock.calls.length).toBeLessThan(20)
   })
 
   it('stops when the caller aborts, with the reason of the caller', async () => {
     const { clock, options } = setup()
     const controller = new AbortController()
-    const result = retry(new BusyError('busy'), async () => { throw new BusyError('busy') }, clock.now(), { ...options, signal: controller.signal })
+    const result = retryAfter(new BusyError('busy'), async () => { throw new BusyError('busy') }, { ...options, signal: controller.signal })
     await clock.advance(10)
     controller.abort(new Error('bored'))
     await expect(result).rejects.toThrow('bored')
