@@ -2,6 +2,7 @@
 import { createNode } from 'raftmesh'
 import { Cron } from '../../src/recipes/cron/cron.js'
 import { systemClock } from '../../src/base/async/clock.js'
+import { silentLog } from '../../src/base/log.js'
 import { emit, release, serve } from '../../test/support/rpc.js'
 import type { Cluster, KeyValue, RaftNode, Txn } from 'raftmesh'
 import type { NewJob, Run } from '../../src/recipes/cron/types.js'
@@ -69,7 +70,7 @@ const methods: CronMethods = {
       live: cluster(),
       clock: systemClock,
       random: Math.random,
-      log: () => {},
+      log: silentLog,
       signal: new AbortController().signal,
       run: async () => { throw new Error('not for cron') }
     })

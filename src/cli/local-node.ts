@@ -12,6 +12,7 @@ import { storeDirectory } from '../storage/directory/store-directory.js'
 import { SocketStream } from '../wire/index.js'
 import { requestConnection } from '../node/client/request-connection.js'
 import { NotRunningError } from './reach.js'
+import { silentLog } from '../base/log.js'
 import type { ReachedNode } from './reach.js'
 import type { PeerFinder } from '../node/client/client-requests.js'
 import type { ControlGreeting } from '../node/service/control-address.js'
@@ -57,7 +58,7 @@ export class LocalNode implements ReachedNode, CommandPort {
       clock: systemClock,
       random: Math.random,
       newId: () => randomBytes(8).toString('hex'),
-      log: () => {},
+      log: silentLog,
       finder: routing => this.#finder(() => { routing.hosts(this.peerId) }),
       signJoin: async () => { throw new InvalidArgumentError('Only a node itself can ask to join: use "raftmesh member add"') }
     })

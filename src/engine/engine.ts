@@ -12,16 +12,16 @@ import { SnapshotBuilder } from './snapshots/snapshot-builder.js'
 import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
 import { WriteQueue } from './loop/write-queue.js'
+import { silentLog } from '../base/log.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { OrderedStore, SnapshotStaging } from '../storage/types.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
 import type { Group } from './group/group.js'
 import type { GroupHost } from './group/group-host.js'
 import type { GroupSnapshots } from './group/group-snapshots.js'
-import type { EngineInit, EngineLog, EngineOptions, GroupInit } from './loop/options.js'
+import type { EngineInit, EngineOptions, GroupInit } from './loop/options.js'
 import type { GroupHandle } from './loop/types.js'
-
-const silent: EngineLog = Object.assign(() => {}, { error: () => {} })
+import type { Log } from '../base/log.js'
 
 export interface EngineStats {
   readonly turns: number
@@ -48,7 +48,7 @@ export class Engine implements GroupHost {
   readonly clock: Clock
   readonly random: () => number
   readonly network: Network
-  readonly log: EngineLog
+  readonly log: Log
   readonly options: EngineOptions
   readonly writes: WriteQueue
   readonly ticker: Ticker<Group>
@@ -76,7 +76,7 @@ export class Engine implements GroupHost {
     this.network = network
     this.clock = clock ?? systemClock
     this.random = random ?? Math.random
-    this.log = logger ?? silent
+    this.log = logger ?? silentLog
     this.options = { ...defaultEngineOptions, ...options }
     this.ticker = new Ticker(this.clock, this.options.tickGrainMs)
     this.cooling = new Cooling(this.clock)

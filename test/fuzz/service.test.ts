@@ -13,6 +13,7 @@ import { MemoryOrderedStore, nodeKey } from '../../src/storage/index.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import { response, text } from './arbitraries.js'
 import { attemptAsync, refused, runs } from './support.js'
+import { silentLog } from '../../src/base/log.js'
 import type { Clock, Timer } from '../../src/base/async/clock.js'
 import type { Response } from '../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -45,7 +46,7 @@ function client (answer: () => Response): Client {
     clock: hurried(),
     random: () => 0.5,
     newId: () => '0123456789abcdef',
-    log: () => {},
+    log: silentLog,
     finder: routing => { routing.add(known); return { refresh: () => {}, search: () => {}, report: () => '', reach: async () => false, close: () => {} } },
     signJoin: async () => ({ body: new Uint8Array(0), publicKey: new Uint8Array(0), signature: new Uint8Array(0) }),
     port: { request: async () => answer() }

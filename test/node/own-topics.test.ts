@@ -8,6 +8,7 @@ import { checkAnyTopic, checkTopic } from '../../src/api/kv-limits.js'
 import { rightsForCommand, rightsForQuery } from '../../src/node/access/kv-rights.js'
 import { emptyPolicy, encodePolicy, setRole } from '../../src/node/access/policy.js'
 import { ManualClock } from './support/manual-clock.js'
+import { silentLog } from '../../src/base/log.js'
 import type { HandleContext } from '../../src/node/handle/handle.js'
 import type { Proposed } from '../../src/node/protocol/proposed.js'
 import type { RequiredRight } from '../../src/node/access/kv-rights.js'
@@ -21,7 +22,7 @@ class Noting extends KvHandle {
   readonly needs: RequiredRight[] = []
   readonly topics: string[] = []
   protected override readonly pollMs = 1_000
-  protected override readonly context: HandleContext = { clock: new ManualClock(), random: () => 0.5, log: () => {}, signal: new AbortController().signal }
+  protected override readonly context: HandleContext = { clock: new ManualClock(), random: () => 0.5, log: silentLog, signal: new AbortController().signal }
 
   override async propose (_what: string, command: Uint8Array): Promise<Proposed> {
     this.needs.push(...rightsForCommand(decodeKvCommand(command)))
@@ -48,7 +49,7 @@ describe('an event log', () => {
     await expect(log.append('e')).rejects.toThrow('nobody is here')
     await expect(log.listen()).rejects.toThrow('nobody is here')
     expect(handle.needs.map(need => 'role' in need ? need.role : '')).toEqual(expect.arrayContaining(['read', 'write']))
-    const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'open' }, clock: new ManualClock(), log: () => {} })
+    const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'open' }, clock: new ManualClock(), log: silentLog })
     const none = setRole(emptyPolicy, '*', new Uint8Array(0), 'none')
     const rule = (prefix: string): void => { access.update({ voters: [], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(setRole(none, 'guest', utf8(prefix), 'write')) }) }
     rule('\0log/x')

@@ -4,8 +4,8 @@ import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { contents as rowsOf, entry, kvPut, ManualTimers } from '../machine/support.js'
 import { bytes, collect, commands, config, identity, metaAt, NAMESPACE, store, stream, text, write } from './support.js'
-import type { VaultLog } from '../../src/storage/at-rest/sealed-vault.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../src/storage/types.js'
+import type { Log } from '../../src/base/log.js'
 
 export const OLD = new Uint8Array(32).fill(1)
 export const NEW = new Uint8Array(32).fill(2)
@@ -22,7 +22,7 @@ export function ids (seed: number): () => string {
 
 export class Lines {
   readonly all: string[] = []
-  readonly log: VaultLog = Object.assign((format: string, ...values: unknown[]) => { this.#add(format, values) }, { error: (format: string, ...values: unknown[]) => { this.#add(`error: ${format}`, values) } })
+  readonly log: Log = Object.assign((format: string, ...values: unknown[]) => { this.#add(format, values) }, { error: (format: string, ...values: unknown[]) => { this.#add(`error: ${format}`, values) } })
   #add (format: string, values: unknown[]): void { this.all.push(values.reduce<string>((line, value) => line.replace(/%[sd]/, String(value)), format)) }
 }
 
@@ -31,7 +31,7 @@ export interface Opened { readonly group: GroupStorage, readonly kv: KvMachine, 
 
 let seeds = 0
 
-export async function open (on: OrderedStore, keys?: KeyRing, log?: VaultLog): Promise<Opened> {
+export async function open (on: OrderedStore, keys?: KeyRing, log?: Log): Promise<Opened> {
   const group = await openGroupStorage(on, NAMESPACE, { randomId: ids(++seeds), log, ...(keys !== undefined ? { keys } : {}) })
   const kv = new KvMachine({ store: on, namespace: NAMESPACE, vault: group.vault, slot: group.slot, clock: new ManualTimers() })
   const atStart = group.atRest

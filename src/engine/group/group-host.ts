@@ -6,19 +6,20 @@ import type { Network } from '../../wire/link/types.js'
 import type { Group } from './group.js'
 import type { GroupSnapshots } from './group-snapshots.js'
 import type { OpenGroup } from './open-group.js'
-import type { EngineLog, EngineOptions, GroupLimits, TickPlan } from '../loop/options.js'
+import type { EngineOptions, GroupLimits, TickPlan } from '../loop/options.js'
 import type { Peers } from '../loop/peers.js'
 import type { SnapshotBuilder } from '../snapshots/snapshot-builder.js'
 import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
 import type { Ticker } from '../loop/ticker.js'
 import type { WriteQueue } from '../loop/write-queue.js'
+import type { Log } from '../../base/log.js'
 
 /** The parts of the engine that its groups use. */
 export interface GroupHost {
   readonly clock: Clock
   readonly random: () => number
   readonly network: Network
-  readonly log: EngineLog
+  readonly log: Log
   readonly options: EngineOptions
   readonly writes: WriteQueue
   readonly ticker: Ticker<Group>

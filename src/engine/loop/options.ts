@@ -4,12 +4,7 @@ import type { RaftOptions } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
-
-/** A logger with the shape of js-libp2p's `Logger`. */
-export interface EngineLog {
-  (message: string, ...details: unknown[]): void
-  error: (message: string, ...details: unknown[]) => void
-}
+import type { Log } from '../../base/log.js'
 
 export interface EngineInit {
   /** The store that all groups of this node share, so that one batch and one sync serve them all. */
@@ -19,7 +14,7 @@ export interface EngineInit {
   readonly clock?: Clock
   /** Returns a number in [0, 1). Default: `Math.random`. Tests and simulations pass a seeded one. */
   readonly random?: () => number
-  readonly logger?: EngineLog
+  readonly logger?: Log
   readonly options?: Partial<EngineOptions>
   /** Called once, when a write to the store has failed and every group has stopped. The process should report the error and exit. */
   readonly onFailure?: (error: Error) => void

@@ -3,7 +3,7 @@ import { defer } from '../../base/async/deferred.js'
 import { Fifo } from '../../base/async/fifo.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Deferred } from '../../base/async/deferred.js'
-import type { EngineLog } from '../loop/options.js'
+import type { Log } from '../../base/log.js'
 
 /**
  * Why a snapshot is built. If a group has several reasons, the last one in this list counts.
@@ -49,7 +49,7 @@ interface State {
  */
 export class SnapshotBuilder<G extends Buildable> {
   readonly #clock: Clock
-  readonly #log: EngineLog
+  readonly #log: Log
   readonly #states = new Map<G, State>()
   readonly #builds: Lane<G>
   /** Trims have a lane of their own, so that thousands of them and a long build do not wait for each other. */
@@ -59,7 +59,7 @@ export class SnapshotBuilder<G extends Buildable> {
   #timer: Timer | undefined
   #timerAt = Infinity
 
-  constructor (clock: Clock, atOnce: number, log: EngineLog) {
+  constructor (clock: Clock, atOnce: number, log: Log) {
     this.#clock = clock
     this.#builds = { order: new Fifo(), free: atOnce }
     this.#log = log

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/async/clock.js'
 import type { MemberId } from '../../raft/types.js'
 import type { GroupStorage, SnapshotChunk, SnapshotManifest } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
-import type { EngineLog } from '../loop/options.js'
+import type { Log } from '../../base/log.js'
 
 /** The part of a group that {@link SnapshotSendQueue} uses. */
 export interface SendingGroup {
@@ -34,12 +34,12 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   readonly #network: Network
   readonly #clock: Clock
   readonly #atOnce: number
-  readonly #log: EngineLog
+  readonly #log: Log
   readonly #jobs = new Map<G, Map<MemberId, Job<G>>>()
   readonly #queue = new Fifo<Job<G>>()
   #running = 0
 
-  constructor (network: Network, clock: Clock, atOnce: number, log: EngineLog) {
+  constructor (network: Network, clock: Clock, atOnce: number, log: Log) {
     this.#network = network
     this.#clock = clock
     this.#atOnce = atOnce

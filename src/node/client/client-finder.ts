@@ -12,7 +12,8 @@ import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-requests.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { Logger, PeerId } from '@libp2p/interface'
+import type { Log } from '../../base/log.js'
+import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /**
@@ -37,7 +38,7 @@ export class ClientFinder implements PeerFinder {
   readonly #closing = new AbortController()
   readonly #steps: SearchSteps
   readonly #topologies: Promise<string[]>
-  readonly #log: Logger
+  readonly #log: Log
   #refreshedAt = -Infinity
   readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
 

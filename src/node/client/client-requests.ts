@@ -18,6 +18,7 @@ import type { Attempt } from '../protocol/retry.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Join, RequestBody, Response } from '../../wire/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -53,7 +54,7 @@ export interface ClientInit {
   readonly trusts?: (peer: string) => boolean
   /** Signs this node's own request to join, for `joinVoter`. */
   readonly signJoin: (group: CurrentGroup, incarnation: string | undefined) => Promise<Join>
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
   readonly onClose?: () => void
   /** Makes requests wait for a group that is still forming, and reports that wait. Default: the wait counts towards their timeout. */
   readonly formingNotice?: FormingNotice | undefined

@@ -45,6 +45,7 @@ import type { SubscriptionInit } from './live-subscription.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { TxnCommand } from '../../machine/kv/commands/kv-types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { Log } from '../../base/log.js'
 
 /** The parts of the node that a handle uses. */
 export interface HandleContext {
@@ -53,7 +54,7 @@ export interface HandleContext {
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
   /** Checks the option `peer` of a call. Only clients have it. */

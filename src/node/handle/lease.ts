@@ -7,6 +7,7 @@ import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Grant } from '../../recipes/shared/late-grant.js'
 import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/shared/types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { Log } from '../../base/log.js'
 
 const DEFAULT_TTL_MS = 10_000
 /** Number of keep-alives within one ttl, and of tries for a request whose response was lost. */
@@ -25,7 +26,7 @@ export interface LeaseContext {
   readonly random: () => number
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
 }
 
 export function resolveTtl (ttl: unknown): number {

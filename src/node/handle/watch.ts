@@ -5,6 +5,7 @@ import type { Answer, WatchPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvChange } from '../../machine/kv/commands/kv-types.js'
 import type { Watch, WatchEvent } from '../../recipes/shared/types.js'
+import type { Log } from '../../base/log.js'
 
 const RETRY = { minMs: 20, maxMs: 2_000 }
 
@@ -16,7 +17,7 @@ export interface WatchInit {
   readonly poll: (position: WatchPosition, signal: AbortSignal) => Promise<Answer<'changes'>>
   readonly clock: Clock
   readonly random: () => number
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
   /** The signals of the handle and of the caller. Either ends the watch. */
   readonly signals: ReadonlyArray<AbortSignal | undefined>
 }

@@ -1,6 +1,7 @@
 import { peerIdOrNone } from '../peers/addresses.js'
 import { RareSet } from '../../base/memory/rare-collections.js'
 import type { CronScheduler, NodePresence } from '../../recipes/cron/scheduler.js'
+import type { Log } from '../../base/log.js'
 import type { ConnectionManager } from '@libp2p/interface-internal'
 
 /** Topic on which members tell the leader that the node of a worker has disconnected from them. The data is its peer id. */
@@ -18,7 +19,7 @@ export interface CronWorkerPresenceInit {
   readonly scheduler: () => CronScheduler | undefined
   /** Sends a message to the leader. */
   readonly publish: (topic: string, data: Uint8Array) => Promise<unknown>
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
 }
 
 /**

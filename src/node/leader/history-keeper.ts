@@ -1,6 +1,7 @@
 import type { HistoryPolicy } from '../../api/options.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { KvState } from '../../machine/types.js'
+import type { Log } from '../../base/log.js'
 
 export interface HistoryKeeperInit {
   readonly state: Pick<KvState, 'revision' | 'compacted' | 'history' | 'observe'>
@@ -8,7 +9,7 @@ export interface HistoryKeeperInit {
   readonly clock: Clock
   /** Proposes the compaction of history up to a revision. */
   readonly compact: (revision: number) => Promise<void>
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
 }
 
 const LOOK_MS = 10_000

@@ -14,7 +14,7 @@ import type { LeaderBalancing } from '../peers/node-context.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { MemberId } from '../../raft/types.js'
 import type { LeaderLoad } from '../../wire/index.js'
-import type { Logger } from '@libp2p/interface'
+import type { Log } from '../../base/log.js'
 
 /** Leaders move only after none has changed for this long, or up to twice as long at random. */
 const SETTLE_MS = 3_000
@@ -43,7 +43,7 @@ export interface LeaderBalancerInit {
   readonly port: CommandPort
   /** Loads the namespaces of this node. */
   readonly openings: Pick<TaskLimit, 'hasBacklog'>
-  readonly log: Logger
+  readonly log: Log
 }
 
 /**

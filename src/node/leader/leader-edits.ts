@@ -2,13 +2,14 @@ import { pause } from '../../base/async/signals.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { Configuration, RaftStatus } from '../../raft/types.js'
+import type { Log } from '../../base/log.js'
 
 const RETRY_MS = 500
 
 export interface LeaderEditsInit {
   readonly namespace: string
   readonly clock: Clock
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
   /** Whether this member leads the group, and can still do something for it. */
   readonly leads: (group: GroupHandle) => boolean
   /** Resolves once no change of the membership is under way. */

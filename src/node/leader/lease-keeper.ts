@@ -3,6 +3,7 @@ import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { pause } from '../../base/async/signals.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { KvState } from '../../machine/types.js'
+import type { Log } from '../../base/log.js'
 
 /** Maximum number of leases that one command ends. */
 const BATCH = 100
@@ -27,7 +28,7 @@ export interface LeaseKeeperInit {
   readonly group: LeasingGroup
   readonly clock: Clock
   readonly heartbeatMs: number
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
 }
 
 export interface LeaseTime {

@@ -2,6 +2,7 @@ import { prefixRange } from '../../storage/index.js'
 import type { ChangeFeed, Wait } from './change-feed.js'
 import type { KvState } from '../../machine/index.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'
+import type { Log } from '../../base/log.js'
 
 export interface CronOnDemandInit {
   readonly state: Pick<KvState, 'rows'>
@@ -9,7 +10,7 @@ export interface CronOnDemandInit {
   readonly makeScheduler: () => CronScheduler
   /** Prefix of the rows that the scheduler works with. */
   readonly prefix: Uint8Array
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
 }
 
 /** The time in which this member leads. */

@@ -14,6 +14,7 @@ import type { CronScheduler } from '../../recipes/cron/scheduler.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { KvState } from '../../machine/index.js'
+import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** The facts about this member that reads need. */
@@ -34,7 +35,7 @@ export interface LocalKvInit {
   readonly member: ReadingMember
   readonly options: Pick<ResolvedJoinOptions, 'history' | 'machine' | 'timings'>
   readonly clock: Clock
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
   /**
    * Resolves once this member has applied everything that was committed before the call. `lease`: a leader's lease is enough to confirm it.
    */

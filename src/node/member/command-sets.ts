@@ -5,7 +5,7 @@ import { InvalidArgumentError, MembershipError, messageOf } from '../../errors.j
 import { incarnationOf, peerOf } from '../../wire/index.js'
 import { allMembers, isMember } from '../protocol/group-view.js'
 import type { MemberState } from './member-state.js'
-import type { Log } from '../protocol/log.js'
+import type { Log } from '../../base/log.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { Configuration, MemberId } from '../../raft/types.js'

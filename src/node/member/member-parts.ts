@@ -1,4 +1,4 @@
-import type { Log } from '../protocol/log.js'
+import type { Log } from '../../base/log.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberOperations } from './member-operations.js'
 import type { MemberState } from './member-state.js'

@@ -20,6 +20,7 @@ import type { GroupFacts, MergeFacts, Proven, Willingness, Step } from '../../fo
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { Configuration } from '../../raft/types.js'
 import type { GroupFacts as GroupFactsMessage } from '../../wire/index.js'
+import type { Log } from '../../base/log.js'
 
 const LOOK_MS = 1_000
 /** Bounded, because an attacker can generate any number of cluster ids. */
@@ -39,7 +40,7 @@ export interface MergerInit extends OtherGroupReaderInit {
   readonly ownRow: (key: Uint8Array, signal: AbortSignal) => Promise<KvRow | undefined>
   readonly editPolicy: EditPolicy
   readonly onProgress: (detail: string) => void
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
 }
 
 /**

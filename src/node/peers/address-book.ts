@@ -5,7 +5,8 @@ import { readRecord } from './peer-record.js'
 import type { AddressNotes } from './address-notes.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
-import type { Libp2pEvents, Logger, PeerId, PeerStore, PeerUpdate } from '@libp2p/interface'
+import type { Log } from '../../base/log.js'
+import type { Libp2pEvents, PeerId, PeerStore, PeerUpdate } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { TypedEventTarget } from 'main-event'
 
@@ -23,7 +24,7 @@ export interface AddressBookInit {
   readonly events: TypedEventTarget<Libp2pEvents>
   readonly clock: Clock
   readonly self: PeerId
-  readonly log: Logger
+  readonly log: Log
 }
 
 interface Entry {

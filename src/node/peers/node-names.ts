@@ -8,7 +8,7 @@ import { printableName } from '../../api/node-name.js'
 import { describeNode } from './describe-node.js'
 import type { AddressBook } from './address-book.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { DebugLog } from '../../base/log.js'
+import type { Log } from '../../base/log.js'
 import type { Libp2pEvents, PeerId } from '@libp2p/interface'
 import type { AddressManager, ConnectionManager } from '@libp2p/interface-internal'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -39,7 +39,7 @@ export interface NodeNamesInit {
   }
   readonly addressBook: Pick<AddressBook, 'addressesOf'> | undefined
   readonly clock: Clock
-  readonly log: DebugLog
+  readonly log: Log
   /** Called when a member's name is new, or has changed. */
   readonly onName?: (named: { peer: PeerId, name: string, addresses: Multiaddr[] }) => void
 }

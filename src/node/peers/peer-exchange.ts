@@ -18,7 +18,8 @@ import type { Absence } from '../../formation/index.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { Meet, Met, PeerInfo, Place, Request } from '../../wire/index.js'
-import type { Connection, Logger, PeerId } from '@libp2p/interface'
+import type { Log } from '../../base/log.js'
+import type { Connection, PeerId } from '@libp2p/interface'
 
 /** Timeout of one request, in ms. */
 const TIMEOUT_MS = 5_000
@@ -65,7 +66,7 @@ export interface PeerExchangeInit {
   readonly clock: Clock
   /** Undefined on a node without a data directory. */
   readonly store: OrderedStore | undefined
-  readonly log: Logger
+  readonly log: Log
 }
 
 /**

@@ -1,6 +1,6 @@
 import { TypedEventEmitter } from 'main-event'
 import { logFailure } from '../../base/log.js'
-import type { DebugLog } from '../../base/log.js'
+import type { Log } from '../../base/log.js'
 import type { EventHandler } from 'main-event'
 
 type Listener = (event: Event) => unknown
@@ -10,9 +10,9 @@ type ListenerOptions = Parameters<EventTarget['addEventListener']>[2]
 export class GuardedEmitter<Events extends Record<keyof Events, Event>> extends TypedEventEmitter<Events> {
   /** The same listener always has the same guard, so that it can be removed, and is not added twice. */
   readonly #guards = new WeakMap<object, Listener>()
-  readonly #log: DebugLog
+  readonly #log: Log
 
-  constructor (log: DebugLog) {
+  constructor (log: Log) {
     super()
     this.#log = log
   }

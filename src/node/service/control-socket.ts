@@ -7,7 +7,7 @@ import { controlPath } from './control-address.js'
 import type { ControlGreeting, ControlPath } from './control-address.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { NamespaceKeys, Request, RequestContext, Response } from '../../wire/index.js'
-import type { Logger } from '@libp2p/interface'
+import type { Log } from '../../base/log.js'
 import type { Server, Socket } from 'node:net'
 
 /** Maximum size of the responses that wait because a local program does not read them. */
@@ -18,7 +18,7 @@ export interface ControlSocketInit {
   /** This node's peer id. */
   readonly self: string
   readonly clock: Clock
-  readonly log: Logger
+  readonly log: Log
   readonly keys: NamespaceKeys
   readonly greeting: () => Pick<ControlGreeting, 'addresses' | 'namespaces'>
   readonly handle: (request: Request, context: Pick<RequestContext, 'peer' | 'signal'>) => Promise<Omit<Response, 'id'>>

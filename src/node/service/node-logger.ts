@@ -6,7 +6,7 @@ import { resolveName } from '../../api/node-name.js'
 import { ProcessWarnings } from './process-warnings.js'
 import type { WarningKind } from './process-warnings.js'
 import type { Logger } from '../../api/logger.js'
-import type { DebugLog, Failure, NodeLevels } from '../../base/log.js'
+import type { Failure, Log, WriteLine } from '../../base/log.js'
 import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
@@ -32,11 +32,11 @@ export class NodeLogger implements ComponentLogger {
     this.#logger = logger === undefined ? new ProcessWarnings() : checkLogger(logger)
   }
 
-  forComponent (component: string): Libp2pLogger & NodeLevels {
+  forComponent (component: string): Libp2pLogger & Log {
     const base = this.base.forComponent(component)
     if (!/^raft(:|$)/.test(component)) return base
     const namespace = /:(\/.*)/.exec(component)?.[1]
-    const at = (level: keyof Logger, debug: DebugLog): DebugLog => (format, ...values) => {
+    const at = (level: keyof Logger, debug: WriteLine): WriteLine => (format, ...values) => {
       writeDebug(debug, format, values)
       if (!(this.#logger instanceof ProcessWarnings)) this.#write(level, this.#line(namespace, formatLine(format, values)))
     }
@@ -104,7 +104,7 @@ function checkLogger (logger: Logger): Logger {
 }
 
 /** Writes to libp2p's logger, which prints its values unchanged. So a line with control characters is formatted and escaped here. */
-function writeDebug (debug: DebugLog & { readonly enabled?: boolean }, format: string, values: readonly unknown[]): void {
+function writeDebug (debug: WriteLine & { readonly enabled?: boolean }, format: string, values: readonly unknown[]): void {
   const line = debug.enabled === true ? formatLine(format, values) : ''
   if (line === '' || escapeLine(line) === line) debug(format, ...values)
   else debug('%s', escapeEntry(line))

@@ -4,6 +4,7 @@ import type { JsonKeyValue, StandardSchema } from '../json-types.js'
 import type { Recipes } from '../recipes.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
+import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -324,7 +325,7 @@ export interface RecipeContext {
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number
-  readonly log: (format: string, ...args: unknown[]) => void
+  readonly log: Log
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
 }

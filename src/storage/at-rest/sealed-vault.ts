@@ -12,14 +12,10 @@ import type { EpochRecord } from './epochs.js'
 import type { GroupKeys } from '../keys.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 import type { AtRest, Vault } from '../vault.js'
+import type { Log } from '../../base/log.js'
 
 /** Maximum number of epochs. Each start of the process adds one. Beyond the maximum, the records of older epochs are sealed again. */
 const MAX_EPOCHS = 64
-
-export interface VaultLog {
-  (format: string, ...values: unknown[]): void
-  error: (format: string, ...values: unknown[]) => void
-}
 
 export interface SealedVaultOptions {
   readonly store: OrderedStore
@@ -28,7 +24,7 @@ export interface SealedVaultOptions {
   readonly ring: KeyRing
   /** Returns 16 random hex digits. */
   readonly randomId: () => string
-  readonly log: VaultLog
+  readonly log: Log
 }
 
 /**

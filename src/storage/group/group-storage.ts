@@ -12,15 +12,16 @@ import { SetAsideData } from './set-aside-data.js'
 import { Slots } from './slots.js'
 import { Snapshots } from './snapshots.js'
 import { NOT_ENCRYPTED, plainVault } from '../vault.js'
+import { silentLog } from '../../base/log.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { LogContents } from './frame-log.js'
 import type { HardStateRecord } from './records.js'
-import type { VaultLog } from '../at-rest/sealed-vault.js'
 import type { AtRest, Vault } from '../vault.js'
 import type {
   GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp
 } from '../types.js'
 import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../../raft/types.js'
+import type { Log } from '../../base/log.js'
 
 export interface GroupStorageOptions {
   /** Number of snapshots to keep when one arrives from a peer. Default 3. */
@@ -29,7 +30,7 @@ export interface GroupStorageOptions {
   readonly randomId?: () => string
   /** Turns encryption at rest on. New records are sealed with the ring's current key. */
   readonly keys?: KeyRing
-  readonly log?: VaultLog
+  readonly log?: Log
   /** Opens slot 0 of a namespace that is not migrated yet. Only for the migration, which fills it. */
   readonly migrating?: boolean
 }
@@ -73,8 +74,6 @@ export async function preloadGroup (store: OrderedStore, namespace: string): Pro
   const { slot } = await new Slots(store, namespace).current()
   return await store.preload(new GroupKeys(namespace, slot).all)
 }
-
-const silent: VaultLog = Object.assign(() => {}, { error: () => {} })
 
 class LevelGroupStorage implements GroupStorage, DamagedStorage {
   /** Set only by `openDamaged`. */
@@ -266,10 +265,10 @@ class LevelGroupStorage implements GroupStorage, DamagedStorage {
     const { namespace } = this
     if (ring === undefined) await refuseSealed(this.#store, namespace, this.#keys)
     else this.#sealed = await SealedVault.open(
-      { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log: log ?? silent })
+      { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log: log ?? silentLog })
   }
 
-  async #openSetAside (slots: Slots, { keys: ring, log = silent }: GroupStorageOptions): Promise<void> {
+  async #openSetAside (slots: Slots, { keys: ring, log = silentLog }: GroupStorageOptions): Promise<void> {
     const { randomId } = this.#snapshotOptions
     this.#setAside = await SetAsideData.open({ store: this.#store, namespace: this.namespace, slots, ring, randomId, log }, this.slot)
   }

@@ -6,10 +6,11 @@ import { reseal } from '../at-rest/reseal.js'
 import { SealedVault } from '../at-rest/sealed-vault.js'
 import { RareMap } from '../../base/memory/rare-collections.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { SealedVaultOptions, VaultLog } from '../at-rest/sealed-vault.js'
+import type { SealedVaultOptions } from '../at-rest/sealed-vault.js'
 import type { OldSlot, Slots } from './slots.js'
 import type { SetAside } from '../types.js'
 import type { AtRest } from '../vault.js'
+import type { Log } from '../../base/log.js'
 
 export interface SetAsideDataOptions extends Omit<SealedVaultOptions, 'keys' | 'ring'> {
   readonly slots: Slots
@@ -90,7 +91,7 @@ export class SetAsideData {
     for (const vault of this.#vaults.values()) await vault.close()
   }
 
-  get #log (): VaultLog {
+  get #log (): Log {
     const { log } = this.#init
     return Object.assign((format: string, ...values: unknown[]) => { log(`data set aside: ${format}`, ...values) },
       { error: (format: string, ...values: unknown[]) => { log.error(`data set aside: ${format}`, ...values) } })

@@ -10,6 +10,7 @@ import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { ClientRouting } from '../../../src/node/client/client-routing.js'
 import type { ClientOptions } from '../../../src/api/api.js'
 import type { RequestBody, Response } from '../../../src/wire/index.js'
@@ -55,7 +56,7 @@ function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions, 
     clock,
     random: () => 0.5,
     newId: () => '0123456789abcdef',
-    log: () => {},
+    log: silentLog,
     finder: r => {
       routing = r
       for (const { id } of peers) r.add(id)

@@ -6,6 +6,7 @@ import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { ClientRouting } from '../../../src/node/client/client-routing.js'
 import type { Got, RequestBody, Response } from '../../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -32,7 +33,7 @@ function setup (answers: Map<PeerId, Answer[]>, options = {}): Setup {
     clock,
     random: () => 0.5,
     newId: () => '0123456789abcdef',
-    log: () => {},
+    log: silentLog,
     finder: r => {
       routing = r
       for (const peer of answers.keys()) r.add(peer)

@@ -4,13 +4,14 @@ import { ConflictError, InvalidArgumentError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/node/handle/handle.js'
 import { World } from '../../recipes/support/world.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { HandleContext } from '../../../src/node/handle/handle.js'
 import type { SimClient } from '../../recipes/support/client.js'
 
 /** A handle that fails the test if it sends a request. */
 class Untouched extends KvHandle {
   readonly namespace = '/raft/t'
-  protected readonly context: HandleContext = { clock: new ManualClock(), random: () => 0.5, log: () => {}, signal: new AbortController().signal }
+  protected readonly context: HandleContext = { clock: new ManualClock(), random: () => 0.5, log: silentLog, signal: new AbortController().signal }
   protected readonly pollMs = 1_000
 
   async propose (): Promise<never> { throw new Error('proposed') }

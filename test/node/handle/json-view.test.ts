@@ -6,6 +6,7 @@ import { defer } from '../../../src/base/async/deferred.js'
 import { ConflictError, InvalidArgumentError, InvalidValueError, UnknownOutcomeError } from '../../../src/errors.js'
 import { openSession } from '../../../src/node/handle/session.js'
 import { job, led } from '../../recipes/cron/support.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { Led } from '../../recipes/cron/support.js'
 import type { SimClient } from '../../recipes/support/client.js'
 
@@ -165,7 +166,7 @@ describe('update', () => {
   })
 
   it('learns the outcome of such a write in a session', async () => {
-    const context = { clock: world.clock, random: () => 0.5, log: () => {}, signal: new AbortController().signal }
+    const context = { clock: world.clock, random: () => 0.5, log: silentLog, signal: new AbortController().signal }
     const limits = { pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000 }
     const session = await world.run(openSession({ handle: other, context, newId: () => '1'.repeat(16), ...limits, send: other.propose.bind(other) }))
     other.fate = what => what === 'txn' && other.sent.get('txn') === 1 ? 'unanswered' : 'done'

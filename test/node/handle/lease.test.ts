@@ -23,7 +23,7 @@ class Leases {
       clock: this.clock,
       random: () => 1,
       signal: this.closing.signal,
-      log: format => { this.logged.push(format) },
+      log: Object.assign((format: string) => { this.logged.push(format) }, { error: () => {} }),
       leases: {
         grant: async options => await this.grant(options),
         keepAlive: async (_id, options) => {

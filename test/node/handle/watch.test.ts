@@ -5,6 +5,7 @@ import { checkChanges, checkRows } from '../../../src/node/protocol/answers.js'
 import { queryCodecs } from '../../../src/node/protocol/query-codec.js'
 import { KvWatch } from '../../../src/node/handle/watch.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { KvChange, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Answer, Query, WatchPosition } from '../../../src/node/protocol/queries.js'
 import type { WatchEvent } from '../../../src/recipes/shared/types.js'
@@ -29,7 +30,7 @@ function setup (steps: Step[], ...signals: AbortSignal[]): Setup {
     revision: 5,
     clock,
     random: () => 0.5,
-    log: () => {},
+    log: silentLog,
     signals,
     poll: async (position, signal) => {
       asked.push(position)

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { HistoryKeeper } from '../../../src/node/leader/history-keeper.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { HistoryPolicy } from '../../../src/api/options.js'
 import type { KvObserver } from '../../../src/machine/types.js'
 
@@ -15,7 +16,7 @@ function keeper (policy: Partial<HistoryPolicy>): HistoryKeeper {
     if (failing) throw new Error('no')
     state.compacted = revision
   }
-  return new HistoryKeeper({ state, clock, compact, log: () => {}, policy: { revisions: 1e9, age: Infinity, bytes: Infinity, ...policy } })
+  return new HistoryKeeper({ state, clock, compact, log: silentLog, policy: { revisions: 1e9, age: Infinity, bytes: Infinity, ...policy } })
 }
 
 beforeEach(() => {

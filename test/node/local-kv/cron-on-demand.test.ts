@@ -5,6 +5,7 @@ import { ChangeFeed } from '../../../src/node/local-kv/change-feed.js'
 import { CronOnDemand } from '../../../src/node/local-kv/cron-on-demand.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { ManualClock, settle } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -21,7 +22,7 @@ beforeEach(async () => {
   scheduler = { start: vi.fn(), stop: vi.fn(async () => {}) }
   cron = new CronOnDemand({
     state: machine, feed, makeScheduler: () => scheduler as unknown as CronScheduler, prefix: bytes('\0cron/'),
-    log: (...args) => { throw new Error(args.join(' ')) }
+    log: Object.assign((...args: unknown[]) => { throw new Error(args.join(' ')) }, { error: () => {} })
   })
 })
 afterEach(() => { feed.close() })
@@ -49,7 +50,7 @@ it('starts it at once if there are already jobs', async () => {
 
 it('leaves it to the scheduler to try again if the jobs cannot be read', async () => {
   const state = { rows: async () => { throw new Error('read error') } }
-  const failing = new CronOnDemand({ state, feed, makeScheduler: () => scheduler as unknown as CronScheduler, prefix: bytes('\0cron/'), log: () => {} })
+  const failing = new CronOnDemand({ state, feed, makeScheduler: () => scheduler as unknown as CronScheduler, prefix: bytes('\0cron/'), log: silentLog })
   failing.start()
   await settle()
   expect(scheduler.start).toHaveBeenCalledTimes(1)

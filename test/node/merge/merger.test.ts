@@ -6,6 +6,7 @@ import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
 import { Merger } from '../../../src/node/merge/merger.js'
 import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { MergeFacts } from '../../../src/formation/index.js'
 import type { LeaderEditsInit } from '../../../src/node/leader/leader-edits.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
@@ -42,7 +43,7 @@ class Member {
     const leader: LeaderEditsInit = {
       namespace: '/raft/t',
       clock: this.clock,
-      log: () => {},
+      log: silentLog,
       leads: () => !this.stopping.signal.aborted,
       configurationSettled: async () => {
         this.stopping.signal.throwIfAborted()

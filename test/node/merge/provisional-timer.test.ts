@@ -3,6 +3,7 @@ import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
 import { ProvisionalTimer } from '../../../src/node/merge/provisional-timer.js'
 import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
 import type { RaftStatus } from '../../../src/raft/types.js'
 
@@ -25,7 +26,7 @@ function setup (): Setup {
       await editAsLeader({
         namespace: '/raft/t',
         clock,
-        log: () => {},
+        log: silentLog,
         leads: () => true,
         configurationSettled: async () => ({ configuration: { voters: ['a.1'], outgoing: [], learners: [], learnersNext: [], policy: state.policy }, configurationIndex: 4 } as unknown as RaftStatus)
       }, group, edit)

@@ -42,7 +42,7 @@ describe('retryRequest', () => {
   it.each([
     new UnknownOutcomeError('x'), new StorePoisonedError('x'), new MembershipError('x'), new NotAuthorizedError('x'), new HandleClosedError('x'), new TypeError('a bug')
   ])('does not repeat a write after %o', async error => {
-    const { clock, options } = setup()
+    const { options } = setup()
     const attempt = vi.fn(async () => 'done')
     await expect(retryAfter(error, attempt, options)).rejects.toBe(error)
     expect(attempt).not.toHaveBeenCalled()
@@ -54,7 +54,7 @@ describe('retryRequest', () => {
   })
 
   it('reports the lost response of a write as an unknown outcome, and says why it was lost', async () => {
-    const { clock, options } = setup()
+    const { options } = setup()
     const outcome = retryAfter(new RequestLostError('the stream ended', true), async () => 'done', options)
     await expect(outcome).rejects.toThrow(UnknownOutcomeError)
     await expect(outcome).rejects.toThrow('was lost (the stream ended)')

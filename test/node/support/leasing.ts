@@ -3,6 +3,7 @@ import { decodeKvCommand } from '../../../src/machine/index.js'
 import { encodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
 import { LeaseKeeper } from '../../../src/node/leader/lease-keeper.js'
 import { ManualClock } from './manual-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { KvObserver } from '../../../src/machine/types.js'
 
 /** A clock whose time can also pass without firing any timer. */
@@ -33,7 +34,7 @@ export class Leasing {
       namespace: '/raft/t',
       clock: this.clock,
       heartbeatMs: 50,
-      log: () => {},
+      log: silentLog,
       state: { leases: () => this.leases, observe: observer => { this.observers.add(observer); return () => { this.observers.delete(observer) } } },
       group: {
         leads: () => this.term,

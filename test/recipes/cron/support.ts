@@ -1,6 +1,7 @@
 import { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
 import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { World } from '../support/world.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { Progress } from '../../../src/recipes/cron/job.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
 import type { NodePresence } from '../../../src/recipes/cron/scheduler.js'
@@ -53,7 +54,7 @@ export class CronWorld extends World {
 
   scheduler (client: SimClient, sight?: NodePresence): CronScheduler {
     const signal = new AbortController().signal
-    const context: RecipeContext = { kv: client, live: client, clock: client.process, random: () => this.random.next(), log: () => {}, signal, run: async () => { throw new Error('not for cron') } }
+    const context: RecipeContext = { kv: client, live: client, clock: client.process, random: () => this.random.next(), log: silentLog, signal, run: async () => { throw new Error('not for cron') } }
     const scheduler = new CronScheduler(context, sight)
     this.schedulers.push(scheduler)
     return scheduler

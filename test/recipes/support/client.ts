@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { ClosedError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/node/handle/handle.js'
 import { ProcessClock } from './process-clock.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { HandleContext } from '../../../src/node/handle/handle.js'
 import type { Proposed } from '../../../src/node/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
@@ -52,7 +53,7 @@ export class SimClient extends KvHandle {
     super()
     this.process = new ProcessClock(init.clock)
     setMaxListeners(0, this.closing.signal)
-    this.context = { self: init.self, clock: this.process, random: init.random, log: () => {}, signal: this.closing.signal }
+    this.context = { self: init.self, clock: this.process, random: init.random, log: silentLog, signal: this.closing.signal }
   }
 
   override async propose (what: string, command: Uint8Array, options?: WriteOptions): Promise<Proposed> {

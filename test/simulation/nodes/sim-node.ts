@@ -26,6 +26,7 @@ import { identities, protocolsOf, SimComponents } from './sim-components.js'
 import { SimDisk } from './sim-disk.js'
 import { SimNetwork } from './sim-network.js'
 import { SimPort } from './sim-port.js'
+import { silentLog } from '../../../src/base/log.js'
 import type { Identity } from './sim-components.js'
 import type { EntryPoint } from '../../../src/formation/index.js'
 import type { NamespacePlan, Plan } from './plan.js'
@@ -221,7 +222,7 @@ export class SimNode {
       clock: context.clock,
       random: context.random,
       newId: context.newId,
-      log: () => {},
+      log: silentLog,
       finder: routing => ({
         reach: async peer => {
           const other = this.world.nodeOf(peer.toString())
