@@ -138,7 +138,8 @@ export class ClientRequests {
   }
 
   async #retry<T> (
-    what: string, attempt: Attempt<T>, { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
+    what: string, attempt: Attempt<T>,
+    { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
   ): Promise<T> {
     const { clock, random, namespace } = this.init
     const report = (): string => this.routing.report()
