@@ -31,7 +31,10 @@ export const layers = {
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },
   'node': {
     uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api'],
-    rooms: ['protocol', 'access', 'peers', 'leader', 'merge', 'handle', 'local-kv', 'member', 'client', 'service']
+    rooms: [
+      'protocol', 'access', 'peers', 'leader', 'merge', 'handle', 'local-kv',
+      'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests', 'member', 'client', 'service'
+    ]
   },
   'offline': {
     uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'node'],

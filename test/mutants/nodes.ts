@@ -257,7 +257,7 @@ export const clients = [
       bug: 'One refused command of a bundle refuses all others',
       find: '      refused.push({ position, failure: failureOf(error) })',
       replace: '      throw error',
-      caughtBy: 'test/node/member/command-handlers.test.ts'
+      caughtBy: 'test/node/member/requests/command-handlers.test.ts'
     },
     {
       name: 'refusal-of-a-neighbour',

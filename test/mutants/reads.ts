@@ -140,7 +140,7 @@ export const reads = [
       caughtBy: 'test/raft/rest.test.ts'
     }
   ]),
-  ...inFile('src/node/member/leader-route.ts', [
+  ...inFile('src/node/member/requests/leader-route.ts', [
     {
       name: 'quiet-behind-silent-leader',
       bug: 'A quiet follower forwards requests to a leader that does not answer, and never starts an election',

@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/async/clock.js'
 import { NotAuthorizedError } from '../../errors.js'
-import { splitWarning } from '../../node/member/split-warning.js'
+import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
 import { keyRing } from './keys.js'
 import { deleteKeys, getKey, grantLease, listKeys, listLeases, renewLease, revokeLease, runTxn, setKey, showLease } from './kv.js'

@@ -1,7 +1,7 @@
 import { KEEP_FAILED, resolveJoinOptions } from '../../api/options.js'
 import { isLoopback } from '../../node/peers/addresses.js'
 import { describeNode, mainAddress } from '../../node/peers/describe-node.js'
-import { splitWarning } from '../../node/member/split-warning.js'
+import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
 import { UsageError } from '../args.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'

@@ -4,7 +4,7 @@ import { resolveClientOptions } from '../../api/options.js'
 import { copyResponseBytes } from '../../wire/index.js'
 import type { ClientInit, PeerFinder } from '../client/client-requests.js'
 import type { ClientRouting } from '../client/client-routing.js'
-import type { RequestSender } from '../member/command-handlers.js'
+import type { RequestSender } from '../member/requests/command-handlers.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { Request, Response } from '../../wire/index.js'
 

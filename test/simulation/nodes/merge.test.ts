@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Raft } from '../../../src/raft/raft.js'
-import { Departures } from '../../../src/node/member/departures.js'
+import { Departures } from '../../../src/node/member/membership/departures.js'
 import { Steward } from '../../../src/formation/index.js'
 import { inMacrotask } from './drain.js'
 import { runMerge } from './merge.js'

@@ -1,5 +1,5 @@
 import { errorFromWire } from '../../../src/errors.js'
-import { serve } from '../../../src/node/member/command-handlers.js'
+import { serve } from '../../../src/node/member/requests/command-handlers.js'
 import { failureOf } from '../../../src/wire/command/commands.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'

@@ -1,0 +1,182 @@
+import { backoffMs } from '../../../base/async/backoff.js'
+import { pause } from '../../../base/async/signals.js'
+import { copyOf, hex } from '../../../base/bytes.js'
+import { messageOf, StoreCorruptError } from '../../../errors.js'
+import { openDamagedStorage } from '../../../storage/index.js'
+import { memberId, peerIdOf, peerOf } from '../../../wire/index.js'
+import { writeDamageMark } from './damage-mark.js'
+import { allMembers } from '../../protocol/group-view.js'
+import { requireField } from '../../protocol/requests.js'
+import type { FormationEvents } from '../membership/formation-events.js'
+import type { MemberState } from '../member-state.js'
+import type { Membership } from '../membership/membership.js'
+import type { NodeContext } from '../../peers/node-context.js'
+import type { Log } from '../../../base/log.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { Configuration } from '../../../raft/types.js'
+import type { DamagedStorage, GroupIdentity, GroupStorageOptions, OrderedStore, SetAside } from '../../../storage/index.js'
+
+export interface RepairInit {
+  readonly member: MemberState
+  readonly membership: Membership
+  readonly node: NodeContext
+  readonly options: ResolvedJoinOptions
+  readonly log: Log
+  readonly formationEvents: FormationEvents
+}
+
+const RETRY = { minMs: 100, maxMs: 5_000 }
+
+/** The `reason` of data that a repair has set aside. */
+const DAMAGE_REASON = 'its data was damaged'
+
+/** Maximum number of repairs in a day. It must not be above the number of memberships whose data is kept, because these are counted. */
+const MAX_REPAIRS = 2
+const DAY_MS = 24 * 60 * 60_000
+
+const START_EMPTY = 'stop the node, move its data directory aside, and start it with an empty one. It then gets all data from the others'
+
+/** Ends the membership of a member whose data is damaged, without risk for the group. Its group and its storage must be closed. */
+export class Repair {
+  /** Undefined if not even the identity can be read. The owner of this object closes it. */
+  storage: DamagedStorage | undefined
+  readonly #startedAt: number
+
+  constructor (private readonly init: RepairInit, private readonly damage: StoreCorruptError) { this.#startedAt = init.node.clock.now() }
+
+  /**
+   * Notes the damage on the disk, and lets the other members serve this node's callers. `isMachineUsed`: see `RepairFacts`.
+   *
+   * @throws StoreCorruptError with advice, if this member cannot repair itself
+   */
+  async prepare (storageOptions: GroupStorageOptions, isMachineUsed: boolean): Promise<void> {
+    const { damage, init: { member, membership, node, options } } = this
+    const [store, self] = [node.store as OrderedStore, node.self.toString()]
+    const storage = this.storage = await openDamagedStorage(store, member.namespace, storageOptions).catch((error: unknown) => {
+      if (error instanceof StoreCorruptError) return undefined
+      throw error
+    })
+    const configuration = storage?.identity && storage.storedConfiguration
+    if (storage !== undefined && configuration !== undefined) {
+      await writeDamageMark(store, storage, { damage, isFinal: hasOtherVoters(configuration, self) })
+    }
+    const setAside = storage?.setAsideData ?? []
+    const failure = irreparable(damage, { self, configuration, options, isMachineUsed, setAside, now: node.clock.wall() })
+    if (failure !== undefined) {
+      member.damage = failure.message
+      throw failure
+    }
+    member.groupId = this.#identity.clusterId
+    membership.access.update(this.#configuration)
+    await membership.start(this.#prepared)
+    member.setState('joining')
+  }
+
+  /** Waits until the group can do without the damaged data, and sets that aside. The storage then opens as that of a new member. */
+  async run (): Promise<void> {
+    const { member, node } = this.init
+    const stopped = `${this.damage.message}. This member has stopped, and repairs itself once the other voters have a majority without it`
+    member.damage = stopped
+    node.warn?.(stopped, 'repair')
+    this.#report(stopped)
+    const rejoin = await this.#whenDispensable(why => {
+      const detail = `${stopped} (${why}). Start them, or, if they are lost for good, run "raftmesh recover" on a node that is not damaged`
+      if (member.damage === stopped) this.#report(detail)
+      member.damage = detail
+    })
+    await this.#prepared.setAside({ reason: DAMAGE_REASON, at: node.clock.wall(), rejoin })
+    member.damage = undefined
+    member.groupId = rejoin
+    this.#report('the damaged data is set aside, and this node gets the state from the other members')
+  }
+
+  // These exist once `prepare` has succeeded.
+  get #prepared (): DamagedStorage { return this.storage as DamagedStorage }
+  get #identity (): GroupIdentity { return this.#prepared.identity as GroupIdentity }
+  get #configuration (): Configuration { return this.#prepared.storedConfiguration as Configuration }
+
+  /**
+   * Resolves once the group does not need this member's data, which may otherwise be the last copy: the other voters have a leader and a
+   * majority without it. Resolves with the cluster id to join. That is another one if the group was recovered or merged meanwhile.
+   */
+  async #whenDispensable (onWaiting: (why: string) => void): Promise<Uint8Array> {
+    const { node: { clock, random, self }, membership: { access, peers }, member: { signal } } = this.init
+    for (let round = 0; ; round++) {
+      const vouching = peers.candidates.candidates().filter(peer => access.mayVouch(peer))
+      const others = [...new Set([...allMembers(this.#configuration).map(peerOf), ...vouching])].filter(peer => peer !== self.toString())
+      try {
+        return await Promise.any(others.map(async peer => await this.#confirmBy(peer, signal)))
+      } catch (error) {
+        signal.throwIfAborted()
+        onWaiting(messageOf((error as AggregateError).errors.at(0)))
+      }
+      await pause(clock, backoffMs(round, RETRY, random), signal)
+    }
+  }
+
+  /** Asks one peer whether the group can do without this member. Resolves with the cluster id to join, or rejects with the reason. */
+  async #confirmBy (peer: string, signal: AbortSignal): Promise<Uint8Array> {
+    const { node, membership: { peers } } = this.init
+    const { clusterId, incarnation } = this.#identity
+    const from = peerIdOf(peer)
+    const facts = requireField((await peers.request(peer, { readGroupFacts: {} }, signal)).groupFacts, 'the facts of its group', from)
+    if ([...facts.replaced, ...facts.absorbed].includes(hex(clusterId))) return copyOf(facts.clusterId)
+    const { leader, pending, members } = await peers.membersOf(peer, signal)
+    if (leader === undefined) throw new Error(`${peer} has no leader`)
+    const self = memberId(node.self.toString(), incarnation)
+    // A member that was removed may have no right to ask more. The leader's list is used, because another one may be out of date.
+    if (leader === peer && !pending && !members.some(member => memberId(member.peer, member.incarnation) === self)) return clusterId
+    // The leader counts only the voters that respond after this request, which this member does not.
+    const readiness = requireField((await peers.request(peer, { ready: { group: true } }, signal)).readiness, 'how the group stands', from)
+    if (readiness.faultTolerance < 0) throw new Error(readiness.why)
+    return clusterId
+  }
+
+  #report (detail: string): void {
+    this.init.formationEvents.report({ phase: 'repairing', detail, elapsedMs: this.init.node.clock.now() - this.#startedAt })
+  }
+}
+
+/** The facts that decide whether a damaged member can repair itself. */
+interface RepairFacts {
+  /** Peer id of this node. */
+  readonly self: string
+  /** The last configuration that can be read. Undefined if there is none, or if the identity cannot be read. */
+  readonly configuration: Configuration | undefined
+  readonly options: Pick<ResolvedJoinOptions, 'machine' | 'repair'>
+  /** Whether the program's own state machine has got any state in this process. */
+  readonly isMachineUsed: boolean
+  readonly setAside: readonly SetAside[]
+  /** Wall-clock time, in ms. */
+  readonly now: number
+}
+
+/** Returns the error that a member ends with, with advice, if it cannot repair itself. */
+function irreparable (damage: StoreCorruptError, facts: RepairFacts): StoreCorruptError | undefined {
+  const why = obstacleTo(facts)
+  return why === undefined ? undefined : new StoreCorruptError(`${damage.message}. ${why}`, { cause: damage })
+}
+
+/** Returns whether a configuration has voters on other nodes than `self`. */
+function hasOtherVoters ({ voters, outgoing }: Configuration, self: string): boolean {
+  return [...voters, ...outgoing].some(voter => peerOf(voter) !== self)
+}
+
+function obstacleTo ({ self, configuration, options: { machine, repair }, isMachineUsed, setAside, now }: RepairFacts): string | undefined {
+  if (configuration === undefined) {
+    return `It cannot tell who the other members are, so it does not repair itself. If the group works without this node: ${START_EMPTY}`
+  }
+  if (!hasOtherVoters(configuration, self)) {
+    return 'This node is the only voter, so no other can repair it, and its data stays as it is. Keep the directory, and use ' +
+      '"raftmesh restore" with a backup and a new directory, or "raftmesh recover" on a learner'
+  }
+  if (!repair) return `Repair is turned off. Turn it on, or, if the group works without this node: ${START_EMPTY}`
+  if (setAside.filter(({ reason, at }) => reason === DAMAGE_REASON && Math.abs(now - at) < DAY_MS).length >= MAX_REPAIRS) {
+    return `It was repaired ${MAX_REPAIRS} times within a day, so check the disk and the memory of this machine. Then ${START_EMPTY}`
+  }
+  if (machine === undefined || machine.reset !== undefined) return undefined
+  if (machine.appliedIndex !== undefined) {
+    return `Its state machine has no reset(), so it cannot begin again. Give it one, or clear its state, and ${START_EMPTY}`
+  }
+  return isMachineUsed ? 'Its state machine has no reset(). Restart the program, and the node repairs itself' : undefined
+}

@@ -1,0 +1,187 @@
+import { Stopping } from '../../../base/async/stopping.js'
+import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
+import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
+import { KvMachine } from '../../../machine/index.js'
+import { incarnationOf } from '../../../wire/index.js'
+import { compareDigests } from './comparison.js'
+import type { MemberDigest } from './comparison.js'
+import type { MemberState } from '../member-state.js'
+import type { NamespacePeers } from '../membership/namespace-peers.js'
+import type { Verification } from '../../../api/api.js'
+import type { NodeContext } from '../../peers/node-context.js'
+import type { Log } from '../../../base/log.js'
+import type { Visited } from '../../../base/async/rounds.js'
+import type { GroupHandle } from '../../../engine/index.js'
+import type { MachineAdapter } from '../../../machine/index.js'
+import type { GroupStorage } from '../../../storage/index.js'
+
+export interface ScrubberInit {
+  readonly group: GroupHandle
+  readonly machine: KvMachine | MachineAdapter
+  readonly storage: Pick<GroupStorage, 'chunks' | 'holdSnapshot' | 'snapshots'>
+  readonly member: Pick<MemberState, 'leading'>
+  readonly peers: Pick<NamespacePeers, 'request'>
+  readonly node: Pick<NodeContext, 'clock' | 'scrubs' | 'warn'>
+  readonly log: Log
+}
+
+/** The check of the state at one mark of the log. */
+interface MarkCheck {
+  readonly index: number
+  readonly stopping: Stopping
+  /** Undefined until it is computed. Empty if the state machine offers none. */
+  digest?: string
+  result?: Promise<Verification>
+}
+
+/**
+ * Looks for damage in one open group, regularly and on request. The leader appends a mark. Each member scrubs its state at that index, and
+ * compares its digest with the others'. A member that gets no marks scrubs alone. Damage stops the group on this node.
+ */
+export class Scrubber implements Visited {
+  /** Set while the digests at the newest mark differ, and none of them has a majority. */
+  dispute: string | undefined
+  readonly #closing = new Stopping()
+  /** Marks up to this index are only replayed, and the other members have dealt with them long ago. */
+  readonly #openedAt: number
+  #check: MarkCheck | undefined
+  #hasMarkSinceVisit = false
+  #isQueued = false
+  /** Resolves when all work has ended. */
+  #idle: Promise<unknown> | undefined
+
+  constructor (private readonly init: ScrubberInit) {
+    const { group, machine, node: { scrubs } } = init
+    this.#openedAt = group.status().lastIndex
+    scrubs.rounds.add(this)
+    if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
+  }
+
+  visit (): void {
+    const { group, member, log } = this.init
+    const wasChecked = this.#hasMarkSinceVisit
+    this.#hasMarkSinceVisit = false
+    if (member.leading && commandSetOf(group.status().configuration) >= NEEDED_SETS.marks) {
+      group.mark().catch((error: Error) => {
+        log('the members do not compare their states this time: %s', error.message)
+        this.#scrubAlone()
+      })
+    } else if (!wasChecked) this.#scrubAlone()
+  }
+
+  /** See `GroupInit.onMark`. A check that is still running is given up. */
+  onMark (index: number): Promise<void> | undefined {
+    if (index <= this.#openedAt || this.#closing.aborted) return undefined
+    this.#hasMarkSinceVisit = true
+    this.#check?.stopping.abort(new UnavailableError(`A later check of ${this.init.group.namespace} has replaced this one: try again`))
+    const check: MarkCheck = this.#check = { index, stopping: new Stopping() }
+    const { machine } = this.init
+    // The built-in KV takes a view of its state at once. A program's machine must apply nothing until it has its digest.
+    const digest = machine instanceof KvMachine ? this.#scrubRows(machine, check.stopping.signal) : this.#ownDigest(machine)
+    check.result = this.#compare(check, digest)
+    this.#watch(check.result, check.stopping)
+    return machine instanceof KvMachine ? undefined : digest.then(() => {})
+  }
+
+  /** Returns this member's digest at a mark, or undefined if it is not ready yet. */
+  digestAt (index: number): MemberDigest | undefined {
+    const { group } = this.init
+    // This member has no digest of a mark that it has only replayed, or has skipped with a snapshot.
+    const digest = this.#check?.index === index ? this.#check.digest : group.status().applied >= index ? '' : undefined
+    return digest === undefined ? undefined : { incarnation: incarnationOf(group.self), digest }
+  }
+
+  /** Has all members check their state now. This member must lead, and the group must have the command set for marks. */
+  async verify (): Promise<Verification> {
+    const index = await this.init.group.mark()
+    for (let check = this.#check; check?.result !== undefined && check.index >= index; check = this.#check) {
+      try {
+        return await check.result
+      } catch (error) {
+        // The check at a later mark answers this call as well.
+        if (this.#check === check) throw error
+      }
+    }
+    throw new UnavailableError(`${this.init.group.namespace} has stopped on this node during the check: ask another member`)
+  }
+
+  async close (): Promise<void> {
+    const reason = new ClosedError(`${this.init.group.namespace} has stopped on this node during the check: ask another member`)
+    this.init.node.scrubs.rounds.delete(this)
+    this.#closing.abort(reason)
+    this.#check?.stopping.abort(reason)
+    await this.#idle
+  }
+
+  async #compare (check: MarkCheck, computing: Promise<string>): Promise<Verification> {
+    const { group, peers, node: { clock, warn }, log } = this.init
+    const { index, stopping: { signal } } = check
+    // If the scrub fails, the others must not wait for its digest.
+    check.digest = await computing.catch((error: unknown) => {
+      check.digest = ''
+      throw error
+    })
+    const verification = await compareDigests({
+      group, clock, log,
+      ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
+    }, index, check.digest, signal)
+    const disputed = verification.members.filter(({ result }) => result === 'disputed').map(({ peer }) => peer)
+    this.dispute = disputed.length === 0
+      ? undefined
+      : `The states of ${group.namespace} at log index ${index} differ, and no majority of the voters agrees (${disputed.join(', ')}). ` +
+        'No member is set aside. Start the missing voters and run "raftmesh verify", or check that the state machine is deterministic'
+    if (this.dispute !== undefined) warn?.(this.dispute)
+    await this.#scrubSnapshot(signal)
+    return verification
+  }
+
+  #scrubAlone (): void {
+    if (this.#isQueued || this.#closing.aborted) return
+    this.#isQueued = true
+    const { machine, node: { scrubs } } = this.init
+    const { signal } = this.#closing
+    const scrubbing = scrubs.queue.run(async () => {
+      if (machine instanceof KvMachine) await this.#scrubRows(machine, signal)
+      await this.#scrubSnapshot(signal)
+    }, signal)
+    this.#watch(scrubbing.finally(() => { this.#isQueued = false }), this.#closing)
+  }
+
+  async #scrubRows (machine: KvMachine, signal: AbortSignal): Promise<string> {
+    return await machine.scrub(async (bytes, rows) => { await this.init.node.scrubs.pace(bytes, rows, signal) })
+  }
+
+  /** Reads the newest snapshot. It may be all that a program's state machine has on the disk. Reading checks the hash of each chunk. */
+  async #scrubSnapshot (signal: AbortSignal): Promise<void> {
+    const { storage, node: { scrubs } } = this.init
+    const manifest = storage.snapshots().at(0)
+    if (manifest === undefined) return
+    const release = storage.holdSnapshot(manifest)
+    try {
+      for await (const { data } of storage.chunks(manifest, 0)) await scrubs.pace(data.length, 1, signal)
+    } finally {
+      release()
+    }
+  }
+
+  /** Never rejects: a member whose machine cannot compute a digest offers none. */
+  async #ownDigest (machine: MachineAdapter): Promise<string> {
+    try {
+      return await machine.digest() ?? ''
+    } catch (error) {
+      const { node, group } = this.init
+      node.warn?.(`The state machine of ${group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
+      return ''
+    }
+  }
+
+  /** Lets `close` wait for the work, and stops the group if it finds damage. */
+  #watch (work: Promise<unknown>, stopping: Stopping): void {
+    const { group, log } = this.init
+    const ended = work.then(() => {}, (error: unknown) => {
+      if (error instanceof StoreCorruptError && !this.#closing.aborted) group.stopDamaged(error)
+      else if (!stopping.aborted) log.error('a scrub has not finished, and the next one tries again: %s', messageOf(error))
+    })
+    this.#idle = this.#idle?.then(async () => { await ended }) ?? ended
+  }
+}

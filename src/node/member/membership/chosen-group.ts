@@ -1,0 +1,37 @@
+import { fromString } from 'uint8arrays/from-string'
+import { InvalidArgumentError } from '../../../errors.js'
+import { hex } from '../../../base/bytes.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { GroupStorage } from '../../../storage/index.js'
+
+export interface ChosenGroupPorts {
+  readonly options: Pick<ResolvedJoinOptions, 'clusterId' | 'machine'>
+  /** Wall-clock time, in ms. */
+  readonly now: number
+  readonly newId: () => string
+  readonly reopen: () => Promise<GroupStorage>
+}
+
+/**
+ * Returns the storage of the group that an operator has chosen with the option `clusterId`. Data of another group is set aside, and this
+ * node joins the chosen one as a new member.
+ */
+export async function storageOfChosenGroup (
+  storage: GroupStorage, { options: { clusterId, machine }, now, newId, reopen }: ChosenGroupPorts
+): Promise<GroupStorage> {
+  const { identity } = storage
+  if (clusterId === undefined || (identity !== undefined && hex(identity.clusterId) === clusterId)) return storage
+  const rejoin = fromString(clusterId, 'base16')
+  if (identity === undefined) {
+    await storage.create({ clusterId: rejoin, incarnation: newId() })
+    return storage
+  }
+  if (machine?.appliedIndex !== undefined && machine.reset === undefined) {
+    throw new InvalidArgumentError(`The state machine of ${storage.namespace} keeps the state of cluster ${hex(identity.clusterId)} and ` +
+      `has no reset(): give it one, or clear that state, to join cluster ${clusterId}`)
+  }
+  await machine?.reset?.()
+  await storage.setAside({ reason: `this node was told to join cluster ${clusterId}`, at: now, rejoin })
+  await storage.close()
+  return await reopen()
+}

@@ -1,0 +1,134 @@
+import { Backoff } from '../../../base/async/backoff.js'
+import { Repeater } from '../../../base/async/repeater.js'
+import { COMMAND_SET, commandSetOf } from '../../../base/command-set.js'
+import { InvalidArgumentError, MembershipError, messageOf } from '../../../errors.js'
+import { incarnationOf, peerOf } from '../../../wire/index.js'
+import { allMembers, isMember } from '../../protocol/group-view.js'
+import type { MemberState } from '../member-state.js'
+import type { Log } from '../../../base/log.js'
+import type { Clock } from '../../../base/async/clock.js'
+import type { GroupHandle } from '../../../engine/index.js'
+import type { Configuration, MemberId } from '../../../raft/types.js'
+
+export interface CommandSetsInit {
+  readonly group: Pick<GroupHandle, 'changeMembers' | 'closed' | 'namespace' | 'self' | 'status'>
+  readonly member: Pick<MemberState, 'configurationSettled' | 'leading'>
+  readonly clock: Clock
+  readonly random: () => number
+  readonly log: Log
+  /** Tells the leader which command set this member knows. */
+  readonly tell: (leader: string, known: { incarnation: string, commandSet: number }) => Promise<unknown>
+  /** Returns how long to wait before the change, in ms. Most groups of a node can make it at the same time. */
+  readonly takeTurn: () => number
+}
+
+const RETRY = { minMs: 500, maxMs: 60_000 }
+
+/** Returns the refusal of a feature that needs a newer command set. Its class is one that all clients know, and do not retry. */
+export function outdatedError (feature: string, namespace: string, peers: readonly string[]): MembershipError {
+  return new MembershipError(`${feature} needs a newer version of raftmesh on all members of ${namespace}. These are too old for it, ` +
+    `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
+}
+
+/**
+ * Moves a group to a newer command set once all its members know that. Each member tells the leader what it knows, and the leader requires
+ * the set by a change of the configuration. So no member can join in between. A member that has said nothing counts as old.
+ *
+ * It is needed only while the group's command set is older than this version's.
+ */
+export class CommandSets {
+  /** The sets that members have told. A member that goes back to an older version afterwards stops when the set is required. */
+  readonly #known = new Map<MemberId, number>()
+  readonly #repeater: Repeater
+  readonly #backoff: Backoff
+  /** Term whose leader this member has told. */
+  #toldInTerm: number | undefined
+  /** Time of this group's turn for the change. */
+  #raiseAt: number | undefined
+
+  constructor (private readonly init: CommandSetsInit) {
+    this.#known.set(init.group.self, COMMAND_SET)
+    this.#backoff = new Backoff(RETRY, init.random)
+    this.#repeater = new Repeater(init.clock, async () => await this.#step(), error => { init.log.error('%e', error) })
+  }
+
+  /** Call it when the leader or the configuration has changed. */
+  changed (): void { this.#repeater.kick() }
+
+  /** @throws MembershipError if the sender is not a member */
+  heard (member: MemberId, commandSet: number): void {
+    const { group } = this.init
+    const { configuration } = group.status()
+    if (!isMember(configuration, member)) throw new MembershipError(`${member} is no member of ${group.namespace} here: try again later`)
+    for (const other of this.#known.keys()) if (other !== group.self && !isMember(configuration, other)) this.#known.delete(other)
+    this.#known.set(member, commandSet)
+    this.changed()
+  }
+
+  /** Returns the peer ids of the members that have not told this one that they know the command set. */
+  lacking (commandSet: number, configuration = this.init.group.status().configuration): string[] {
+    return allMembers(configuration).filter(member => this.#setOf(member, configuration) < commandSet).map(peerOf)
+  }
+
+  /**
+   * Resolves once the group requires the command set, without waiting for its turn. This member must lead. `feature` names what needs it.
+   *
+   * @throws MembershipError with the members that hold it up
+   */
+  async require (commandSet: number, feature: string): Promise<void> {
+    await this.#raise()
+    const { group } = this.init
+    if (commandSetOf(group.status().configuration) >= commandSet) return
+    throw outdatedError(feature, group.namespace, this.lacking(commandSet))
+  }
+
+  /** Does not wait for a request or a change that is under way. Those end with the group. */
+  close (): void { void this.#repeater.stop() }
+
+  /** Resolves with the time until the next step, in ms. */
+  async #step (): Promise<number> {
+    const { group, member, clock, log, takeTurn } = this.init
+    const { configuration, leader, term } = group.status()
+    if (commandSetOf(configuration) >= COMMAND_SET || leader === undefined || group.closed) return Infinity
+    try {
+      if (leader !== group.self) {
+        if (this.#toldInTerm !== term && isMember(configuration, group.self)) await this.#tell(peerOf(leader), term)
+      } else if (member.leading && this.#commonSet(configuration) > commandSetOf(configuration)) {
+        this.#raiseAt ??= clock.now() + takeTurn()
+        if (this.#raiseAt > clock.now()) return this.#raiseAt - clock.now()
+        await this.#raise()
+      }
+      this.#backoff.reset()
+      return Infinity
+    } catch (error) {
+      log('the group does not have the newest command set yet: %s', messageOf(error))
+      return this.#backoff.next()
+    }
+  }
+
+  async #tell (leader: string, term: number): Promise<void> {
+    try {
+      await this.init.tell(leader, { incarnation: incarnationOf(this.init.group.self), commandSet: COMMAND_SET })
+    } catch (error) {
+      // A leader that knows only the first command set does not know this request either.
+      if (!(error instanceof InvalidArgumentError)) throw error
+    }
+    this.#toldInTerm = term
+  }
+
+  /** Requires the newest command set that all members know. */
+  async #raise (): Promise<void> {
+    const { group, member } = this.init
+    await member.configurationSettled()
+    // Read again, because another caller may have made the change meanwhile.
+    const { configuration, configurationIndex } = group.status()
+    const commandSet = this.#commonSet(configuration)
+    if (commandSet > commandSetOf(configuration)) await group.changeMembers([], { expectedIndex: configurationIndex, commandSet })
+  }
+
+  #commonSet (configuration: Configuration): number {
+    return Math.min(COMMAND_SET, ...allMembers(configuration).map(member => this.#setOf(member, configuration)))
+  }
+
+  #setOf (member: MemberId, configuration: Configuration): number { return this.#known.get(member) ?? commandSetOf(configuration) }
+}

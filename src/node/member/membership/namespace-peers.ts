@@ -1,0 +1,171 @@
+import { EncryptionKeyError, UnknownNamespaceError } from '../../../errors.js'
+import { Candidates } from '../../../formation/index.js'
+import { OtherGroups } from './other-groups.js'
+import { isOnlyClient, MAX_PEERS_EXCHANGED } from '../../peers/peer-exchange.js'
+import { allMembers, peerPart } from '../../protocol/group-view.js'
+import { requireField } from '../../protocol/requests.js'
+import { peerIdOf } from '../../../wire/index.js'
+import type { MemberState } from '../member-state.js'
+import type { OtherGroupsPorts } from './other-groups.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { BookedMembers } from '../../peers/address-book.js'
+import type { NodeContext } from '../../peers/node-context.js'
+import type { NameSource } from '../../peers/node-names.js'
+import type { Presence } from '../../peers/peer-exchange.js'
+import type { RequestAction } from '../../protocol/leader-call.js'
+import type { GroupHandle } from '../../../engine/index.js'
+import type { KeyRing } from '../../../crypto/index.js'
+import type { MembersReport, Place } from '../../../formation/index.js'
+import type { PeerInfo, Response } from '../../../wire/index.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/** Timeout of a request to a peer, in ms. */
+export const REQUEST_MS = 10_000
+/** Longest time in which a new namespace looks for others only among the connected peers, in ms. */
+const MAX_HEAD_START_MS = 3_000
+
+export interface NamespacePeersInit {
+  readonly member: MemberState
+  readonly node: NodeContext
+  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'keys'>
+  /** Called when another group of the same name comes into sight, or is gone. */
+  readonly onOtherGroups: () => void
+}
+
+/** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `service/peers/`. */
+export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
+  readonly candidates: Candidates
+  readonly otherGroups: OtherGroups
+  readonly #booked: BookedMembers | undefined
+  #place: Place | undefined
+  #stopWatching: (() => void) | undefined
+  #isSettled = false
+
+  constructor (private readonly init: NamespacePeersInit) {
+    const { node } = init
+    this.candidates = new Candidates(node.self.toString())
+    this.otherGroups = new OtherGroups(node.clock, this)
+    this.#booked = node.addressBook?.enter()
+  }
+
+  start (): void {
+    const { node, options: { keys, bootstrap } } = this.init
+    node.exchange.enter(this)
+    this.#stopWatching = keys?.onChange(() => { node.exchange.changed(this) })
+    this.#place = node.rendezvous.enter({
+      namespace: this.namespace,
+      keys,
+      // Much shorter than the time after which a node may found a group without the others.
+      headStartMs: Math.min(MAX_HEAD_START_MS, bootstrap.timeout / 4),
+      onFound: peer => { this.onNamed(peer, true) }
+    })
+  }
+
+  close (): void {
+    this.#stopWatching?.()
+    this.otherGroups.close()
+    this.init.node.exchange.leave(this)
+    this.init.node.names?.leave(this)
+    this.#place?.close()
+    this.#booked?.leave()
+  }
+
+  // Called by the exchange of peers, see Presence.
+
+  get namespace (): string { return this.init.member.namespace }
+  get keys (): KeyRing | undefined { return this.init.options.keys }
+  clusterId (): Uint8Array | undefined { return this.init.member.groupId }
+  isForming (): boolean { return !this.#isSettled }
+  onContact (peer: string): void { this.candidates.add(peer) }
+
+  onHost (peer: string, clusterId: Uint8Array): void {
+    this.otherGroups.heard(peer, clusterId)
+    this.candidates.note(peer)
+  }
+
+  /** Another peer or the DHT names this one. The two must hear of each other, or they might found two groups. */
+  onNamed (peer: string, isNews: boolean): void {
+    const { exchange } = this.init.node
+    const isNew = !this.candidates.has(peer)
+    if (isNews) this.candidates.add(peer)
+    else this.candidates.note(peer)
+    if (isNew || exchange.isApart(peer)) exchange.tell(peer, this)
+  }
+
+  // Called by OtherGroups, see OtherGroupsPorts.
+
+  members (): string[] {
+    const { member: { group }, node } = this.init
+    return group === undefined ? [] : memberPeers(group).filter(peer => peer !== node.self.toString())
+  }
+
+  ask (peer: string): void { this.init.node.exchange.tell(peer, this) }
+  invite (peer: string): void { this.init.node.exchange.invite(peer, this) }
+  onOtherGroups (): void { this.init.onOtherGroups() }
+
+  /** Whether this node is a member of a group with a leader. It then looks for peers rarely. */
+  setSettled (settled: boolean): void {
+    if (settled === this.#isSettled) return
+    this.#isSettled = settled
+    this.#place?.setSettled(settled)
+    if (!settled) for (const peer of this.init.node.exchange.peers()) this.candidates.note(peer)
+  }
+
+  /** This node's group has another cluster id now. */
+  groupChanged (): void { this.init.node.exchange.changed(this) }
+
+  /** The group has these members now. Their addresses are kept on disk. */
+  setMembers (group: GroupHandle): void {
+    this.#booked?.set(memberPeers(group))
+    this.init.node.names?.want(this)
+  }
+
+  /** See {@link NameSource}. */
+  async exchangeNames (peer: string, name: string, signal: AbortSignal): ReturnType<NameSource['exchangeNames']> {
+    return requireField((await this.request(peer, { members: { name } }, signal)).memberList, 'a list of members', peerIdOf(peer)).members
+  }
+
+  addressesOf (peer: string): Multiaddr[] {
+    const { self, components, addressBook } = this.init.node
+    if (peer === self.toString()) return components.addressManager.getAddresses()
+    return addressBook?.addressesOf(peer) ?? []
+  }
+
+  /** Asks a peer who the members are. */
+  async membersOf (peer: string, signal: AbortSignal): Promise<MembersReport> {
+    return requireField((await this.request(peer, { members: {} }, signal)).memberList, 'a list of members', peerIdOf(peer))
+  }
+
+  /** @throws UnknownNamespaceError also if the peer hosts no namespaces at all */
+  async request (peer: string, action: RequestAction, signal?: AbortSignal, timeoutMs = REQUEST_MS): Promise<Response> {
+    const { member, node } = this.init
+    const { namespace, groupId: clusterId } = member
+    try {
+      const body = { namespace, clusterId, forwarded: false, timeoutMs, ...action }
+      const response = await node.port.request(peerIdOf(peer), body, { timeoutMs, ...(signal === undefined ? {} : { signal }) })
+      member.keyTrouble = undefined
+      return response
+    } catch (error) {
+      if (error instanceof EncryptionKeyError) member.keyTrouble = error.message
+      if (isOnlyClient(error)) throw new UnknownNamespaceError(`${peer} hosts no namespaces: ask another`, { cause: error })
+      throw error
+    }
+  }
+
+  /** Returns the peers that this node knows, for the peer `from`. */
+  async known (from: string): Promise<PeerInfo[]> {
+    const { member: { group }, node } = this.init
+    const members = new Set(group === undefined ? [] : allMembers(group.status().committedConfiguration).map(peerPart))
+    const uncommitted = group === undefined ? [] : memberPeers(group)
+    const peers = new Set([node.self.toString(), ...members, ...uncommitted, ...this.candidates.candidates()])
+    // A member gets itself in the list too, because a client on that node may then use it.
+    if (!members.has(from)) peers.delete(from)
+    return await Promise.all([...peers].slice(0, MAX_PEERS_EXCHANGED).map(async peer => {
+      const record = node.addressBook?.recordOf(peer) ?? await node.addresses.recordOf(peer) ?? new Uint8Array(0)
+      return { peer, record, ageMs: 0, member: members.has(peer) }
+    }))
+  }
+}
+
+/** Returns the peer ids of all members. */
+export function memberPeers (group: GroupHandle): string[] { return allMembers(group.status().configuration).map(peerPart) }

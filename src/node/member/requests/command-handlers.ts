@@ -1,0 +1,323 @@
+import { InvalidArgumentError, NoLeaderError, NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../../../errors.js'
+import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
+import { whenReady } from './when-ready.js'
+import { rightsForQuery } from '../../access/kv-rights.js'
+import { checkEdit, policyOf } from '../../access/policy-edits.js'
+import { encodePolicy, policyForClients } from '../../access/policy.js'
+import { checkCommand, checkKey } from '../../../api/kv-limits.js'
+import { checkPeer } from '../../../api/options.js'
+import { memberList } from '../../protocol/group-view.js'
+import { mayRelay } from '../../protocol/leader-call.js'
+import { decodeQuery, encodeResponse } from '../../protocol/query-codec.js'
+import { bothRefused, partitionInTurns } from '../../protocol/refused-items.js'
+import { MAX_TIMEOUT_MS } from '../../protocol/requests.js'
+import { encodeBundle } from '../../../machine/index.js'
+import { memberId } from '../../../wire/index.js'
+import { checkWrite, fitResults } from './write-checks.js'
+import type { LeaveOptions } from './leaving.js'
+import type { MemberParts } from './member-parts.js'
+import type { Scrubber } from '../damage/scrubber.js'
+import type { ClusterStats } from '../../../api/api.js'
+import type { NodeContext } from '../../peers/node-context.js'
+import type { RequestOptions } from '../../protocol/leader-call.js'
+import type { Query } from '../../protocol/queries.js'
+import type { Proposed } from '../../protocol/proposed.js'
+import type { Request, Response } from '../../../wire/index.js'
+
+/** The member that serves the requests of peers for one namespace. */
+export interface RequestHost extends MemberParts {
+  readonly cluster: { stats: () => ClusterStats }
+  /** Undefined while no group is open. */
+  readonly scrubber: Scrubber | undefined
+  leave: (options: LeaveOptions) => Promise<void>
+}
+
+/** The peer that sent a request. */
+export interface RequestSender { readonly peer: string, readonly signal?: AbortSignal }
+
+type Answer = Omit<Response, 'id'>
+/** `by`: the peer whose rights decide. It is not the sender if a member forwarded the request. */
+interface Caller extends RequestSender { readonly by: string }
+type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
+
+/** The parts of this node that serve requests which are for no single namespace. */
+export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer'>
+
+/** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
+export async function serve (
+  hosts: ReadonlyMap<string, RequestHost>, { exchange, balancer }: ServingNode, request: Omit<Request, 'id'>, from: RequestSender
+): Promise<Answer> {
+  if (request.leaderLoad !== undefined) {
+    if (balancer === undefined) throw new UnavailableError('This node does not balance leaders')
+    return { leaderLoad: balancer.answer(from.peer, request.leaderLoad) }
+  }
+  if (request.meet !== undefined) return { met: await exchange.answer(from.peer, { namespace: request.namespace, meet: request.meet }) }
+  return await handleRequest(hosts.get(request.namespace), request, from)
+}
+
+/** Carries out a request of a peer for one namespace. The peer gets the error if this throws. */
+export async function handleRequest (host: RequestHost | undefined, request: Omit<Request, 'id'>, from: RequestSender): Promise<Answer> {
+  if (host === undefined) throw new UnknownNamespaceError(`This node does not host ${request.namespace.slice(0, 255)}: ask another`)
+  const { member, membership } = host
+  if (!membership.isReady && member.damage !== undefined) throw new UnavailableError(member.damage)
+  // Requests can arrive while `join` still loads the namespace.
+  if (!membership.isReady) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
+  const sender = resolveCaller(host, request, from)
+  const options: RequestOptions = {
+    timeoutMs: request.timeoutMs > 0 ? Math.min(request.timeoutMs, MAX_TIMEOUT_MS) : host.options.requestMs,
+    // There is no signal, because a signal for each request costs more than a wait that nobody needs any more. The timeout ends that wait.
+    // Any peer may claim that it has forwarded the request. The only effect is that it is not forwarded again.
+    forwarded: request.forwarded && request.relayed !== true,
+    relayed: request.relayed === true,
+    // Set for members too, because the member that gets this next may know already that the caller was removed.
+    origin: sender.by
+  }
+  if (request.formation !== undefined) return await formation(host, request.formation, options, sender)
+  if (request.exchangePeers !== undefined) return await exchangePeers(host, sender)
+  if (request.readGroupFacts !== undefined) return { groupFacts: membership.merger.witness() }
+  // The requests above are how nodes find out which groups exist. All others are for one group.
+  if (request.clusterId !== undefined) member.checkGroup(request.clusterId)
+  if (request.removed !== undefined) {
+    membership.suspect(sender.peer)
+    return {}
+  }
+  if (request.stats !== undefined) {
+    membership.access.checkAnyRead(sender.by, 'see the state of this member')
+    return { stats: { json: JSON.stringify(host.cluster.stats()) } }
+  }
+  if (request.groupHealth !== undefined) return groupHealth(host, request.groupHealth.faultTolerance, sender)
+  member.checkOpen()
+  if (request.leave !== undefined) return await leave(host, request.leave, options, sender)
+  if (request.ready?.group === false) return await ready(host, request.ready, options, sender)
+  // The caller would wait for this node, while the members could answer at once.
+  if (member.isGuest) throw new NoLeaderError(`This node is still joining ${member.namespace}: ask a member`)
+  return await handleForGroup(host, request, options, sender)
+}
+
+/** Carries out a request that needs a member. */
+async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, options: RequestOptions, sender: Caller): Promise<Answer> {
+  if (request.propose !== undefined) return await propose(host, request.propose, options, sender)
+  const query = decodeQuery(request)
+  if (query !== undefined) return await answer(host, query, options, sender)
+  if (request.barrier !== undefined) return await barrier(host, request.barrier, options, sender)
+  if (request.members !== undefined) return await members(host, request.members, options, sender)
+  if (request.changeMembers !== undefined) return await changeMembers(host, request.changeMembers, options, sender)
+  if (request.changePolicy !== undefined) return await changePolicy(host, request.changePolicy, options, sender)
+  if (request.readPolicy !== undefined) return await readPolicy(host, request.readPolicy, options, sender)
+  if (request.transfer !== undefined) return await transfer(host, request.transfer, options, sender)
+  if (request.join !== undefined) return await join(host, request.join, options, sender)
+  if (request.ready !== undefined) return await ready(host, request.ready, options, sender)
+  if (request.verify !== undefined) return await verify(host, request.verify, options, sender)
+  if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
+  if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
+  if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
+  throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
+}
+
+/**
+ * Finds out whose rights decide. A request that a member has forwarded needs the rights of its caller. They are checked again here,
+ * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller.
+ */
+function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken }: Omit<Request, 'id'>, sender: RequestSender): Caller {
+  if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { ...sender, by: host.node.self.toString() }
+  const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(sender.peer)
+  return { ...sender, by: isForOther ? origin : sender.peer }
+}
+
+/** Names the leader in the response of a follower, so that the caller can go there at once next time. */
+function leaderHint ({ member }: RequestHost): { leader?: string } {
+  const leader = member.leading ? undefined : member.leader?.toString()
+  return leader === undefined ? {} : { leader }
+}
+
+const propose: Handler<NonNullable<Request['propose']>> = async (host, { command, kv }, options, { by }) => {
+  const { access } = host.membership
+  if (kv) return { ...await proposeToKv(host, command, options, by), ...leaderHint(host) }
+  if (host.options.machine === undefined) {
+    throw new InvalidArgumentError(`${host.member.namespace} has the built-in KV: use set, delete or batch, not apply`)
+  }
+  checkCommand(command, host.options.limits)
+  access.checkApply(by)
+  return { proposed: encodeProposed(await host.operations.propose(command, false, options)), ...leaderHint(host) }
+}
+
+async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
+  const { access } = host.membership
+  host.kv.checkBuiltIn('the commands of the KV')
+  // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
+  // that still has leases may want to give them up.
+  if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
+  const { command, refused, grantsLease, onlyGivesUp } = await checkWrite(host, bytes, options, by)
+  host.workers.serves(by)
+  if (command === undefined) return { proposed: encodeProposed({ index: 0, result: encodeBundle([]), refused }) }
+  const leaseOwner = grantsLease ? access.ownerFor(by) : undefined
+  // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name.
+  const checked = onlyGivesUp ? { ...options, origin: undefined } : options
+  const done = await host.operations.propose(command, true, leaseOwner === undefined ? checked : { ...checked, leaseOwner })
+  const { index, result, refused: own } = fitResults(done)
+  return { proposed: encodeProposed({ index, result, refused: bothRefused(refused, own) }) }
+}
+
+const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>
+  ({ index, result: result as Uint8Array<ArrayBuffer>, refused: [...refused ?? []] })
+
+async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, signal }: Caller): Promise<Answer> {
+  host.kv.checkBuiltIn(query.type)
+  if (query.type === 'rowsOf') return await answerMany(host, query, options, { by, signal })
+  if ('key' in query) checkKey(query.key, host.options.limits)
+  const { access } = host.membership
+  const needs = rightsForQuery(query)
+  const check = (): void => { access.check(by, needs) }
+  check()
+  const found = await host.queries.ask(query, options, { by, signal, check })
+  return { ...encodeResponse(query.type, found), ...leaderHint(host) }
+}
+
+/** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
+async function answerMany (
+  host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, { by, signal }: Pick<Caller, 'by' | 'signal'>
+): Promise<Answer> {
+  const { access } = host.membership
+  access.check(by, [{ role: 'read', some: 'read' }])
+  const holdsAll = access.holdsAll(by, 'read')
+  const checked = partitionInTurns(query.keys, key => {
+    checkKey(key, host.options.limits)
+    if (!holdsAll) access.check(by, [{ role: 'read', key }])
+  }, host.node.turns)
+  const { accepted: keys, refused } = checked instanceof Promise ? await checked : checked
+  if (keys.length === 0) return encodeResponse('rowsOf', { rows: [], refused, revision: 0, age: Infinity })
+  const check = (): void => {
+    try {
+      if (!access.holdsAll(by, 'read')) access.check(by, keys.map(key => ({ role: 'read', key })))
+    } catch (cause) {
+      throw new UnavailableError('The rights of the caller have changed during a read: try again', { cause })
+    }
+  }
+  const found = await host.queries.ask({ ...query, keys }, options, { by, signal, check })
+  // Large values may not all fit into the response. It then ends before the refusals that come later.
+  const count = found.rows.length + found.refused.length
+  const own = count === keys.length ? refused : refused.filter(({ position }, i) => position - i <= count)
+  return { ...encodeResponse('rowsOf', { ...found, refused: bothRefused(own, found.refused) }), ...leaderHint(host) }
+}
+
+const barrier: Handler<unknown> = async (host, _body, options, { by }) => {
+  host.membership.access.checkAnyRead(by, 'ask for a barrier')
+  return { index: await host.operations.latest(options) }
+}
+
+/**
+ * A peer without the right to read gets only the leader and itself, without names, because a member that was removed must be able to find
+ * that out.
+ */
+const members: Handler<NonNullable<Request['members']>> = async ({ member, membership, node }, { name }, options, { by, peer: from }) => {
+  const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
+  if (name !== undefined && membership.access.isMember(from)) node.names?.heard(from, name)
+  if (membership.access.mayRead(by)) return { memberList: memberList(membership, group, node.names) }
+  const list = memberList(membership, group)
+  return { memberList: { ...list, members: list.members.filter(({ peer }) => peer === by || peer === list.leader) } }
+}
+
+const changeMembers: Handler<NonNullable<Request['changeMembers']>> = async (host, body, options, { by }) => {
+  const { access } = host.membership
+  if (body.leaving !== true) access.checkAdmin(by, 'change the members')
+  const changes = decodeChanges(body)
+  const leaving = body.leaving === true && changes.every(({ op, peer }) => op === 'remove' && peer === by)
+  if (!leaving) access.checkAdmin(by, 'change the members')
+  // A change stays in the log for good, and every member must be able to decode it.
+  for (const { peer, incarnation = '' } of changes) {
+    checkPeer(peer, 'the peer of a membership change')
+    if (incarnation !== '') checkIncarnation(incarnation)
+  }
+  const { expectedIndex, force } = body
+  return { index: { index: await host.operations.changeMembers(changes, { ...options, expectedIndex, force, leaving }) } }
+}
+
+const ready: Handler<NonNullable<Request['ready']>> = async (host, { group }, options, { by }) => {
+  host.membership.access.checkAnyRead(by, 'ask whether the group is ready')
+  return { readiness: group ? await host.operations.readiness(options) : await whenReady(host, { timeoutMs: options.timeoutMs * 0.9 }) }
+}
+
+const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, options, { by }) => {
+  host.membership.access.checkAdmin(by, 'have this member leave')
+  await host.leave({ timeoutMs: options.timeoutMs * 0.9, force })
+  return {}
+}
+
+/** With `faultTolerance`, the leader reports how many voters may fail. Without it, a member asks for that. */
+function groupHealth ({ member, membership }: RequestHost, faultTolerance: number | undefined, { peer }: Caller): Answer {
+  const { access, health } = membership
+  if (faultTolerance !== undefined) {
+    health.heard(peer, faultTolerance)
+    return {}
+  }
+  access.checkAnyRead(peer, 'see how the group stands')
+  return { groupHealth: member.leading && health.faultTolerance !== undefined ? { faultTolerance: health.faultTolerance } : {} }
+}
+
+const verify: Handler<unknown> = async (host, _body, options, { by }) => {
+  host.membership.access.checkAdmin(by, 'have the members check their data')
+  return { verified: { json: JSON.stringify(await host.operations.verify(options)) } }
+}
+
+function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Caller): Answer {
+  checkIncarnation(known.incarnation)
+  membership.commandSets?.heard(memberId(peer, known.incarnation), known.commandSet)
+  return {}
+}
+
+function readDigest ({ member, membership, scrubber }: RequestHost, { index }: { index: number }, { peer }: Caller): Answer {
+  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their states`)
+  if (scrubber === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
+  return { stateDigest: scrubber.digestAt(index) }
+}
+
+const changePolicy: Handler<NonNullable<Request['changePolicy']>> = async (host, { expectedIndex, ...edit }, options, { by }) => {
+  host.membership.access.checkAdmin(by, 'change the policy')
+  checkEdit(edit)
+  return { index: { index: await host.operations.changePolicy(edit, expectedIndex, options) } }
+}
+
+/** For a backup. It contains everything, also the secrets of sessions, so it needs the right to everything. */
+const readSnapshot: Handler<NonNullable<Request['readSnapshot']>> = async ({ snapshots, membership }, { id, chunk }, options, { by }) => {
+  membership.access.checkAdmin(by, 'take a backup')
+  if (id !== undefined) return { snapshotPart: { manifest: '', data: await snapshots.chunk(id, chunk) as Uint8Array<ArrayBuffer> } }
+  const { clusterId, manifest } = await snapshots.take(options)
+  return { snapshotPart: { manifest: JSON.stringify({ ...manifest, clusterId }), data: new Uint8Array(0) } }
+}
+
+const readPolicy: Handler<unknown> = async ({ member, membership }, _body, options, { by }) => {
+  membership.access.checkAdmin(by, 'see the policy')
+  const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
+  const { configuration, configurationIndex } = group.status()
+  return { policy: { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex } }
+}
+
+const transfer: Handler<NonNullable<Request['transfer']>> = async (host, { peer }, options, { by }) => {
+  host.membership.access.checkAdmin(by, 'hand leadership over')
+  await host.operations.transfer(peer, options)
+  return { index: { index: host.member.group?.status().commit ?? 0 } }
+}
+
+const join: Handler<NonNullable<Request['join']>> = async ({ member, membership, node, operations }, signed, options, sender) => {
+  // A member that forwards a request has counted it already. Other peers only claim that they forward one.
+  if (mayRelay(options) || !membership.access.isMember(sender.peer)) node.joins.enter(sender.peer, member.namespace)
+  return { joined: await operations.admit(signed, options) }
+}
+
+const exchangePeers = async ({ member, membership }: RequestHost, sender: RequestSender): Promise<Answer> => {
+  const known = await membership.peers.known(sender.peer)
+  return {
+    peerList: {
+      peers: known,
+      clusterId: member.groupId ?? new Uint8Array(0),
+      configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
+      ...(member.leader === undefined ? {} : { leader: member.leader.toString() })
+    }
+  }
+}
+
+const formation: Handler<NonNullable<Request['formation']>> = async ({ member, membership }, { message }, _options, sender) => {
+  const answer = await membership.formationMessage(sender.peer, message)
+  if (answer === undefined) throw new UnavailableError(`${member.namespace} is closing on this node: ask another`)
+  return { formation: { message: answer as Uint8Array<ArrayBuffer> } }
+}

@@ -1,0 +1,251 @@
+import {
+  ClosedError, ForeignClusterError, NoLeaderError, NotLeaderError, UnavailableError, UnknownNamespaceError
+} from '../../../errors.js'
+import { peerIdOf, RequestLostError } from '../../../wire/index.js'
+import { resolvesWithin } from '../../../base/async/deadlines.js'
+import { allMembers, peerPart } from '../../protocol/group-view.js'
+import { peerTimeout, requireField } from '../../protocol/requests.js'
+import { CutOffError } from '../../protocol/retry.js'
+import type { Log } from '../../../base/log.js'
+import type { LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
+import type { MemberState } from '../member-state.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { NodeContext } from '../../peers/node-context.js'
+import type { Timer } from '../../../base/async/clock.js'
+import type { Deadline } from '../../../base/async/deadlines.js'
+import type { Response } from '../../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** Members that one search sends a request to. */
+const MAX_ASKED = 16
+/** How long a member that cannot reach the leader uses a relay before it tries the leader again. */
+const RETRY_LEADER_MS = 10_000
+
+/** Errors that say that a peer cannot serve anybody now. All others are about the request. */
+const AWAY = [RequestLostError, ForeignClusterError, UnavailableError, UnknownNamespaceError, NoLeaderError, ClosedError]
+
+export interface WaitLimits { readonly ms: number, readonly signal?: AbortSignal, readonly late: () => Error }
+
+export interface LeaderRouteInit {
+  readonly member: MemberState
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'random' | 'port'>
+  readonly options: Pick<ResolvedJoinOptions, 'timings'>
+  readonly log: Log
+  /** Called when the leader counts as lost. */
+  readonly onLost: () => void
+}
+
+/**
+ * How this member reaches the leader: directly, or through another member (the relay) while it cannot.
+ *
+ * The leader counts as lost once it could not be used for an election timeout. The delay matters: by then the other members have noticed a
+ * leader that died as well. A relay that still believed in it would send writes to a dead node, and their outcome would be unknown.
+ */
+export class LeaderRoute {
+  #lost = false
+  #relay: PeerId | undefined
+  #timer: Timer | undefined
+  #searching = false
+  #searchAgainAt = -Infinity
+  /** Number of requests that the leader should answer soon. */
+  #unanswered = 0
+  #overdue: Deadline | undefined
+
+  constructor (private readonly init: LeaderRouteInit) {}
+
+  /** Whether this member has followed no leader for an election timeout. Its own state may be out of date then, and stay so. */
+  get isCutOff (): boolean { return this.#lost && this.#leader === undefined }
+
+  /** The relay, while one is in use. */
+  get servedThrough (): PeerId | undefined { return this.#relay }
+
+  /** The peer that gets requests for the leader. Undefined while none is known. Starts a search if that may help. */
+  get peer (): PeerId | undefined {
+    if (!this.#lost) return this.#leader
+    if (this.#relay === undefined || this.#leader !== undefined) this.#search()
+    return this.#relay ?? this.#leader
+  }
+
+  /** Sends a request to the leader, or to the relay. Its outcome decides where the next request goes. */
+  async send (
+    peer: PeerId, { action, write }: Pick<LeaderCall<unknown>, 'action' | 'write'>, { timeoutMs, origin, signal }: RequestOptions
+  ): Promise<Response> {
+    const { member: { namespace, groupId }, node, options: { timings } } = this.init
+    const relayed = peer === this.#relay
+    const sent = node.port.request(peer, {
+      namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
+      ...(relayed ? { relayed } : {}),
+      ...(origin === undefined ? {} : { origin }),
+      ...action
+    }, { timeoutMs, signal, connectMs: timings.electionMs })
+    // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
+    if (!relayed && action.listen === undefined && action.verify === undefined) this.#expect(sent)
+    try {
+      // A write must not be sent twice, so it waits for its response to the end.
+      const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
+      const response = write || relayed ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late })
+      if (!relayed) this.reached()
+      return response
+    } catch (error) {
+      if (signal?.aborted !== true) this.refused(peer, error)
+      if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
+      throw error
+    }
+  }
+
+  /** Raft follows this leader now, or none. */
+  follows (leader: PeerId | undefined): void {
+    if (leader === undefined) this.#failed()
+    else this.reset()
+  }
+
+  /** The leader has answered a request. This says nothing about the next request if Raft has lost that leader since. */
+  reached (): void { if (this.#leader !== undefined) this.reset() }
+
+  /** Forgets that the leader was out of reach. */
+  reset (): void {
+    if (this.#timer === undefined && !this.#lost) return
+    this.stop()
+    if (this.#relay !== undefined) this.init.log('reaches the leader again, and no longer sends requests through %p', this.#relay)
+    this.#relay = undefined
+    this.#lost = false
+  }
+
+  /** A request to `peer` failed. */
+  refused (peer: PeerId, error: unknown): void {
+    const isAway = AWAY.some(type => error instanceof type)
+    if (this.#relay?.equals(peer) === true) {
+      if (!isAway && !(error instanceof NotLeaderError)) return
+      this.init.log('%p does not serve this member any more: %s', peer, (error as Error).message)
+      this.#relay = undefined
+      return
+    }
+    if (isAway) this.#failed()
+    if (isAway || error instanceof NotLeaderError) this.#wakeQuietGroup()
+  }
+
+  /** Watches a request to the leader that is no long poll. While its response is overdue, the group does not stay quiet. */
+  #expect (response: Promise<unknown>): void {
+    if (this.#unanswered++ === 0) this.#checkLater()
+    const settled = (): void => { if (--this.#unanswered === 0) this.#overdue?.cancel() }
+    response.then(settled, (error: unknown) => {
+      settled()
+      // Callers may give up every request before it is overdue.
+      if (error instanceof RequestLostError) this.#wakeQuietGroup()
+    })
+  }
+
+  stop (): void {
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  /** Resolves once there is a peer to send requests for the leader to: the leader, or a member that reaches it. */
+  async whenServed (ms: number, signal?: AbortSignal): Promise<PeerId> {
+    const { member, node: { self } } = this.init
+    return await member.until(() => {
+      const { peer } = this
+      return peer !== undefined && (member.leading || !peer.equals(self)) ? peer : undefined
+    }, ms, signal, () => member.leaderless(), this.#graceMs / 2)
+  }
+
+  /** Resolves as `response` does. Rejects with CutOffError once this member is cut off, because the response may then never come. */
+  async whileHeard<T> (response: Promise<T>, { ms, signal, late }: WaitLimits): Promise<T> {
+    const { clock, deadlines } = this.init.node
+    const endsAt = clock.now() + ms
+    for (;;) {
+      if (await resolvesWithin(response, { deadlines, ms: Math.min(endsAt - clock.now(), this.#graceMs), signal })) return await response
+      this.check()
+      if (clock.now() >= endsAt) throw late()
+    }
+  }
+
+  /** @throws CutOffError */
+  readonly check = (): void => {
+    if (this.isCutOff) {
+      throw new CutOffError(`This member of ${this.init.member.namespace} reaches no leader: others may know of changes that it does not`)
+    }
+  }
+
+  get #leader (): PeerId | undefined { return this.init.member.leader }
+  get #graceMs (): number { return this.init.options.timings.electionMs }
+
+  #failed (): void {
+    if (this.#lost || this.#timer !== undefined || this.init.member.isStopping) return
+    this.#timer = this.init.node.clock.setTimer(this.#graceMs, () => {
+      this.#timer = undefined
+      this.#lost = true
+      this.init.onLost()
+    })
+  }
+
+  #checkLater (): void {
+    this.#overdue = this.init.node.deadlines.add(this.#graceMs / 2, () => {
+      if (this.init.member.isStopping) return
+      this.#wakeQuietGroup()
+      this.#checkLater()
+    })
+  }
+
+  /**
+   * Makes a quiet group check its leader. A quiet follower has no election timer, and forwarded requests do not pass through Raft. So it
+   * would follow a leader that serves nobody for as long as the link to that node is up. A read starts the timer. A leader that works
+   * confirms the read, and the group becomes quiet again.
+   */
+  #wakeQuietGroup (): void {
+    const { member: { group }, log } = this.init
+    if (group?.status().quiesced !== true) return
+    group.readIndex().catch((error: Error) => { log('no leader has confirmed that it leads: %s', error.message) })
+  }
+
+  #search (): void {
+    const { clock } = this.init.node
+    const leader = this.#leader
+    if (this.#searching || clock.now() < this.#searchAgainAt) return
+    this.#searching = true
+    // Raft still hears the leader, so perhaps only requests failed for a while.
+    if (leader !== undefined) {
+      this.#ask(leader).then(() => { if (this.#leader === leader) this.reached() }, () => { /* The next search tries again. */ })
+    }
+    // If no member knows a leader, callers that wait start the next search.
+    this.#find().then(peer => { this.#found(peer) }, () => {}).finally(() => {
+      this.#searching = false
+      this.#searchAgainAt = clock.now() + (this.#relay === undefined ? this.#graceMs / 4 : RETRY_LEADER_MS)
+    })
+  }
+
+  #found (peer: PeerId): void {
+    // The leader was heard again meanwhile.
+    if (!this.#lost) return
+    if (this.#leader?.equals(peer) === true) {
+      this.reached()
+    } else if (this.#relay === undefined) {
+      this.init.log('cannot reach the leader, and sends requests through %p', peer)
+      this.#relay = peer
+    }
+    this.init.member.wake()
+  }
+
+  /**
+   * Returns the first member that answers and follows a leader. It gets a harmless request first, because a write that is sent into a
+   * broken connection has an unknown outcome.
+   */
+  async #find (): Promise<PeerId> {
+    const { member: { group }, node } = this.init
+    const self = node.self.toString()
+    const members = group === undefined ? [] : allMembers(group.status().configuration).map(peerPart)
+    const peers = [...new Set(members)].filter(peer => peer !== self)
+    const first = Math.floor(node.random() * peers.length)
+    const asked = [...peers.slice(first), ...peers.slice(0, first)].slice(0, MAX_ASKED)
+    return await Promise.any(asked.map(async peer => await this.#ask(peerIdOf(peer))))
+  }
+
+  async #ask (peer: PeerId): Promise<PeerId> {
+    const { member: { namespace, groupId: clusterId }, node } = this.init
+    const timeoutMs = this.#graceMs
+    const response = await node.port.request(peer, { namespace, clusterId, forwarded: false, timeoutMs, members: {} }, { timeoutMs })
+    const list = requireField(response.memberList, 'a list of members', peer)
+    if (list.leader === undefined || list.leader === node.self.toString()) throw new NoLeaderError(`${peer.toString()} follows no leader`)
+    return peer
+  }
+}

@@ -1,0 +1,44 @@
+import { MembershipError, NoLeaderError } from '../../../errors.js'
+import { isVoter } from '../../protocol/group-view.js'
+import type { MemberParts } from './member-parts.js'
+
+export interface LeaveOptions {
+  /** Longest wait in ms for the group, and for a learner that takes over. */
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  /** Leave even if the group refuses to remove this member, or does not answer. */
+  readonly force: boolean
+}
+
+type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'node' | 'operations'>
+
+/**
+ * Has the group remove this member. Leadership is handed over first, and a learner that is catching up gets the time to take this member's
+ * place. Resolves once the removal is committed. `removed` resolves when this member itself sees that, in case the response is lost.
+ *
+ * @throws MembershipError with the reason, if the group would not survive it; NoLeaderError if there is no leader to ask
+ */
+export async function requestRemoval (parts: RemovalParts, removed: Promise<void>, { timeoutMs, signal }: LeaveOptions): Promise<void> {
+  const { member, node, operations, log } = parts
+  const { group, namespace } = member
+  if (member.damage !== undefined) throw new MembershipError(`This node cannot leave ${namespace} before its repair. ${member.damage}`)
+  if (group === undefined) {
+    throw new MembershipError(`${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`)
+  }
+  // This node is not a member, so there is nothing to remove.
+  if (member.isGuest) return
+  if (member.leading && group.status().configuration.voters.length > 1) {
+    // Safe without this too: a leader can remove itself, and then hands over leadership once that is committed.
+    const onError = (error: Error): void => { log('leadership was not handed over before leaving: %s', error.message) }
+    await group.transfer(undefined, { signal }).catch(onError)
+  }
+  const removal = operations.changeMembers([{ op: 'remove', peer: node.self.toString() }], { timeoutMs, signal, leaving: true })
+  try {
+    await Promise.race([removal, removed])
+  } catch (error) {
+    const { configuration, leader } = group.status()
+    if (leader !== undefined || !isVoter(configuration, group.self)) throw error
+    throw new NoLeaderError(`This node cannot leave ${namespace}, as the group has no leader: most of its voters may be out of reach. ` +
+      'Start them, or leave with force and accept that they may never form a majority again', { cause: error })
+  }
+}

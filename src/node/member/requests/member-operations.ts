@@ -1,0 +1,342 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import {
+  InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError
+} from '../../../errors.js'
+import { unsafeReason, verifyJoin, votersAfter } from '../../../formation/index.js'
+import { peerOf, PolicyOp } from '../../../wire/index.js'
+import { bounded } from '../../../base/async/deadlines.js'
+import { timeLimit } from '../../../base/async/signals.js'
+import { NEEDED_SETS } from '../../../base/command-set.js'
+import { outdatedError } from '../membership/command-sets.js'
+import { encodeChanges } from '../membership/member-changes.js'
+import { withOwner } from '../../access/kv-rights.js'
+import { applyEdit } from '../../access/policy-edits.js'
+import { parseAddresses } from '../../peers/addresses.js'
+import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
+import { mayRelay } from '../../protocol/leader-call.js'
+import { requireField } from '../../protocol/requests.js'
+import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../protocol/retry.js'
+import { verificationOf } from '../../protocol/verification.js'
+import type { LeaderRoute } from './leader-route.js'
+import type { ChangeRequestOptions } from '../membership/member-changes.js'
+import type { MemberState } from '../member-state.js'
+import type { Membership } from '../membership/membership.js'
+import type { Scrubber } from '../damage/scrubber.js'
+import type { Verification } from '../../../api/api.js'
+import type { PolicyEdit } from '../../access/policy-edits.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { GuestClient, NodeContext } from '../../peers/node-context.js'
+import type { Proposed } from '../../protocol/proposed.js'
+import type { LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
+import type { GroupHandle } from '../../../engine/loop/types.js'
+import type { ManualChange, Readiness } from '../../../formation/index.js'
+import type { MemberChange, MemberId } from '../../../raft/types.js'
+import type { Join, Joined } from '../../../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+
+export interface MemberOperationsInit {
+  readonly member: MemberState
+  readonly route: LeaderRoute
+  readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
+  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'random'>
+  readonly options: Pick<ResolvedJoinOptions, 'leaseReads'>
+  /** Returns a client of the members, for use while this node is not one. */
+  readonly guest: () => GuestClient
+  /** Returns the scrubber of the open group. */
+  readonly scrubber: () => Scrubber | undefined
+  /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
+  readonly revision: () => number | undefined
+}
+
+interface Latest { readonly index: number, readonly revision?: number | undefined }
+
+/** How often an edit of the policy is tried, if another change commits first each time. */
+const POLICY_TRIES = 10
+
+/**
+ * Carries out the requests of this node's own program and of peers: here if this member leads, or else by forwarding them to the leader.
+ */
+export class MemberOperations {
+  constructor (private readonly init: MemberOperationsInit) {}
+
+  /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
+  readonly callLeader = async <T>(call: LeaderCall<T>, options: RequestOptions): Promise<T> => {
+    const { member, route, node: { clock, deadlines, random } } = this.init
+    const { signal, timeoutMs, origin, forward = true, forwarded = false, relayed = false } = options
+    const { namespace } = member
+    const { write } = call
+    const what = `${call.what} in ${namespace}`
+    const endsAt = clock.now() + timeoutMs
+    signal?.throwIfAborted()
+
+    const attempt = async (ms: number): Promise<T> => {
+      member.checkOpen()
+      this.#checkMember(options)
+      const { group, leader } = member
+      if (member.leading && group !== undefined) {
+        return await bounded(call.here(group), { deadlines, ms, signal, ...unknownOutcome(what, timeoutMs) })
+      }
+      if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
+      // A relay does not use another relay.
+      const peer = relayed ? leader : route.peer
+      if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: ms, signal, origin }), peer)
+      if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
+      await route.whenServed(ms, signal)
+      const left = endsAt - clock.now()
+      if (left <= 0) throw new NoLeaderError(`${namespace} has no leader: a majority of its voters may be out of reach`)
+      return await attempt(left)
+    }
+
+    // Only the first member that gets a request repeats it. All others make one attempt, and report its outcome.
+    if (forwarded || !forward) return await attempt(timeoutMs)
+    if (relayed) return await attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
+    return await retryRequest(attempt, { clock, random, signal, timeoutMs, what, write })
+  }
+
+  async propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+    const { member, guest, node: { clock } } = this.init
+    const elsewhere = options.forwarded !== true && options.forward !== false
+    const endsAt = clock.now() + options.timeoutMs
+    if (!elsewhere || !member.isGuest) {
+      try {
+        return await this.#proposeAtLeader(command, kv, { elsewhere, ...options })
+      } catch (error) {
+        if (!(error instanceof NotMemberError)) throw error
+      }
+    }
+    // This node is not a member, or was removed before it had sent the write.
+    return await guest().send('a write', command, kv, { signal: options.signal, timeoutMs: Math.max(0, endsAt - clock.now()) })
+  }
+
+  async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+    return await this.callLeader({
+      what: 'a write',
+      write: true,
+      here: async group => {
+        const { leaseOwner: owner } = options
+        const [done] = await group.propose([owner === undefined ? command : withOwner(command, owner)])
+        if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
+        return done
+      },
+      action: { propose: { command, kv } },
+      read: (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
+    }, options)
+  }
+
+  /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
+  async barrier (options: RequestOptions): Promise<number> {
+    const { clock } = this.init.node
+    const endsAt = clock.now() + options.timeoutMs
+    for (;;) {
+      try {
+        return await this.readIndex(false, { ...options, timeoutMs: endsAt - clock.now() })
+      } catch (error) {
+        if (!(error instanceof CutOffError)) throw error
+        await this.init.member.whenLeader(endsAt - clock.now(), options.signal)
+      }
+    }
+  }
+
+  /**
+   * Returns an index and a revision that include everything committed before the call. The member that serves the next query has applied
+   * them: this member, or another one while this one is cut off.
+   */
+  async latest (options: RequestOptions): Promise<Latest> {
+    const { clock } = this.init.node
+    const startedAt = clock.now()
+    const revision = (): Pick<Latest, 'revision'> => this.init.revision() === undefined ? {} : { revision: this.init.revision() }
+    try {
+      return { index: await this.readIndex(false, options), ...revision() }
+    } catch (error) {
+      if (!(error instanceof CutOffError) || !mayRelay(options)) throw error
+      return await this.callLeader({
+        what: 'a barrier',
+        write: false,
+        here: async group => ({ index: await group.readIndex(), ...revision() }),
+        action: { barrier: {} },
+        read: (response, peer) => requireField(response.index, 'an index', peer)
+      }, { ...options, timeoutMs: startedAt + options.timeoutMs - clock.now() })
+    }
+  }
+
+  /**
+   * Resolves once this member has applied everything that was committed before the call. `lease`: the leader may confirm that by its lease.
+   *
+   * @throws CutOffError at once if this member has followed no leader for an election timeout, because another member can serve the read
+   */
+  async readIndex (lease: boolean, options: RequestOptions): Promise<number> {
+    const { member, route, node: { clock, random } } = this.init
+    const startedAt = clock.now()
+    const attempt = async (remainingMs: number): Promise<number> => {
+      this.#checkMember(options)
+      route.check()
+      const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
+      const callAt = clock.now()
+      const index = await route.whileHeard(group.readIndex({ lease: lease && this.init.options.leaseReads }), {
+        ms: startedAt + options.timeoutMs - callAt,
+        signal: options.signal,
+        late: () => new UnavailableError(`A read in ${member.namespace} was not confirmed by a leader ` +
+          `within ${Math.round(options.timeoutMs)} ms: a majority of the voters may be out of reach`)
+      })
+      // Another group has taken over the state, or soon will, and may have changed it.
+      if (group.closed) {
+        throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
+      }
+      // A lease holds only if the clocks run alike, so it is no proof for later bounded reads.
+      if (!lease) member.confirmUpToDate(group, callAt)
+      return index
+    }
+    const { timeoutMs, signal } = options
+    return await retryRequest(attempt, { clock, random, signal, timeoutMs, what: `a read in ${member.namespace}`, write: false })
+  }
+
+  async changeMembers (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
+    const { membership, node: { clock } } = this.init
+    const startedAt = clock.now()
+    return await this.callLeader({
+      what: 'a membership change',
+      write: true,
+      here: async () => await membership.change(changes, {
+        ...options, timeoutMs: Math.max(0, startedAt + options.timeoutMs - clock.now())
+      }),
+      action: { changeMembers: encodeChanges(changes, options) },
+      read: (response, peer) => requireField(response.index, 'an index', peer, true).index
+    }, options)
+  }
+
+  /** Takes in a node that asks, by its own signature, to become a member. */
+  async admit (join: Join, options: RequestOptions): Promise<Joined> {
+    const { member, membership, node } = this.init
+    const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
+    const claim = await verifyJoin(join, { namespace: member.namespace, clusterId: group.clusterId })
+    // The leader dials the new member at these addresses. That peer has signed the claim, so they are its own.
+    await node.addresses.note(peerIdFromString(claim.peer), parseAddresses(claim.addresses))
+    return await this.callLeader({
+      what: 'a request to join',
+      write: false,
+      here: async () => {
+        await membership.takeIn(claim, timeLimit(node.clock, options.timeoutMs))
+        return { clusterId: group.clusterId, leader: node.self.toString(), members: memberList(membership, group) }
+      },
+      action: { join },
+      // The leader's list is returned unchanged: this member may not know the new configuration yet.
+      read: (response, peer) => requireField(response.joined, 'the outcome of joining', peer)
+    }, options)
+  }
+
+  /** Returns whether the group is as safe as its members can make it, as its leader sees it now. */
+  async readiness (options: RequestOptions): Promise<Readiness> {
+    return await this.callLeader({
+      what: 'a question',
+      write: false,
+      here: async () => await this.init.membership.readiness(),
+      action: { ready: { group: true } },
+      read: (response, peer) => requireField(response.readiness, 'how the group stands', peer)
+    }, options)
+  }
+
+  /** Has all members check their data and compare their states. */
+  async verify (options: RequestOptions): Promise<Verification> {
+    const { member, membership, scrubber } = this.init
+    return await this.callLeader({
+      what: 'a check of all members',
+      write: false,
+      here: async () => {
+        await membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
+        const verifying = scrubber()?.verify()
+        if (verifying === undefined) throw new NotLeaderError(`This member does not lead ${member.namespace} any more`)
+        return await verifying
+      },
+      action: { verify: {} },
+      read: verificationOf
+    }, options).catch((error: unknown) => {
+      if (!(error instanceof InvalidArgumentError) || member.leader === undefined) throw error
+      // The leader does not know this request.
+      throw outdatedError('verify', member.namespace, [member.leader.toString()])
+    })
+  }
+
+  async changePolicy (edit: PolicyEdit, expectedIndex: number | undefined, options: RequestOptions): Promise<number> {
+    return await this.callLeader({
+      what: 'a change of the policy',
+      write: true,
+      here: async group => await this.#changePolicyHere(group, edit, expectedIndex),
+      action: { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } },
+      read: (response, peer) => requireField(response.index, 'an index', peer, true).index
+    }, options)
+  }
+
+  /** Hands leadership over to the peer `to`, or to a member that Raft chooses. */
+  async transfer (to: string | undefined, options: RequestOptions): Promise<void> {
+    await this.callLeader({
+      what: 'a transfer of leadership',
+      write: true,
+      here: async group => {
+        await group.transfer(to === undefined ? undefined : this.#memberOf(group, to))
+        this.init.node.balancer?.chosen(group)
+        return 0
+      },
+      action: { transfer: to === undefined ? {} : { peer: to } },
+      read: (response, peer) => requireField(response.index, 'an index', peer, true).index
+    }, options)
+  }
+
+  /** Without an expected index, the edit is made again if another change commits first. */
+  async #changePolicyHere (group: GroupHandle, edit: PolicyEdit, expectedIndex: number | undefined): Promise<number> {
+    if (edit.op === PolicyOp.CANCEL_MERGE) await this.init.membership.merger.checkGone(edit.clusterId ?? '')
+    for (let tries = 1; ; tries++) {
+      const status = expectedIndex === undefined ? await this.init.member.configurationSettled() : group.status()
+      const { configuration, configurationIndex } = status
+      const change = applyEdit(configuration, edit)
+      if (change === undefined) return configurationIndex
+      if (change.changes.length > 0) await this.#checkSafe(group, change.changes)
+      try {
+        return await group.changeMembers(change.changes, { expectedIndex: expectedIndex ?? configurationIndex, policy: change.policy })
+      } catch (error) {
+        if (!(error instanceof MembershipError) || expectedIndex !== undefined || tries === POLICY_TRIES) throw error
+      }
+    }
+  }
+
+  /** Refuses a change that could not commit. A peer that loses the right to be a member is removed even if that costs fault tolerance. */
+  async #checkSafe (group: GroupHandle, changes: readonly MemberChange[]): Promise<void> {
+    const liveMembers = await group.liveMembers()
+    const { configuration } = group.status()
+    const why = unsafeReason({
+      before: configuration.voters, after: votersAfter(configuration, changes), answers: member => liveMembers.has(member), force: true
+    })
+    if (why !== undefined) {
+      throw new MembershipError(`The change of the policy of ${this.init.member.namespace} would remove a member, and was refused: ${why}`)
+    }
+  }
+
+  #memberOf (group: GroupHandle, peer: string): MemberId {
+    const { configuration } = group.status()
+    const found = allMembers(configuration).filter(member => peerOf(member) === peer)
+    const member = found.find(each => isVoter(configuration, each)) ?? found[0]
+    if (member === undefined) {
+      throw new MembershipError(`Peer ${peer} is no member of ${this.init.member.namespace}: members() lists those that are`)
+    }
+    return member
+  }
+
+  #checkMember ({ elsewhere }: RequestOptions): void {
+    const { member } = this.init
+    if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
+  }
+}
+
+function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderError {
+  const who = leader === undefined ? ', and knows nobody who does' : `, ${leader.toString()} does`
+  return new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
+}
+
+/** Returns the errors for a call that the leader has begun, and that has not ended when its caller stops waiting. */
+function unknownOutcome (what: string, timeoutMs: number): { late: () => Error, aborted: (reason: unknown) => Error } {
+  return {
+    late: () => new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
+      'it may have happened or may still happen; a majority of the voters may be out of reach'),
+    aborted: reason => new UnknownOutcomeError(`${what} was given up by its caller while under way: ` +
+      'it may have happened or may still happen', { cause: reason })
+  }
+}

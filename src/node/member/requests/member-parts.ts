@@ -1,0 +1,34 @@
+import type { Log } from '../../../base/log.js'
+import type { LeaderRoute } from './leader-route.js'
+import type { MemberOperations } from './member-operations.js'
+import type { MemberState } from '../member-state.js'
+import type { Membership } from '../membership/membership.js'
+import type { SnapshotReads } from './snapshot-reads.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { LocalKv } from '../../local-kv/local-kv.js'
+import type { MemberQueries } from '../../local-kv/member-queries.js'
+import type { CronWorkerPresence } from '../../leader/cron-worker-presence.js'
+import type { GuestClient, NodeContext } from '../../peers/node-context.js'
+import type { AtRest } from '../../../storage/index.js'
+
+/**
+ * The parts of a member that carry out calls. `Cluster` uses them for the program on this node, and command-handlers.ts for other peers.
+ * NamespaceHost creates the parts and connects them.
+ */
+export interface MemberParts {
+  readonly node: NodeContext
+  readonly options: ResolvedJoinOptions
+  readonly log: Log
+  readonly member: MemberState
+  readonly route: LeaderRoute
+  readonly membership: Membership
+  readonly operations: MemberOperations
+  readonly queries: MemberQueries
+  readonly kv: LocalKv
+  readonly workers: CronWorkerPresence
+  readonly snapshots: SnapshotReads
+  /** State of the encryption of this member's disk. Undefined until its storage is open. */
+  readonly atRest: AtRest | undefined
+  /** A client of the members, for use while this node is not one. */
+  readonly guest: GuestClient
+}

@@ -1,0 +1,74 @@
+import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError } from '../../../errors.js'
+import { pause } from '../../../base/async/signals.js'
+import { isMember } from '../../protocol/group-view.js'
+import type { WhenReadyOptions } from '../membership/member-changes.js'
+import type { MemberParts } from './member-parts.js'
+import type { Readiness } from '../../../formation/index.js'
+
+type Parts = Pick<MemberParts, 'atRest' | 'member' | 'node' | 'operations' | 'options'>
+
+const POLL_MS = 250
+
+/**
+ * Resolves once this member has applied everything committed, and its group is as safe as its members can make it: it has as many voters as
+ * it should have, and with three voters or more, at least one of them may fail. With encryption at rest, this member's disk must need
+ * no key but the current one, so that the next step of a key rotation may remove the old key.
+ *
+ * @throws UnavailableError with what is missing, after the timeout; RemovedError if an operator removed this node
+ */
+export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }: WhenReadyOptions): Promise<Readiness> {
+  const { member, node: { clock }, options: { requestMs } } = parts
+  const { namespace } = member
+  const endsAt = clock.now() + timeoutMs
+  for (let reported: string | undefined; ;) {
+    signal?.throwIfAborted()
+    member.checkOpen()
+    if (member.state === 'removed') {
+      throw new RemovedError(`This node was removed from ${namespace} by an operator: add it again with "raftmesh member add", ` +
+        'or call joinVoter() here')
+    }
+    let why: string
+    try {
+      const readiness = await look(parts, Math.min(requestMs, Math.max(1, endsAt - clock.now())), signal)
+      if (readiness.ready) return readiness
+      why = readiness.why
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (error instanceof ClosedError || error instanceof InvalidArgumentError || error instanceof NotAuthorizedError) throw error
+      why = (error as Error).message
+    }
+    if (clock.now() >= endsAt) {
+      throw new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
+    }
+    if (why !== reported) onProgress?.(reported = why)
+    await pause(clock, POLL_MS, signal)
+  }
+}
+
+/** Returns what is missing, from the error of a member whose {@link whenReady} has timed out. Undefined for any other error. */
+export const missingIn = ({ message }: Error): string | undefined => / is not ready on this node after \d+ ms: (.*)/s.exec(message)?.[1]
+
+async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
+  const { member, operations } = parts
+  const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
+  const status = member.group?.status()
+  if (status === undefined) return notReady(member.damage ?? 'its group is forming')
+  if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady('this node is joining the group')
+  const encrypting = encryptionLeft(parts)
+  if (encrypting !== undefined) return notReady(encrypting)
+  await operations.readIndex(false, { timeoutMs, signal })
+  return await operations.readiness({ timeoutMs, signal })
+}
+
+/** Describes the progress, while data on this member's disk is not encrypted with the current key. That includes data that is set aside. */
+function encryptionLeft ({ atRest, options: { keys } }: Parts): string | undefined {
+  if (atRest?.key === undefined || keys === undefined) return undefined
+  // The ring's key, because the storage follows a change of it a moment later.
+  const { id } = keys.current
+  const old = atRest.needs.filter(needed => needed !== id)
+  if (old.length === 0 && !atRest.plain) return undefined
+  const left = old.length > 0 ? `a part still needs key ${old.join(', ')}` : 'a part is not encrypted yet'
+  return atRest.failure !== undefined
+    ? `encrypting its data with key ${id} has failed (${atRest.failure}), and ${left}. Restart the node with the same keys`
+    : `its data is being encrypted with key ${id}: ${(atRest.rewritten / 1e6).toFixed(1)} MB are done, and ${left}`
+}

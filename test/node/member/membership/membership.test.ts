@@ -1,0 +1,41 @@
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { expect, it } from 'vitest'
+import { decodeView, encodeView } from '../../../../src/formation/codec.js'
+import { resolveJoinOptions } from '../../../../src/api/options.js'
+import { Membership } from '../../../../src/node/member/membership/membership.js'
+import { ManualClock } from '../../support/manual-clock.js'
+import type { MembershipInit } from '../../../../src/node/member/membership/membership.js'
+import type { GroupStorage } from '../../../../src/storage/index.js'
+
+const self = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
+const clusterId = new Uint8Array(32).fill(7)
+const question = encodeView({ record: { incarnation: 'new', floor: 0 }, policy: 'auto', contacts: [] })
+
+it('a node that was just removed still tells new nodes that there is a group', async () => {
+  const node = {
+    self,
+    clock: new ManualClock(),
+    random: () => 0.5,
+    newId: () => '0123456789abcdef',
+    store: { batch: async () => {} },
+    forming: { call: () => {}, load: 1 },
+    exchange: { enter: () => {}, leave: () => {}, tell: () => {}, isApart: () => false },
+    rendezvous: { enter: () => ({ setSettled: () => {}, close: () => {} }) }
+  }
+  const membership = new Membership({
+    member: { namespace: '/raft/x', groupId: clusterId, leader: self }, node, options: resolveJoinOptions(),
+    log: () => {}, onProgress: () => {}, onOtherGroups: () => {}
+  } as unknown as MembershipInit)
+  const storage: Partial<GroupStorage> = {
+    identity: { clusterId, incarnation: '0123456789abcdef' }, getStable: async () => undefined, putStable: () => {}
+  }
+  await membership.start(storage as GroupStorage)
+  const ask = async (): Promise<Uint8Array | undefined> => decodeView(await membership.formationMessage('a new node', question)).clusterId
+  expect(await ask()).toEqual(clusterId)
+  // As after `setAside`.
+  Object.assign(storage, { identity: undefined })
+  expect(await ask()).toEqual(clusterId)
+  await membership.stop()
+  await expect(ask()).rejects.toThrow('closed')
+})
