@@ -1,5 +1,5 @@
 import { Socket } from 'node:net'
-import { free, handOver, isWorthFreeing } from '../base/memory/free.js'
+import { free, markFreeable, isWorthFreeing } from '../base/memory/free.js'
 import { asPlainBytes } from '../wire/stream/frames.js'
 import { hasFields } from './known-object.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
@@ -100,7 +100,7 @@ class NoiseReader {
   #decrypt (ciphertext: Uint8Array, isFreedLater: boolean): void {
     const plaintext = asPlainBytes(this.noise.decrypt(ciphertext).subarray())
     // noise decrypts short messages in place.
-    if (plaintext.buffer !== ciphertext.buffer) this.noise.onData(handOver(plaintext))
+    if (plaintext.buffer !== ciphertext.buffer) this.noise.onData(markFreeable(plaintext))
     else this.noise.onData(isFreedLater ? plaintext.slice() : plaintext)
   }
 }

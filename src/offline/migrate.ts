@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { hex } from '../base/bytes.js'
 import { ConflictError, EncryptionKeyError, NotFoundError, StoreCorruptError } from '../errors.js'
 import { diskError } from '../storage/directory/disk-errors.js'
-import { deleteRange, GroupKeys, nodeKey, openNodeStore } from '../storage/index.js'
+import { deleteRange, KeyLayout, nodeKey, openNodeStore } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { explainDamage, isFormat1, oldNamespaces, openOldGroup } from './format-1/index.js'
 import { checkFollow, checkKeep, checkStates } from './migration/checks.js'
@@ -132,7 +132,7 @@ async function migrateNamespaces (request: Request, { peer, machines }: Plan): P
     const [machine, clusterId] = [machines.get(namespace), follow.get(namespace)]
     if (machine === undefined && clusterId === undefined) continue
     // An interrupted call may have left a part of a log in the journal.
-    await deleteRange(store, new GroupKeys(namespace).all, { sync: true, signal })
+    await deleteRange(store, new KeyLayout(namespace).all, { sync: true, signal })
     const found = async (old: Predecessor): Promise<string> =>
       await foundSuccessor({ store, namespace, self: peer, old, machine: machine as MachineKind, keys, advance })
     const state: MigrationState = clusterId === undefined

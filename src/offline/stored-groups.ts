@@ -4,7 +4,7 @@ import type { OrderedStore } from '../storage/index.js'
 
 const utf8 = new TextEncoder()
 
-/** Returns the namespaces that have data in the store of a node, sorted. See `GroupKeys` for its keys. */
+/** Returns the namespaces that have data in the store of a node, sorted. See `KeyLayout` for its keys. */
 export async function storedNamespaces (store: OrderedStore): Promise<string[]> {
   const found = new Set<string>()
   const end = prefixEnd(utf8.encode('g'))

@@ -137,17 +137,17 @@ export function readU64 (bytes: Uint8Array, offset: number): number {
  *
  * Write the result to the store soon, see {@link allocateShared}.
  */
-export function seal (format: number, context: Uint8Array, body: Uint8Array): Uint8Array {
+export function withChecksum (format: number, context: Uint8Array, body: Uint8Array): Uint8Array {
   const copy = allocateBody(body.length)
   copy.set(body)
-  return sealInPlace(format, context, copy)
+  return withChecksumInPlace(format, context, copy)
 }
 
-/** Returns an array to be filled by the caller, with room before it for {@link sealInPlace}. */
+/** Returns an array to be filled by the caller, with room before it for {@link withChecksumInPlace}. */
 export const allocateBody = (length: number): Uint8Array => allocateShared(5 + length).subarray(5)
 
-/** Like {@link seal}, without a copy. `body` must come from {@link allocateBody}. */
-export function sealInPlace (format: number, context: Uint8Array, body: Uint8Array): Uint8Array {
+/** Like {@link withChecksum}, without a copy. `body` must come from {@link allocateBody}. */
+export function withChecksumInPlace (format: number, context: Uint8Array, body: Uint8Array): Uint8Array {
   const out = new Uint8Array(body.buffer, body.byteOffset - 5, 5 + body.length)
   out[0] = format
   writeU32(out, 1, crc32(body, crc32(context)))
@@ -155,14 +155,14 @@ export function sealInPlace (format: number, context: Uint8Array, body: Uint8Arr
 }
 
 /**
- * Returns the body of a value that {@link seal} made for the same format and context.
+ * Returns the body of a value that {@link withChecksum} made for the same format and context.
  *
  * @throws CodecError
  */
-export function unseal (format: number, context: Uint8Array, sealed: Uint8Array): Uint8Array {
-  if (sealed.length < 5) throw new CodecError(`a record has at least 5 bytes, not ${sealed.length}`)
-  if (sealed[0] !== format) throw new CodecError(`it has format ${sealed[0]}, and this version of raftmesh reads ${format}`)
-  const body = sealed.subarray(5)
-  if (readU32(sealed, 1) !== crc32(body, crc32(context))) throw new CodecError('checksum mismatch')
+export function verifyChecksum (format: number, context: Uint8Array, checksummed: Uint8Array): Uint8Array {
+  if (checksummed.length < 5) throw new CodecError(`a record has at least 5 bytes, not ${checksummed.length}`)
+  if (checksummed[0] !== format) throw new CodecError(`it has format ${checksummed[0]}, and this version of raftmesh reads ${format}`)
+  const body = checksummed.subarray(5)
+  if (readU32(checksummed, 1) !== crc32(body, crc32(context))) throw new CodecError('checksum mismatch')
   return body
 }

@@ -6,7 +6,7 @@ import type { ByteRange } from '../base/bytes.js'
  * The keys in a node's database. libp2p's datastore uses the sublevel `!libp2p!`. raftmesh writes raw keys beside it:
  *
  *   n/…                        the node's own metadata, and which slot each namespace uses (see `Slots`)
- *   g<namespace>\0log/…        one group: packed log frames, by first index
+ *   g<namespace>\0log/…        one group: packed log records, by first index
  *   g<namespace>\0stable/…     vote, identity, start of the log, and the group's small named values
  *   g<namespace>\0data/…       data of the state machine
  *   g<namespace>\0snap/…       snapshot manifests, chunks by snapshot id, and the checkpoint
@@ -51,10 +51,10 @@ function groupPrefix (namespace: string, slot: number): string {
 
 /** The keys of all groups. */
 export const GROUPS = prefixRange(text.encode('g'))
-/** Frames of the log, and what is written together with them. */
+/** Records of the log, and what is written together with them. */
 const LOG_KEYS = ['log/', 'stable/raft/hard-state', 'stable/raft/identity', 'stable/raft/log-start'].map(name => text.encode(name))
 
-/** Returns whether a key belongs to the log of a group: a frame, the start of the log, the vote, or the group's identity. */
+/** Returns whether a key belongs to the log of a group: a log record, the start of the log, the vote, or the group's identity. */
 export function isOfLog (key: Uint8Array): boolean {
   const at = key.indexOf(0) + 1
   if (at > 0) for (const name of LOG_KEYS) if (hasAt(key, at, name)) return true
@@ -76,17 +76,17 @@ export function mayHaveLog ({ gte, lt }: ByteRange): boolean {
   })
 }
 
-/** Returns whether a range has only frames of one log. */
+/** Returns whether a range has only records of one log. */
 export function isLogOnly ({ gte, lt }: ByteRange): boolean {
-  const frames = concat(gte.subarray(0, gte.indexOf(0) + 1), LOG_KEYS[0])
-  return Buffer.compare(gte, frames) >= 0 && Buffer.compare(lt, prefixEnd(frames)) <= 0
+  const logRecords = concat(gte.subarray(0, gte.indexOf(0) + 1), LOG_KEYS[0])
+  return Buffer.compare(gte, logRecords) >= 0 && Buffer.compare(lt, prefixEnd(logRecords)) <= 0
 }
 
 /** Returns the prefix of the keys that the state machine of a group may use. */
 export const machinePrefix = (namespace: string, slot: number): Uint8Array => text.encode(`${groupPrefix(namespace, slot)}data/`)
 
 /** The keys of one group, in one slot. Only the ones that each write needs are kept in memory. */
-export class GroupKeys {
+export class KeyLayout {
   readonly log: Uint8Array
   readonly hardState: Uint8Array
   readonly #prefix: string
@@ -116,7 +116,7 @@ export class GroupKeys {
   get bulk (): ByteRange { return { gte: this.all.gte, lt: this.#key('stable/') } }
   get small (): ByteRange { return { gte: this.#key('stable/'), lt: this.all.lt } }
 
-  frame (index: number): Uint8Array { return concat(this.log, u64(index)) }
+  logRecord (index: number): Uint8Array { return concat(this.log, u64(index)) }
 
   named (name: string): Uint8Array { return concat(this.#key('stable/named/'), text.encode(name)) }
 

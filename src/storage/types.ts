@@ -123,7 +123,7 @@ export interface SnapshotStaging {
  */
 export interface GroupStorage {
   readonly namespace: string
-  /** Number of this membership, counted from 0. It is part of the keys of a state machine's rows; see `GroupKeys`. */
+  /** Number of this membership, counted from 0. It is part of the keys of a state machine's rows; see `KeyLayout`. */
   readonly slot: number
   readonly identity: GroupIdentity | undefined
   /** Returns the state that was found and checked at open. `applied`: the last index that the state machine has. */
@@ -137,11 +137,11 @@ export interface GroupStorage {
    * operator who recovers a group or restores a backup. `write` must contain the hard state.
    */
   refound: (ops: StoreOp[], identity: GroupIdentity, write: Pick<StorageWrite, 'snapshot' | 'entries' | 'hardState'>) => void
-  /** Adds the operations for a write of the Raft core: installed snapshot, truncation, one frame of entries, hard state. */
+  /** Adds the operations for a write of the Raft core: installed snapshot, truncation, one log record of entries, hard state. */
   append: (ops: StoreOp[], write: StorageWrite) => void
   /** Returns entries from `from` on: up to `maxBytes`, and at least one. Returns none if they are compacted. */
   read: (from: number, maxBytes: number) => Promise<Entry[]>
-  /** Adds the operations that delete whole frames at or below `prevIndex`. */
+  /** Adds the operations that delete whole log records at or below `prevIndex`. */
   compact: (ops: StoreOp[], prevIndex: number, prevTerm: number) => void
   /** Size of the log on disk, in bytes. */
   readonly logBytes: number

@@ -7,7 +7,7 @@ import { decodeChanges, encodeChanges } from '../../src/machine/kv/history/kv-ch
 import { decodeMeta, decodeRow, encodeMeta, encodeRow } from '../../src/machine/kv/rows/kv-rows.js'
 import { ConfigurationError } from '../../src/raft/configuration.js'
 import { decodeChunk, encodeChunk, sha256 } from '../../src/storage/group/chunks.js'
-import { CodecError, seal } from '../../src/storage/codec.js'
+import { CodecError, withChecksum } from '../../src/storage/codec.js'
 import {
   decodeHardState, decodeIdentity, decodeLogStart, decodeManifest, decodeNamed, encodeHardState, encodeIdentity, encodeLogStart, encodeManifest, encodeNamed, isId
 } from '../../src/storage/group/records.js'
@@ -24,7 +24,7 @@ import type { GroupIdentity, SnapshotManifest } from '../../src/storage/types.js
 
 const NAMESPACE = '/raft/fuzz'
 const KEY = Uint8Array.of(1, 2, 3)
-const SEAL_BYTES = 5
+const CHECKSUM_HEADER_BYTES = 5
 
 const manifest: fc.Arbitrary<SnapshotManifest> = fc.record({
   id: digits, chunks: fc.nat(0xffff_ffff), storedBytes: count, bytes: count, digest: hash,
@@ -39,13 +39,13 @@ const hardState = fc.record({
  * Returns the same decoder without the checksum: it adds a correct checksum to the input. Otherwise, the checksum would refuse almost every
  * random change. Records of other versions also have correct checksums.
  */
-function resealed<T> (of: Decoder<T>, format: number, context = KEY): Decoder {
-  const within = (sealed: Uint8Array): Uint8Array => sealed.subarray(SEAL_BYTES)
+function rechecksummed<T> (of: Decoder<T>, format: number, context = KEY): Decoder {
+  const within = (stored: Uint8Array): Uint8Array => stored.subarray(CHECKSUM_HEADER_BYTES)
   return decoder({
     ...of,
     name: `${of.name}-body`,
     valid: of.valid.map(within),
-    decode: body => of.decode(seal(format, context, body)),
+    decode: body => of.decode(withChecksum(format, context, body)),
     encode: value => within(of.encode(value))
   })
 }
@@ -55,7 +55,7 @@ const records = {
   identity: {
     name: 'identity', valid: fc.record({ clusterId: hash, incarnation: digits }).map(value => encodeIdentity(KEY, value)), sound: ({ clusterId, incarnation }: GroupIdentity) => clusterId.length === 32 && isId(incarnation), decode: (bytes: Uint8Array) => decodeIdentity(KEY, bytes), encode: (value: ReturnType<typeof decodeIdentity>) => encodeIdentity(KEY, value), refuses: [CodecError], canonical: true
   },
-  logStart: { name: 'log-start', valid: fc.record({ index: count, term: count, frame: count, previousChecksum: fc.nat(0xffff_ffff) }).map(value => encodeLogStart(KEY, value)), decode: (bytes: Uint8Array) => decodeLogStart(KEY, bytes), encode: (value: ReturnType<typeof decodeLogStart>) => encodeLogStart(KEY, value), refuses: [CodecError], canonical: true },
+  logStart: { name: 'log-start', valid: fc.record({ index: count, term: count, firstRecord: count, previousChecksum: fc.nat(0xffff_ffff) }).map(value => encodeLogStart(KEY, value)), decode: (bytes: Uint8Array) => decodeLogStart(KEY, bytes), encode: (value: ReturnType<typeof decodeLogStart>) => encodeLogStart(KEY, value), refuses: [CodecError], canonical: true },
   manifest: { name: 'manifest', valid: manifest.map(value => encodeManifest(KEY, value)), sound: ({ id, digest }: SnapshotManifest) => isId(id) && digest.length === 32, decode: (bytes: Uint8Array) => decodeManifest(KEY, bytes), encode: (value: ReturnType<typeof decodeManifest>) => encodeManifest(KEY, value), refuses: [CodecError, ConfigurationError] },
   row: {
     name: 'kv-row',
@@ -91,12 +91,12 @@ const epochs: Decoder<EpochsRecord> = {
 /** Decoders of the records of storage and state machine, and of commands in the log. */
 export const diskDecoders = [
   ...Object.values(records).map(of => decoder(of as unknown as Decoder)),
-  resealed(records.hardState, 6),
-  resealed(records.identity, 7),
-  resealed(records.logStart, 8),
-  resealed(records.manifest, 9),
-  resealed(records.row as unknown as Decoder, 2),
-  resealed(records.meta, 6, new TextEncoder().encode('kv-meta')),
+  rechecksummed(records.hardState, 6),
+  rechecksummed(records.identity, 7),
+  rechecksummed(records.logStart, 8),
+  rechecksummed(records.manifest, 9),
+  rechecksummed(records.row as unknown as Decoder, 2),
+  rechecksummed(records.meta, 6, new TextEncoder().encode('kv-meta')),
   decoder({ name: 'kv-changes', valid: kvChanges.map(encodeChanges), decode: decodeChanges, encode: encodeChanges, refuses: [CodecError], canonical: true }),
   decoder({
     name: 'named-value', valid: bytesUpTo(200).map(value => encodeNamed(KEY, value)), decode: bytes => decodeNamed(KEY, bytes), encode: value => encodeNamed(KEY, value), refuses: [CodecError], canonical: true
@@ -113,7 +113,7 @@ export const diskDecoders = [
     canonical: true
   }),
   decoder(epochs),
-  resealed(epochs, 10),
+  rechecksummed(epochs, 10),
   decoder({ name: 'formation-record', protobuf: true, valid: formationRecord.map(encodeRecord), decode: bytes => decodeRecord(bytes, NAMESPACE), encode: encodeRecord, refuses: [StoreCorruptError, FormationError] }),
   decoder({ name: 'kv-command', valid: kvCommand.map(encodeKvCommand), decode: decodeKvCommand, encode: encodeKvCommand, refuses: [KvCommandError], canonical: true }),
   decoder({

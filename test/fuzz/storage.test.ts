@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
 import { KeyRing } from '../../src/crypto/index.js'
-import { GroupKeys } from '../../src/storage/keys.js'
+import { KeyLayout } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { collect } from '../storage/support.js'
@@ -19,7 +19,7 @@ type Damage = 'flip' | 'cut' | 'grow' | 'remove' | 'swap' | 'copy'
 const damage = fc.record({ kind: fc.constantFrom<Damage>('flip', 'flip', 'cut', 'grow', 'remove', 'remove', 'swap', 'copy'), record: fc.nat(), with: fc.nat(), at: fc.nat(), bits: fc.integer({ min: 1, max: 255 }) })
 
 async function rows (on: MemoryOrderedStore, namespace: string): Promise<Array<[Uint8Array, Uint8Array]>> {
-  return (await collect(on.range(new GroupKeys(namespace).all))).flat().map(([key, value]) => [new Uint8Array(key), new Uint8Array(value)])
+  return (await collect(on.range(new KeyLayout(namespace).all))).flat().map(([key, value]) => [new Uint8Array(key), new Uint8Array(value)])
 }
 
 /** Damages one record of HERE. `with` selects another record, of either group. */
@@ -97,12 +97,12 @@ describe.each([['storage', undefined], ['encrypted storage', new KeyRing(new Uin
 describe('storage', () => {
   const append = { kind: 'append', count: 2, newTerm: false, vote: false } as const
 
-  it('refuses a log without the frame that has removed its old end, even if the log has no gap', async () => {
+  it('refuses a log without the log record that has removed its old end, even if the log has no gap', async () => {
     const on = new MemoryOrderedStore()
     // The log has the entries 4 and 5 of term 1, then 5 again in term 2, and more. Without the second 5, the first one would return.
     const written = await history(on, HERE, 1, [append, append, { kind: 'replace', back: 1, count: 1 }, append, { kind: 'vote' }])
     expect(written.entries.get(5)?.term).toBe(2)
-    await on.batch([{ type: 'del', key: new GroupKeys(HERE).frame(5) }], { sync: true })
+    await on.batch([{ type: 'del', key: new KeyLayout(HERE).logRecord(5) }], { sync: true })
     await expect(openGroupStorage(on, HERE)).rejects.toThrow(/the log at index 6 cannot be read/)
   })
 
@@ -111,8 +111,8 @@ describe('storage', () => {
     const steps = [append, { kind: 'vote' }, { kind: 'snapshot', bytes: 10, compact: true }] as const
     await history(on, HERE, 1, steps)
     await history(on, OTHER, 2, steps)
-    const theirs = await on.get(new GroupKeys(OTHER)[record]) as Uint8Array
-    await on.batch([{ type: 'put', key: new GroupKeys(HERE)[record], value: theirs }], { sync: true })
+    const theirs = await on.get(new KeyLayout(OTHER)[record]) as Uint8Array
+    await on.batch([{ type: 'put', key: new KeyLayout(HERE)[record], value: theirs }], { sync: true })
     await expect(openGroupStorage(on, HERE)).rejects.toThrow(/cannot be read \(checksum mismatch\)/)
   })
 })

@@ -24,7 +24,7 @@ async function run (machine: KvMachine, ...commands: KvCommand[]): Promise<void>
   await machine.apply(commands.map((command, i) => entry(machine.appliedIndex + 1 + i, command)))
 }
 
-/** Each of these is one write to the store, and one frame of history. */
+/** Each of these is one write to the store, and one chunk of history. */
 const WRITES: KvCommand[][] = [
   [{ type: 'grant', ttl: 1_000 }, kvPut('a', '1'), kvPut('b', '1'), kvPut('gone', '1')],
   [kvPut('a', '2'), kvDelete('gone'), { type: 'put', key: bytes('held'), value: bytes('1'), lease: 1 }],
@@ -64,10 +64,10 @@ const damages: Record<string, Damage> = {
   'a deleted row in the place of a missing one': async ({ old }) => [old('gone'), { type: 'del', key: rowKey('b') }],
   'a missing lease': missing('lease', 0),
   'a missing key of a lease': missing('attached', 0),
-  'a changed frame of history': changed('history'),
-  'a missing first frame': missing('history', 0),
-  'a missing frame in the middle': missing('history', 1),
-  'a missing last frame': missing('history', 2)
+  'a changed chunk of history': changed('history'),
+  'a missing first chunk': missing('history', 0),
+  'a missing chunk in the middle': missing('history', 1),
+  'a missing last chunk': missing('history', 2)
 }
 
 describe.each(Object.entries(damages))('%s', (_name, damage) => {

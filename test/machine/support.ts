@@ -85,8 +85,8 @@ export async function contents (machine: KvReader): Promise<Array<[string, strin
 
 /** Returns the size of the stored history of `/raft/kv`. */
 export async function historyBytes (store: OrderedStore): Promise<number> {
-  const frames = (await collect(store.range(prefixRange(new KvKeys('/raft/kv').table(1, 'history'))))).flat()
-  return frames.reduce((sum, [, value]) => sum + value.length, 0)
+  const chunks = (await collect(store.range(prefixRange(new KvKeys('/raft/kv').table(1, 'history'))))).flat()
+  return chunks.reduce((sum, [, value]) => sum + value.length, 0)
 }
 
 export const hex = (results: readonly Uint8Array[]): string[] => results.map(result => Buffer.from(result).toString('hex'))

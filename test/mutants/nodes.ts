@@ -123,11 +123,11 @@ export const storage = [
       caughtBy: 'test/machine/members.test.ts'
     }
   ]),
-  ...inFile('src/storage/group/frame-log.ts', [
+  ...inFile('src/storage/group/record-log.ts', [
     {
-      name: 'truncated-frames-stay',
-      bug: 'Frames behind a truncation stay on disk',
-      find: "    for (const frame of gone) ops.push({ type: 'del', key: this.#keys.frame(frame.first) })\n",
+      name: 'truncated-records-stay',
+      bug: 'Log records behind a truncation stay on disk',
+      find: "    for (const record of gone) ops.push({ type: 'del', key: this.#keys.logRecord(record.first) })\n",
       replace: '',
       caughtBy: 'test/storage/group/group-storage.test.ts'
     },

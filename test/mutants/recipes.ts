@@ -2,7 +2,7 @@ import { inFile } from './mutant.js'
 
 /** Bugs in the features on top of the log: versions, watches, leases, locks, sessions, queues and jobs. */
 export const recipes = [
-  ...inFile('src/machine/kv/rows/command-view.ts', [
+  ...inFile('src/machine/kv/rows/buffered-view.ts', [
     {
       name: 'refused-half-way-lasts',
       bug: 'Changes of a refused command stay',
@@ -30,10 +30,10 @@ export const recipes = [
       caughtBy: 'test/machine/kv/rows/overlay.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/history/frame-builder.ts', [
+  ...inFile('src/machine/kv/history/history-chunk-builder.ts', [
     {
-      name: 'frame-keeps-old-count',
-      bug: 'A frame of history also counts the changes that were in its memory before',
+      name: 'chunk-keeps-old-count',
+      bug: 'A chunk of history also counts the changes that were in its memory before',
       find: 'writeU32(this.#arena.bytes, draft.offset, 0)',
       replace: '',
       caughtBy: 'test/machine/logged-history.test.ts'
@@ -55,7 +55,7 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/log-use.ts', [
+  ...inFile('src/machine/kv/store/log-references.ts', [
     {
       name: 'history-lost-with-the-log',
       bug: 'The log is compacted before the history has copied the values that it needs from there',

@@ -13,7 +13,7 @@ import { convertCommand } from '../../src/offline/format-1/commands.js'
 import { inspectNode } from '../../src/offline/inspect.js'
 import { migrateNode, migrationReport } from '../../src/offline/migrate.js'
 import { checkMajority } from '../../src/offline/migration/majority.js'
-import { GroupKeys, nodeKey, openGroupStorage, openNodeStore, prefixRange } from '../../src/storage/index.js'
+import { KeyLayout, nodeKey, openGroupStorage, openNodeStore, prefixRange } from '../../src/storage/index.js'
 import { memberId } from '../../src/wire/index.js'
 import { APP, expected, inDatabase, LIST, recordsOf, SECRET, stateOf, useFixtures } from './format-1.js'
 import type { MigrateOptions, MigrationProgress, MigrationReport } from '../../src/offline/migrate.js'
@@ -177,7 +177,7 @@ describe('following a namespace', () => {
     await inDatabase(dataDir, async store => {
       await store.batch([
         { type: 'put', key: nodeKey('rejoin/raft/deleted'), value: new Uint8Array(32) },
-        { type: 'put', key: new GroupKeys(APP).destroying, value: Uint8Array.of(1) }
+        { type: 'put', key: new KeyLayout(APP).destroying, value: Uint8Array.of(1) }
       ], { sync: true })
     })
     expect((await migrateNode({ dataDir, follow: { [APP]: NEW_ID } })).waiting).toContain('/raft/deleted')

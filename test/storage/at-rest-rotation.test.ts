@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
 import { byteString } from '../../src/base/bytes.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
-import { GroupKeys } from '../../src/storage/keys.js'
+import { KeyLayout } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { entry, kvDelete, kvPut } from '../machine/support.js'
 import { dumpRows, held, idOf, ids, Lines, NEW, OLD, open, OTHER, populate, rewritten, ring } from './at-rest-support.js'
@@ -13,7 +13,7 @@ import type { RecordedBatch } from '../../src/storage/node/memory-store.js'
 import type { StoreOp } from '../../src/storage/types.js'
 import type { HardState } from '../../src/raft/types.js'
 
-const keys = new GroupKeys(NAMESPACE)
+const keys = new KeyLayout(NAMESPACE)
 
 /** Which epoch each record is of; 0 for one that is not sealed. */
 const epochs = (rows: ReadonlyArray<[Uint8Array, Uint8Array]>): number[] =>

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError, StoreCorruptError } from '../../src/errors.js'
 import { counterNonce, EncryptionKey, sealAt } from '../../src/crypto/index.js'
 import { decodeEpochs, encodeEpochs } from '../../src/storage/at-rest/epochs.js'
-import { GroupKeys } from '../../src/storage/keys.js'
+import { KeyLayout } from '../../src/storage/keys.js'
 import { encodeSealed } from '../../src/storage/at-rest/sealed-record.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
@@ -12,7 +12,7 @@ import { bytes, collect, NAMESPACE, metaAt, stream, text } from './support.js'
 import type { KeyRing } from '../../src/crypto/index.js'
 import type { GroupStorage, OrderedStore } from '../../src/storage/types.js'
 
-const keys = new GroupKeys(NAMESPACE)
+const keys = new KeyLayout(NAMESPACE)
 
 async function refusal (on: OrderedStore, key: KeyRing | undefined): Promise<Error> {
   try {
@@ -68,7 +68,7 @@ describe('encryption at rest', () => {
       const vault = (await openGroupStorage(await copyOf(on), NAMESPACE, { keys: ring(OLD) })).vault
       expect(() => vault.open(key, value)).not.toThrow()
       for (const [other] of others) expect(() => vault.open(other, value)).toThrow(/for another place/)
-      const elsewhere = new GroupKeys('/raft/elsewhere')
+      const elsewhere = new KeyLayout('/raft/elsewhere')
       expect(() => vault.open(new Uint8Array([...elsewhere.all.gte, ...key.subarray(keys.all.gte.length)]), value)).toThrow(/for another place/)
     }
   })

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
-import { GroupKeys } from '../../src/storage/keys.js'
+import { KeyLayout } from '../../src/storage/keys.js'
 import { bytes, collect, commands, config, diskStore, identity, metaAt, NAMESPACE, random, store, stream, text, write } from './support.js'
 import type { OrderedStore, StoreOp } from '../../src/storage/types.js'
 
 /** Tests that damage to a real database is detected and reported. */
-const keys = new GroupKeys(NAMESPACE)
+const keys = new KeyLayout(NAMESPACE)
 
 async function populated (): Promise<OrderedStore> {
   const on = await diskStore()
@@ -51,9 +51,9 @@ describe('a damaged group', () => {
     expect(initial).toMatchObject({ prevIndex: 3, lastIndex: 12, hardState: { term: 3, commit: 9 } })
   })
 
-  it.each([2, 7, 10])('is refused after a change of any bit of the frame at %i', async first => {
+  it.each([2, 7, 10])('is refused after a change of any bit of the log record at %i', async first => {
     const on = await populated()
-    const key = keys.frame(first)
+    const key = keys.logRecord(first)
     const whole = await value(on, key)
     const next = random(first)
     const bits = new Set([0, 8, 40, whole.length * 8 - 1, ...Array.from({ length: 12 }, () => Math.floor(next() * whole.length * 8))])
@@ -67,30 +67,30 @@ describe('a damaged group', () => {
     await openGroupStorage(on, NAMESPACE)
   })
 
-  it('is refused with a truncated, empty or misplaced frame', async () => {
+  it('is refused with a truncated, empty or misplaced log record', async () => {
     const on = await populated()
-    const key = keys.frame(7)
+    const key = keys.logRecord(7)
     const whole = await value(on, key)
-    for (const to of [whole.slice(0, -1), whole.slice(0, 4), new Uint8Array(0), await value(on, keys.frame(10)), new Uint8Array(1000).fill(0xff)]) {
+    for (const to of [whole.slice(0, -1), whole.slice(0, 4), new Uint8Array(0), await value(on, keys.logRecord(10)), new Uint8Array(1000).fill(0xff)]) {
       await overwrite(on, key, to)
       await refused(on, 'index 7')
     }
   })
 
-  it('is refused with a missing frame', async () => {
+  it('is refused with a missing log record', async () => {
     for (const [first, words] of [[7, 'entries 7 to 9 are missing'], [2, 'entries 4 to 6 are missing'], [10, 'reached 12 before']] as const) {
       const on = await populated()
-      await overwrite(on, keys.frame(first), undefined)
+      await overwrite(on, keys.logRecord(first), undefined)
       await refused(on, words)
     }
   })
 
-  it('is refused if LevelDB has lost its last writes, and an older frame is visible again', async () => {
+  it('is refused if LevelDB has lost its last writes, and an older log record is visible again', async () => {
     const on = await populated()
     const group = await openGroupStorage(on, NAMESPACE)
     await store(group, on, write(commands(11, 11, 3)))
     await store(group, on, write([], { term: 3, commit: 9 }), false)
-    await overwrite(on, keys.frame(11), undefined)
+    await overwrite(on, keys.logRecord(11), undefined)
     await refused(on, 'index 11 of its log has term 2, but had 3 before')
   })
 
@@ -167,14 +167,14 @@ describe('a damaged group', () => {
     expect(text(await group.getStable('other'))).toBe('x')
   })
 
-  it('detects a frame that is damaged after the start', async () => {
+  it('detects a log record that is damaged after the start', async () => {
     const on = await populated()
     const group = await openGroupStorage(on, NAMESPACE)
-    const whole = await value(on, keys.frame(7))
+    const whole = await value(on, keys.logRecord(7))
     whole[whole.length - 1] ^= 1
-    await overwrite(on, keys.frame(7), whole)
+    await overwrite(on, keys.logRecord(7), whole)
     await expect(group.read(7, 1 << 20)).rejects.toThrow(StoreCorruptError)
-    await overwrite(on, keys.frame(7), undefined)
+    await overwrite(on, keys.logRecord(7), undefined)
     await expect(group.read(8, 1 << 20)).rejects.toThrow(/index 7 is missing/)
     expect(await group.read(4, 1)).toHaveLength(1)
   })

@@ -124,7 +124,7 @@ describe('a crash after any batch of a random run', () => {
       group.compact(ops, index, index === 3 ? 1 : 2)
       await on.batch(ops, { sync: false })
     }
-    // The frame with index 2 to 9 of term 1 is there again. The second compaction has deleted the frame that replaced its last entries.
+    // The log record with index 2 to 9 of term 1 is there again. The second compaction has deleted the log record that replaced its last entries.
     const kept = on.history.filter((_, batch) => batch !== on.history.length - 2)
     const after = MemoryOrderedStore.replay(kept)
     const { prevIndex, lastIndex, terms } = await (await openGroupStorage(after, NAMESPACE)).initial(5)

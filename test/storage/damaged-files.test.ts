@@ -37,7 +37,7 @@ async function filledStore (): Promise<NodeStore> {
   await first.close()
   const node = await open(path)
   for (const n of [1, 2]) {
-    await node.store.batch([put(`g/raft/a\0log/${n}`, `frame ${n}`)], { sync: true })
+    await node.store.batch([put(`g/raft/a\0log/${n}`, `entry ${n}`)], { sync: true })
     await node.store.batch([put(`n/record ${n}`, `value ${n}`)], { sync: true })
   }
   return node
@@ -106,7 +106,7 @@ describe('damage to the files of a node', () => {
     ['a shortened table', /\.ldb$/, async file => { await truncate(file, 5_000) }],
     ['a changed private key', /\.ldb$/, async file => { await change(file, table => flipped(table, 8 * table.indexOf('private'))) }],
     ['a lost last record of the journal', /^journal/, async file => {
-      await change(file, journal => journal.fill(0, journal.indexOf('frame 1') + 16))
+      await change(file, journal => journal.fill(0, journal.indexOf('entry 1') + 16))
     }]
   ])('refuses the start with %s, changes no data, and advises to move the directory aside', async (_, pattern, damage) => {
     const path = await stoppedDirectory()
@@ -140,7 +140,7 @@ describe('damage to the files of a node', () => {
     await change(join(stopped, 'STOPPED'), mark => flipped(mark, 100))
     for (const path of [stopped, await crashedDirectory()]) {
       const { store } = await open(path)
-      expect([await store.get(bytes('n/record 2')), await store.get(bytes('g/raft/a\0log/2'))].map(text)).toEqual(['value 2', 'frame 2'])
+      expect([await store.get(bytes('n/record 2')), await store.get(bytes('g/raft/a\0log/2'))].map(text)).toEqual(['value 2', 'entry 2'])
     }
   })
 })

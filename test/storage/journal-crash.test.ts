@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { GroupKeys } from '../../src/storage/keys.js'
+import { KeyLayout } from '../../src/storage/keys.js'
 import { Journal } from '../../src/storage/node/journal/journal.js'
 import { JournalFile } from '../../src/storage/node/journal/journal-file.js'
 import { encodeOps } from '../../src/storage/node/journal/record.js'
@@ -35,7 +35,7 @@ function torn (before: Buffer, after: Buffer, next: () => number): Buffer {
 async function run (seed: number, directory: string): Promise<{ cuts: number }> {
   const next = random(seed)
   const pick = (n: number): number => Math.floor(next() * n)
-  const groups = ['/raft/a', '/raft/b'].map(name => new GroupKeys(name))
+  const groups = ['/raft/a', '/raft/b'].map(name => new KeyLayout(name))
   const append = JournalFile.prototype.append
   let danger = 0
   let cuts = 0
@@ -53,7 +53,7 @@ async function run (seed: number, directory: string): Promise<{ cuts: number }> 
   for (let step = 0; step < STEPS; step++) {
     const ops = Array.from({ length: 1 + pick(4) }, (): StoreOp => {
       const group = groups[pick(2)]
-      const key = [group.frame(1 + pick(12)), group.hardState, group.logStart][pick(3)]
+      const key = [group.logRecord(1 + pick(12)), group.hardState, group.logStart][pick(3)]
       return next() < 0.4 ? { type: 'del', key } : { type: 'put', key, value: new Uint8Array(pick(next() < 0.05 ? 2_500 : 150)).fill(step) }
     })
     const isErase = next() < 0.05

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
-import { GroupKeys, machinePrefix, nodeKey } from '../../src/storage/keys.js'
+import { KeyLayout, machinePrefix, nodeKey } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { contents, entry, kvPut, ManualTimers } from '../machine/support.js'
 import { dumpRows, idOf, ids, Lines, NEW, OLD, populate, ring } from './at-rest-support.js'
@@ -132,7 +132,7 @@ describe('data that is set aside', () => {
     const { group } = await populate(on, ring(OLD))
     await group.setAside(removal)
     await group.close()
-    await on.batch([{ type: 'put', key: new GroupKeys(NAMESPACE).epochs, value: bytes('damage') }], { sync: true })
+    await on.batch([{ type: 'put', key: new KeyLayout(NAMESPACE).epochs, value: bytes('damage') }], { sync: true })
     const lines = new Lines()
     expect((await open(on, ring(OLD), lines.log)).identity).toBeDefined()
     expect(lines.all.join('\n')).toMatch(/error: data set aside: .* is damaged/)
@@ -200,7 +200,7 @@ describe('a directory of an earlier version', () => {
     const on = new MemoryOrderedStore()
     const { group } = await populate(on, undefined)
     await group.close()
-    const keys = new GroupKeys(NAMESPACE)
+    const keys = new KeyLayout(NAMESPACE)
     await on.batch([rejoin, { type: 'put', key: keys.destroying, value: Uint8Array.of(1) }, { type: 'del', key: keys.identity }, { type: 'del', key: keys.hardState }], { sync: true })
     const next = await open(on)
     expect(hex((next.identity as typeof identity).clusterId)).toBe(CLUSTER)

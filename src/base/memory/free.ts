@@ -10,7 +10,7 @@ import type { MessagePort } from 'node:worker_threads'
 const MIN_BYTES = 8 * 1024
 
 let closedPort: MessagePort | undefined
-const handedOver = new WeakSet<Uint8Array>()
+const freeable = new WeakSet<Uint8Array>()
 
 /** Returns whether an array is large and fills its buffer, so that the buffer has no other data. */
 export const isWorthFreeing = (bytes: Uint8Array): boolean => bytes.length >= MIN_BYTES && bytes.length === bytes.buffer.byteLength
@@ -20,22 +20,22 @@ export function free (bytes: Uint8Array): void {
   if (isWorthFreeing(bytes)) detach(bytes)
 }
 
-/** Allows the code that gets this array next to free it with {@link freeHandedOver}. The caller must own the array, and keep no view. */
-export function handOver (bytes: Uint8Array): Uint8Array {
-  if (isWorthFreeing(bytes)) handedOver.add(bytes)
+/** Allows the code that gets this array next to free it with {@link freeIfMarked}. The caller must own the array, and keep no view. */
+export function markFreeable (bytes: Uint8Array): Uint8Array {
+  if (isWorthFreeing(bytes)) freeable.add(bytes)
   return bytes
 }
 
-/** Returns an array without its header, which the caller has read. The result is handed over if the array was. */
+/** Returns an array without its header, which the caller has read. The result is marked if the array was. */
 export function withoutHeader (bytes: Uint8Array, headerBytes: number): Uint8Array {
   const body = bytes.subarray(headerBytes)
-  if (bytes.length >= MIN_BYTES && handedOver.delete(bytes)) handedOver.add(body)
+  if (bytes.length >= MIN_BYTES && freeable.delete(bytes)) freeable.add(body)
   return body
 }
 
-/** Frees an array if it was handed over. Other views of such an array do not count. */
-export function freeHandedOver (bytes: Uint8Array): void {
-  if (handedOver.delete(bytes)) detach(bytes)
+/** Frees an array if it was marked as freeable. Other views of such an array do not count. */
+export function freeIfMarked (bytes: Uint8Array): void {
+  if (freeable.delete(bytes)) detach(bytes)
 }
 
 /** Node 20 has no `ArrayBuffer.transfer`. But a closed port takes the buffers of a message, and drops them. */

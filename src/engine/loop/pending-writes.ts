@@ -93,8 +93,8 @@ export class PendingWrites {
     for (const item of items) {
       if (!(item instanceof MergedWrite)) {
         this.#storage.compact(ops, item.compactTo.index, item.compactTo.term)
-        // A store may lose an unsynced batch and keep a later one. The frames that this compaction deletes would then stay on disk, before
-        // the start mark that the next compaction writes.
+        // A store may lose an unsynced batch and keep a later one. The log records that this compaction deletes would then stay on disk,
+        // before the start mark that the next compaction writes.
         sync = true
         continue
       }

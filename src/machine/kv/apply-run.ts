@@ -1,14 +1,14 @@
 import { nextTurn } from '../../base/async/clock.js'
 import { AppliedContext, KeyChange } from './commands/applied-change.js'
 import { decodeBundle, encodeBundle, isBundle } from './commands/bundle.js'
-import { CommandView, RangeNotLoaded } from './rows/command-view.js'
-import { DirectView } from './rows/direct-view.js'
+import { BufferedView, RangeNotLoaded } from './rows/buffered-view.js'
+import { SingleKeyView } from './rows/single-key-view.js'
 import { KvCommandError, decodeKvCommand } from './commands/kv-command.js'
 import { encodeKvRefused } from './commands/kv-result.js'
 import { cellName } from './rows/overlay.js'
 import { runAndEncode } from './rules/run-command.js'
-import type { BaseState, RangeRequest } from './rows/command-view.js'
-import type { MetadataState, SetCell } from './rows/direct-view.js'
+import type { BaseState, RangeRequest } from './rows/buffered-view.js'
+import type { MetadataState, SetCell } from './rows/single-key-view.js'
 import type { Cell, NamedCell } from './rows/overlay.js'
 import type { CommandContext, KvChange, KvCommand, KvRow } from './commands/kv-types.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -68,7 +68,7 @@ export class ApplyRun implements MetadataState {
   readonly #results: Uint8Array[] = []
   #open: OpenEntry | undefined
   #steps = 0
-  readonly #direct: DirectView
+  readonly #singleKey: SingleKeyView
   /** Ranges that were loaded for the command that is being run again, by their bounds. */
   readonly #loaded = new Map<string, { readonly cells: readonly NamedCell[], readonly atLeast: number }>()
   #since: number
@@ -76,7 +76,7 @@ export class ApplyRun implements MetadataState {
   constructor (state: ApplyState, entries: readonly Entry[]) {
     this.#state = state
     this.#entries = entries
-    this.#direct = new DirectView(this, (name, cell, before) => { state.setCell(name, cell, before) })
+    this.#singleKey = new SingleKeyView(this, (name, cell, before) => { state.setCell(name, cell, before) })
     this.#since = state.clock.now()
   }
 
@@ -164,7 +164,7 @@ export class ApplyRun implements MetadataState {
   }
 
   #runOnKey (command: KvCommand, context: CommandContext): Uint8Array {
-    const view = this.#direct
+    const view = this.#singleKey
     view.forget()
     const result = runAndEncode(view, command, context)
     if (view.event === undefined) return result
@@ -175,7 +175,7 @@ export class ApplyRun implements MetadataState {
   }
 
   #runOnView (command: KvCommand, context: CommandContext): Uint8Array {
-    const view = new CommandView(this)
+    const view = new BufferedView(this)
     const result = runAndEncode(view, command, context)
     const { cells, change, compacted, revision } = view.changed(context.revision)
     for (const [name, cell] of cells) this.#state.setCell(name, cell, view.before(name, cell))

@@ -14,7 +14,7 @@ import { KvTables } from './store/kv-tables.js'
 import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
-import { LogUse } from './store/log-use.js'
+import { LogReferences } from './store/log-references.js'
 import { decodeLease, leaseIdOf } from './rules/leases.js'
 import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
@@ -24,10 +24,10 @@ import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBehind } from './write-behind.js'
 import { writeOverlay } from './store/write-overlay.js'
-import type { RangeRequest } from './rows/command-view.js'
+import type { RangeRequest } from './rows/buffered-view.js'
 import type { ApplyState } from './apply-run.js'
 import type { FlushOptions } from './store/flush-plan.js'
-import type { Changes, ChangesOptions, Frame } from './history/history.js'
+import type { Changes, ChangesOptions, HistoryChunk } from './history/history.js'
 import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
@@ -45,7 +45,7 @@ export interface KvMachineOptions extends FlushOptions {
   readonly namespace: string
   /** Encryption of the namespace's storage. Default: none. */
   readonly vault?: Vault
-  /** Slot of the namespace's storage (see `GroupKeys`). Default 0. */
+  /** Slot of the namespace's storage (see `KeyLayout`). Default 0. */
   readonly slot?: number
   /** The group's log. With it, values that are in the log are not written to the history, too. */
   readonly log?: ReadableLog
@@ -86,7 +86,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   readonly clock: MachineClock
   readonly #closing = new Stopping()
   readonly #history: History
-  readonly #logUse: LogUse
+  readonly #logReferences: LogReferences
   #madeReads: KvReads | undefined
   readonly #observers = new Set<KvObserver>()
   readonly #openingScrub: ScrubAllowance | undefined
@@ -131,7 +131,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     const { store, namespace, slot = 0, log } = options
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
     this.#history = new History(options.namespace)
-    this.#logUse = new LogUse({ store, history: this.#history, tables: () => this.#openTables() })
+    this.#logReferences = new LogReferences({ store, history: this.#history, tables: () => this.#openTables() })
     this.#deletion = new BackgroundDeletion(options.store, this.#closing, error => { this.#writes.fail(error) })
     this.clock = options.clock ?? systemClock
     this.#writes = new WriteBehind(this, options, options.budgets?.pending)
@@ -290,7 +290,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       layers: () => this.#writes.layers,
       pending: (name, key) => this.#writes.get(name, key),
       revision: () => this.#revision,
-      holdLog: () => this.#logUse.hold(this.durableIndex)
+      holdLog: () => this.#logReferences.hold(this.durableIndex)
     })
   }
 
@@ -423,7 +423,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       snapshot: this.#store.snapshot(),
       // The layers must be copied now, because later commands change them while the store is being read.
       layers: layers.map(layer => layer.copyCells()),
-      recent: layers.flatMap(({ history }) => [...history.frames()]),
+      recent: layers.flatMap(({ history }) => [...history.chunks()]),
       check: this.#makeCheck()
     }
   }
@@ -444,7 +444,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     const view = this.#view()
     const items = view.tables.items(view, view.check, view.recent)
-    const releaseLog = this.#logUse.hold(this.durableIndex)
+    const releaseLog = this.#logReferences.hold(this.durableIndex)
     const close = async (): Promise<void> => {
       releaseLog()
       await view.snapshot.close()
@@ -452,7 +452,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     return { index: this.#applied, source: pipe(items, encodeKvSnapshot), close }
   }
 
-  async releaseLog (index: number): Promise<number> { return await this.#logUse.release(index) }
+  async releaseLog (index: number): Promise<number> { return await this.#logReferences.release(index) }
 
   #openTables (): KvTables {
     this.#assertUsable()
@@ -474,7 +474,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
       this.#deleteGenerations([generation])
       throw error
     }
-    const contents = { ...restored.tally.value, lastChange: restored.frames.at(-1)?.last ?? 0 }
+    const contents = { ...restored.tally.value, lastChange: restored.chunks.at(-1)?.last ?? 0 }
     return {
       ops: [tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted, contents })],
       commit: async () => {
@@ -484,7 +484,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
         this.#applied = meta.index
         this.#revision = restored.revision
         this.#writes.reset(meta.index)
-        this.#history.reset(restored.frames, restored.revision, restored.compacted)
+        this.#history.reset(restored.chunks, restored.revision, restored.compacted)
         this.#leases = restored.leases
         this.#tally = restored.tally
         this.#isTallied = true
@@ -526,26 +526,26 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     }
   }
 
-  /** Loads the list of frames. Deletes compacted frames, and frames after `revision`, which an interrupted write has left behind. */
+  /** Loads the list of chunks. Deletes compacted chunks, and chunks after `revision`, which an interrupted write has left behind. */
   async #loadHistory (revision: number, compacted: number): Promise<void> {
-    const frames = await this.#tables.frameList()
-    const isNeeded = ({ last }: Frame): boolean => last > compacted && last <= revision
-    // The deletion is synced, because the replay writes these changes again. If an old frame returned, the history would have them twice.
-    await this.#tables.deleteFrames(frames.filter(frame => !isNeeded(frame)), { sync: true })
-    this.#history.reset(frames.filter(isNeeded), revision, compacted)
+    const chunks = await this.#tables.chunkList()
+    const isNeeded = ({ last }: HistoryChunk): boolean => last > compacted && last <= revision
+    // The deletion is synced, because the replay writes these changes again. If an old chunk returned, the history would have them twice.
+    await this.#tables.deleteChunks(chunks.filter(chunk => !isNeeded(chunk)), { sync: true })
+    this.#history.reset(chunks.filter(isNeeded), revision, compacted)
   }
 
   /** Writes changes with the applied index. */
   write (changes: Overlay): { durable: Promise<void>, landed: () => void } {
     const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
     const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
-    const compactedFrames = this.#history.compactedFrames()
+    const compactedChunks = this.#history.compactedChunks()
     const target = { store: this.#store, tables: this.#tables, clock: this.clock, historyBatchBytes: this.#historyBatchBytes }
-    const durable = writeOverlay({ changes, meta, compactedFrames, ...target })
-    return { durable, landed: () => { this.#landed(changes, meta.compacted, compactedFrames) } }
+    const durable = writeOverlay({ changes, meta, compactedChunks, ...target })
+    return { durable, landed: () => { this.#landed(changes, meta.compacted, compactedChunks) } }
   }
 
-  #landed (changes: Overlay, compacted: number, deleted: readonly Frame[]): void {
+  #landed (changes: Overlay, compacted: number, deleted: readonly HistoryChunk[]): void {
     this.#deleteUnclaimed()
     this.#history.forget(deleted)
     this.#history.landed(changes.history.list(), compacted)

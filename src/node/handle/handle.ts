@@ -1,6 +1,6 @@
 import { InvalidArgumentError, LeaseNotFoundError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
-import { handOver } from '../../base/memory/free.js'
+import { markFreeable } from '../../base/memory/free.js'
 import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
@@ -121,7 +121,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** Not async, so that the command's objects are not kept while the write is under way. */
   #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    return command.type === 'txn' ? this.#setIf(toKey(key), command, options) : this.#write('set', handOver(encode(command)), options)
+    return command.type === 'txn' ? this.#setIf(toKey(key), command, options) : this.#write('set', markFreeable(encode(command)), options)
   }
 
   async #setIf (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {

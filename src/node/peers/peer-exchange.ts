@@ -3,7 +3,7 @@ import { backoffMs } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
-import { GroupKeys } from '../../storage/index.js'
+import { KeyLayout } from '../../storage/index.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { decodeReport, encodeReport } from './group-report.js'
@@ -335,7 +335,7 @@ export class PeerExchange {
 
   async #hasGroup (namespace: string): Promise<boolean> {
     const isValid = namespace.startsWith('/') && namespace.length <= 255 && !namespace.includes('\0')
-    return isValid && await this.init.store?.get(new GroupKeys(namespace).identity) !== undefined
+    return isValid && await this.init.store?.get(new KeyLayout(namespace).identity) !== undefined
   }
 }
 

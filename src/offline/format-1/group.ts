@@ -3,7 +3,7 @@ import { hex } from '../../base/bytes.js'
 import { EncryptionKeyError, StoreCorruptError } from '../../errors.js'
 import { corruptError, decodeStored } from '../../storage/damage.js'
 import { decodeEpochs } from '../../storage/at-rest/epochs.js'
-import { GroupKeys, openGroupStorage } from '../../storage/index.js'
+import { KeyLayout, openGroupStorage } from '../../storage/index.js'
 import { convertCommand, isOldCommand } from './commands.js'
 import { kvItems, readKvMeta } from './kv.js'
 import { withoutWrites } from './read-only.js'
@@ -21,7 +21,7 @@ const PAGE_BYTES = 256 * 1024
  * @throws EncryptionKeyError if the data needs a key that `keys` lacks; StoreCorruptError if it is damaged
  */
 export async function openOldGroup (store: OrderedStore, namespace: string, keys: KeyRing | undefined): Promise<Predecessor | undefined> {
-  const { destroying, identity, hardState } = new GroupKeys(namespace)
+  const { destroying, identity, hardState } = new KeyLayout(namespace)
   const has = async (key: Uint8Array): Promise<boolean> => await store.get(key) !== undefined
   if (await has(destroying) || !(await has(identity) || await has(hardState))) return undefined
   const keyId = await checkKeys(store, namespace, keys)
@@ -62,7 +62,7 @@ export function explainDamage (error: unknown): unknown {
 
 /** Returns the id of the key that the newest records are encrypted with, or undefined if the group is not encrypted. */
 async function checkKeys (store: OrderedStore, namespace: string, keys: KeyRing | undefined): Promise<string | undefined> {
-  const at = new GroupKeys(namespace).epochs
+  const at = new KeyLayout(namespace).epochs
   const stored = await store.get(at)
   if (stored === undefined) return undefined
   const { epochs } = decodeStored(namespace, 'the record of its encryption', () => decodeEpochs(at, stored))

@@ -1,7 +1,7 @@
 import { utf8Bytes } from '../../base/bytes.js'
 import { decodeRecord, decodeRow, KvKeys } from '../../machine/kv/rows/kv-rows.js'
 import { decodeStored } from '../../storage/damage.js'
-import { prefixRange, Reader, unseal } from '../../storage/index.js'
+import { prefixRange, Reader, verifyChecksum } from '../../storage/index.js'
 import { convertValue } from './config-values.js'
 import type { KvItem } from '../../machine/kv/store/kv-snapshot.js'
 import type { GroupStorage, OrderedStore } from '../../storage/index.js'
@@ -19,7 +19,7 @@ export async function readKvMeta (store: OrderedStore, { namespace, vault }: Gro
   const stored = await store.get(key)
   if (stored === undefined) return undefined
   return decodeStored(namespace, 'its applied index', () => {
-    const body = new Reader(unseal(META, META_CONTEXT, vault.open(key, stored)))
+    const body = new Reader(verifyChecksum(META, META_CONTEXT, vault.open(key, stored)))
     return { generation: body.u64(), applied: body.u64() }
   })
 }

@@ -1,7 +1,7 @@
 import { chmod, mkdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../base/bytes.js'
-import { deleteRange, firstKey, GroupKeys, nodeKey } from '../../storage/index.js'
+import { deleteRange, firstKey, KeyLayout, nodeKey } from '../../storage/index.js'
 import { GROUPS } from '../../storage/keys.js'
 import { syncDirectory } from '../../storage/directory/sync-directory.js'
 import { openDatabase } from './database.js'
@@ -61,7 +61,7 @@ export async function clearWaiting (
 ): Promise<void> {
   let hasDeleted = false
   for (const namespace of namespaces) {
-    const { all } = new GroupKeys(namespace)
+    const { all } = new KeyLayout(namespace)
     if (await firstKey(store, all) === undefined) continue
     advance({ step: 'clear', done: 0 })
     await deleteRange(store, all, { sync: true, signal })

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { CodecError, Reader, seal, unseal, Writer } from '../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../codec.js'
 import { equalBytes, hex } from '../../base/bytes.js'
 import { Sealer } from '../../crypto/index.js'
 import type { EncryptionKey } from '../../crypto/index.js'
@@ -59,7 +59,7 @@ const CHECK_BYTES = 16
 const TAG_BYTES = 32
 
 export function encodeEpochs (key: Uint8Array, { plain, epochs, tag }: EpochsRecord): Uint8Array {
-  return seal(EPOCHS, key, new Writer().raw(epochsBody(plain, epochs)).raw(tag).finish())
+  return withChecksum(EPOCHS, key, new Writer().raw(epochsBody(plain, epochs)).raw(tag).finish())
 }
 
 /** Returns the bytes that the tag covers. */
@@ -70,7 +70,7 @@ export function epochsBody (plain: boolean, epochs: readonly EpochRecord[]): Uin
 }
 
 export function decodeEpochs (key: Uint8Array, stored: Uint8Array): EpochsRecord {
-  const body = new Reader(unseal(EPOCHS, key, stored))
+  const body = new Reader(verifyChecksum(EPOCHS, key, stored))
   const plain = body.u8()
   const count = body.u32()
   if (plain > 1) throw new CodecError(`the mark for unencrypted records is ${plain}, not 0 or 1`)

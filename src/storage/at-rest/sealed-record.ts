@@ -5,8 +5,8 @@ import type { SealedBox } from '../../crypto/index.js'
 /**
  * A sealed record: format, epoch (4 bytes), nonce (16), ciphertext, tag (16).
  *
- * Inside is the record as it would be without encryption, with its own checksum. A frame of the log refers to the previous frame by that
- * checksum, so it must stay the same when the frame is sealed again.
+ * Inside is the record as it would be without encryption, with its own checksum. A record of the log refers to the previous log record by
+ * that checksum, so it must stay the same when the log record is sealed again.
  *
  * Formats of unencrypted records are always below 128, so the first byte tells the two apart.
  */

@@ -9,7 +9,7 @@ import { reseal } from './reseal.js'
 import { decodeSealed, encodeSealed, epochOf, isSealed } from './sealed-record.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { EpochRecord } from './epochs.js'
-import type { GroupKeys } from '../keys.js'
+import type { KeyLayout } from '../keys.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 import type { AtRest, Vault } from '../vault.js'
 import type { Log } from '../../base/log.js'
@@ -20,7 +20,7 @@ const MAX_EPOCHS = 64
 export interface SealedVaultOptions {
   readonly store: OrderedStore
   readonly namespace: string
-  readonly keys: GroupKeys
+  readonly keys: KeyLayout
   readonly ring: KeyRing
   /** Returns 16 random hex digits. */
   readonly randomId: () => string
@@ -256,7 +256,7 @@ export class SealedVault implements Vault {
  *
  * @throws EncryptionKeyError
  */
-export async function refuseSealed (store: OrderedStore, namespace: string, keys: GroupKeys): Promise<void> {
+export async function refuseSealed (store: OrderedStore, namespace: string, keys: KeyLayout): Promise<void> {
   const stored = await recordOf(store, namespace, keys)
   if (stored === undefined) return
   const { epochs } = decodeStored(namespace, 'the record of its encryption', () => decodeEpochs(keys.epochs, stored))
@@ -265,7 +265,7 @@ export async function refuseSealed (store: OrderedStore, namespace: string, keys
     'join with that key as encryptionKey, and with encryptAtRest')
 }
 
-async function recordOf (store: OrderedStore, namespace: string, keys: GroupKeys): Promise<Uint8Array | undefined> {
+async function recordOf (store: OrderedStore, namespace: string, keys: KeyLayout): Promise<Uint8Array | undefined> {
   const [stored, identity] = await Promise.all([store.get(keys.epochs), store.get(keys.identity)])
   // Nothing may be written in this case, because a copy of the record may still exist and could be restored.
   if (stored === undefined && identity !== undefined && isSealed(identity)) {

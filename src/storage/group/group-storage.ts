@@ -4,8 +4,8 @@ import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
 import { StoreCorruptError } from '../../errors.js'
 import { corruptError, decodeStored } from '../damage.js'
 import { deleteRange } from '../delete-range.js'
-import { FrameLog, termAt } from './frame-log.js'
-import { GroupKeys } from '../keys.js'
+import { RecordLog, termAt } from './record-log.js'
+import { KeyLayout } from '../keys.js'
 import { decodeHardState, decodeIdentity, decodeNamed, encodeHardState, encodeIdentity, encodeNamed } from './records.js'
 import { refuseSealed, SealedVault } from '../at-rest/sealed-vault.js'
 import { SetAsideData } from './set-aside-data.js'
@@ -14,7 +14,7 @@ import { Snapshots } from './snapshots.js'
 import { NOT_ENCRYPTED, plainVault } from '../vault.js'
 import { silentLog } from '../../base/log.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { LogContents } from './frame-log.js'
+import type { LogContents } from './record-log.js'
 import type { HardStateRecord } from './records.js'
 import type { AtRest, Vault } from '../vault.js'
 import type {
@@ -40,14 +40,14 @@ export interface GroupStorageOptions {
  * commit index and the newest snapshot refer to. Every snapshot must have all its chunks. After `setAside` with a group to rejoin, this
  * creates the new incarnation.
  *
- * Damaged frames are never cut off here. A crash can only tear a batch that was not acknowledged yet, and LevelDB drops that batch as a
- * whole. So a frame in the store was once written completely, and its entries may have been acknowledged.
+ * Damaged log records are never cut off here. A crash can only tear a batch that was not acknowledged yet, and LevelDB drops that batch as
+ * a whole. So a log record in the store was once written completely, and its entries may have been acknowledged.
  *
  * @throws StoreCorruptError with the namespace and the damage
  * @throws EncryptionKeyError if the data needs a key that the ring does not have
  */
 export async function openGroupStorage (store: OrderedStore, namespace: string, options: GroupStorageOptions = {}): Promise<GroupStorage> {
-  return await LevelGroupStorage.open(store, namespace, options)
+  return await DiskGroupStorage.open(store, namespace, options)
 }
 
 /** The part of a group's storage that works although its data is damaged. It is enough to set that data aside. */
@@ -63,7 +63,7 @@ export interface DamagedStorage extends Pick<GroupStorage,
  * @throws StoreCorruptError if not even the identity can be read
  */
 export async function openDamagedStorage (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DamagedStorage> {
-  return await LevelGroupStorage.openDamaged(store, namespace, options)
+  return await DiskGroupStorage.openDamaged(store, namespace, options)
 }
 
 /**
@@ -72,20 +72,20 @@ export async function openDamagedStorage (store: OrderedStore, namespace: string
  */
 export async function preloadGroup (store: OrderedStore, namespace: string): Promise<() => void> {
   const { slot } = await new Slots(store, namespace).current()
-  return await store.preload(new GroupKeys(namespace, slot).all)
+  return await store.preload(new KeyLayout(namespace, slot).all)
 }
 
-class LevelGroupStorage implements GroupStorage, DamagedStorage {
+class DiskGroupStorage implements GroupStorage, DamagedStorage {
   /** Set only by `openDamaged`. */
   storedConfiguration: Configuration | undefined
   readonly #store: OrderedStore
-  readonly #keys: GroupKeys
+  readonly #keys: KeyLayout
   readonly #snapshotOptions: { retain: number, randomId: () => string }
   /** Undefined without encryption. */
   #sealed: SealedVault | undefined
   #identity: GroupIdentity | undefined
   #setAside!: SetAsideData
-  #log!: FrameLog
+  #log!: RecordLog
   #snapshots!: Snapshots
   #hard: HardStateRecord | undefined
   /** Result of the scan at open. Undefined after the first append. */
@@ -93,14 +93,14 @@ class LevelGroupStorage implements GroupStorage, DamagedStorage {
 
   private constructor (store: OrderedStore, readonly namespace: string, readonly slot: number, options: GroupStorageOptions) {
     this.#store = store
-    this.#keys = new GroupKeys(namespace, slot)
+    this.#keys = new KeyLayout(namespace, slot)
     this.#snapshotOptions = { retain: options.retain ?? 3, randomId: options.randomId ?? (() => randomBytes(8).toString('hex')) }
   }
 
-  static async open (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<LevelGroupStorage> {
+  static async open (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DiskGroupStorage> {
     const slots = new Slots(store, namespace)
     const { slot, rejoin } = options.migrating === true ? { slot: 0, rejoin: undefined } : await slots.current()
-    const storage = new LevelGroupStorage(store, namespace, slot, options)
+    const storage = new DiskGroupStorage(store, namespace, slot, options)
     await storage.#finishDestroy()
     await storage.#openVault(options)
     await storage.#load()
@@ -113,11 +113,11 @@ class LevelGroupStorage implements GroupStorage, DamagedStorage {
 
   static async openDamaged (store: OrderedStore, namespace: string, options: GroupStorageOptions): Promise<DamagedStorage> {
     const slots = new Slots(store, namespace)
-    const storage = new LevelGroupStorage(store, namespace, (await slots.current()).slot, options)
+    const storage = new DiskGroupStorage(store, namespace, (await slots.current()).slot, options)
     await storage.#openVault(options)
     await storage.#loadIdentity()
     const parts = [store, storage.#keys, namespace, storage.vault] as const
-    const inLog = (await unlessDamaged(FrameLog.load(...parts)))?.contents.configurations.at(-1)
+    const inLog = (await unlessDamaged(RecordLog.load(...parts)))?.contents.configurations.at(-1)
     const inSnapshot = (await unlessDamaged(Snapshots.load(...parts, storage.#snapshotOptions)))?.base
     storage.storedConfiguration = (inLog ?? inSnapshot)?.configuration
     await storage.#openSetAside(slots, options)
@@ -284,7 +284,7 @@ class LevelGroupStorage implements GroupStorage, DamagedStorage {
   }
 
   async #load (): Promise<void> {
-    const { log, contents } = await FrameLog.load(this.#store, this.#keys, this.namespace, this.vault)
+    const { log, contents } = await RecordLog.load(this.#store, this.#keys, this.namespace, this.vault)
     const [hard] = await Promise.all([this.#store.get(this.#keys.hardState), this.#loadIdentity()])
     this.#log = log
     this.#contents = contents

@@ -1,5 +1,5 @@
 import { decodeConfiguration, encodeConfiguration } from '../../raft/configuration.js'
-import { CodecError, Reader, seal, unseal, Writer } from '../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../codec.js'
 import type { GroupIdentity, SnapshotManifest } from '../types.js'
 import type { HardState, SnapshotMeta } from '../../raft/types.js'
 
@@ -24,11 +24,11 @@ export function encodeHardState (key: Uint8Array, { hardState, lastIndex, lastTe
   const { term, vote, commit } = hardState
   const body = new Writer().u64(term).u64(commit).u64(lastIndex).u64(lastTerm).u8(vote !== undefined ? 1 : 0)
   if (vote !== undefined) body.text(vote)
-  return seal(HARD_STATE, key, body.finish())
+  return withChecksum(HARD_STATE, key, body.finish())
 }
 
 export function decodeHardState (key: Uint8Array, bytes: Uint8Array): HardStateRecord {
-  const body = new Reader(unseal(HARD_STATE, key, bytes))
+  const body = new Reader(verifyChecksum(HARD_STATE, key, bytes))
   const term = body.u64()
   const commit = body.u64()
   const lastIndex = body.u64()
@@ -44,11 +44,11 @@ export function decodeHardState (key: Uint8Array, bytes: Uint8Array): HardStateR
 export function encodeIdentity (key: Uint8Array, { clusterId, incarnation }: GroupIdentity): Uint8Array {
   if (clusterId.length !== 32) throw new TypeError(`a cluster id has 32 bytes, not ${clusterId.length}`)
   if (!isId(incarnation)) throw new TypeError(`an incarnation is 16 hex digits, not '${incarnation}'`)
-  return seal(IDENTITY, key, new Writer().bytes(clusterId).text(incarnation).finish())
+  return withChecksum(IDENTITY, key, new Writer().bytes(clusterId).text(incarnation).finish())
 }
 
 export function decodeIdentity (key: Uint8Array, bytes: Uint8Array): GroupIdentity {
-  const body = new Reader(unseal(IDENTITY, key, bytes))
+  const body = new Reader(verifyChecksum(IDENTITY, key, bytes))
   const clusterId = new Uint8Array(body.bytes())
   const incarnation = body.text()
   body.end()
@@ -58,25 +58,25 @@ export function decodeIdentity (key: Uint8Array, bytes: Uint8Array): GroupIdenti
 
 /**
  * Where the log begins, after a compaction or an installed snapshot: index and term of the entry before its first, the first index of the
- * oldest valid frame, and the checksum of the frame before that one. A power cut can undo one compaction and keep the next. Frames before
- * `frame` are leftovers of such a compaction.
+ * oldest valid log record, and the checksum of the log record before that one. A power cut can undo one compaction and keep the next. Log
+ * records before `firstRecord` are leftovers of such a compaction.
  */
-export interface LogStart { readonly index: number, readonly term: number, readonly frame: number, readonly previousChecksum: number }
+export interface LogStart { readonly index: number, readonly term: number, readonly firstRecord: number, readonly previousChecksum: number }
 
 export const encodeLogStart = (
-  key: Uint8Array, { index, term, frame, previousChecksum }: LogStart
-): Uint8Array => seal(LOG_START, key, new Writer().u64(index).u64(term).u64(frame).u32(previousChecksum).finish())
+  key: Uint8Array, { index, term, firstRecord, previousChecksum }: LogStart
+): Uint8Array => withChecksum(LOG_START, key, new Writer().u64(index).u64(term).u64(firstRecord).u32(previousChecksum).finish())
 
 export function decodeLogStart (key: Uint8Array, bytes: Uint8Array): LogStart {
-  const body = new Reader(unseal(LOG_START, key, bytes))
-  const start = { index: body.u64(), term: body.u64(), frame: body.u64(), previousChecksum: body.u32() }
+  const body = new Reader(verifyChecksum(LOG_START, key, bytes))
+  const start = { index: body.u64(), term: body.u64(), firstRecord: body.u64(), previousChecksum: body.u32() }
   body.end()
   return start
 }
 
 /** Encodes a value that another layer keeps under a name, for example a promise given while a group is formed. */
-export const encodeNamed = (key: Uint8Array, value: Uint8Array): Uint8Array => seal(NAMED, key, value)
-export const decodeNamed = (key: Uint8Array, bytes: Uint8Array): Uint8Array => unseal(NAMED, key, bytes)
+export const encodeNamed = (key: Uint8Array, value: Uint8Array): Uint8Array => withChecksum(NAMED, key, value)
+export const decodeNamed = (key: Uint8Array, bytes: Uint8Array): Uint8Array => verifyChecksum(NAMED, key, bytes)
 
 /** Returns whether `id` has the form of a snapshot id or incarnation. */
 export const isId = (id: string): boolean => /^[0-9a-f]{16}$/.test(id)
@@ -92,11 +92,11 @@ function readMeta (body: Reader): SnapshotMeta {
 
 export function encodeManifest (key: Uint8Array, manifest: SnapshotManifest): Uint8Array {
   const { meta, id, chunks, storedBytes, bytes, digest } = manifest
-  return seal(MANIFEST, key, writeMeta(new Writer().text(id).u32(chunks).u64(storedBytes).u64(bytes).bytes(digest), meta).finish())
+  return withChecksum(MANIFEST, key, writeMeta(new Writer().text(id).u32(chunks).u64(storedBytes).u64(bytes).bytes(digest), meta).finish())
 }
 
 export function decodeManifest (key: Uint8Array, bytes: Uint8Array): SnapshotManifest {
-  const body = new Reader(unseal(MANIFEST, key, bytes))
+  const body = new Reader(verifyChecksum(MANIFEST, key, bytes))
   const [id, chunks, storedBytes, rawBytes, digest] = [body.text(), body.u32(), body.u64(), body.u64(), new Uint8Array(body.bytes())]
   const meta = readMeta(body)
   body.end()
@@ -105,11 +105,11 @@ export function decodeManifest (key: Uint8Array, bytes: Uint8Array): SnapshotMan
 }
 
 export function encodeCheckpoint (key: Uint8Array, meta: SnapshotMeta): Uint8Array {
-  return seal(CHECKPOINT, key, writeMeta(new Writer(), meta).finish())
+  return withChecksum(CHECKPOINT, key, writeMeta(new Writer(), meta).finish())
 }
 
 export function decodeCheckpoint (key: Uint8Array, bytes: Uint8Array): SnapshotMeta {
-  const body = new Reader(unseal(CHECKPOINT, key, bytes))
+  const body = new Reader(verifyChecksum(CHECKPOINT, key, bytes))
   const meta = readMeta(body)
   body.end()
   return meta

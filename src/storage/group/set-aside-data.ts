@@ -1,7 +1,7 @@
 import { Stopping } from '../../base/async/stopping.js'
 import { ClosedError } from '../../errors.js'
 import { deleteRange } from '../delete-range.js'
-import { GroupKeys } from '../keys.js'
+import { KeyLayout } from '../keys.js'
 import { reseal } from '../at-rest/reseal.js'
 import { SealedVault } from '../at-rest/sealed-vault.js'
 import { RareMap } from '../../base/memory/rare-collections.js'
@@ -102,7 +102,7 @@ export class SetAsideData {
   async #seal (slot: number): Promise<void> {
     const { ring, namespace } = this.#init
     if (ring === undefined) return
-    const vault = await SealedVault.open({ ...this.#init, ring, keys: new GroupKeys(namespace, slot), log: this.#log })
+    const vault = await SealedVault.open({ ...this.#init, ring, keys: new KeyLayout(namespace, slot), log: this.#log })
     this.#vaults.set(slot, vault)
     vault.start()
   }
@@ -113,7 +113,7 @@ export class SetAsideData {
       const { signal } = this.#closing
       // An open vault could write its record of epochs again.
       await this.#vaults.get(slot)?.close()
-      const { all } = new GroupKeys(namespace, slot)
+      const { all } = new KeyLayout(namespace, slot)
       const cuts = await reseal(store, all, { needsRewrite: () => false, change: () => undefined, signal })
       // Synced, because nothing looks for this data once its slot is forgotten.
       await deleteRange(store, all, { sync: true, signal })

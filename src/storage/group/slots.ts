@@ -1,6 +1,6 @@
 import { concat, prefixRange } from '../../base/bytes.js'
 import { StoreIdentityError } from '../../errors.js'
-import { CodecError, Reader, readU32, seal, u32, unseal, Writer } from '../codec.js'
+import { CodecError, Reader, readU32, withChecksum, u32, verifyChecksum, Writer } from '../codec.js'
 import { decodeStored } from '../damage.js'
 import { nodeKey } from '../keys.js'
 import type { OrderedStore, SetAside, StoreOp } from '../types.js'
@@ -43,7 +43,7 @@ export class Slots {
 
   /** Returns the operations after which `current` refuses the namespace, until those of `endMigration` are written. */
   beginMigration (): StoreOp[] {
-    return [{ type: 'put', key: this.#current, value: seal(UNMIGRATED, this.#current, u32(1)) }, { type: 'del', key: this.#rejoin }]
+    return [{ type: 'put', key: this.#current, value: withChecksum(UNMIGRATED, this.#current, u32(1)) }, { type: 'del', key: this.#rejoin }]
   }
 
   /** Returns the operations that put slot 0 into use. `rejoin`: the group to join, if the slot is empty. */
@@ -96,11 +96,11 @@ export class Slots {
 }
 
 function encodeCurrent (key: Uint8Array, { slot, rejoin }: CurrentSlot): Uint8Array {
-  return seal(CURRENT, key, new Writer().u32(slot).bytes(rejoin ?? new Uint8Array(0)).finish())
+  return withChecksum(CURRENT, key, new Writer().u32(slot).bytes(rejoin ?? new Uint8Array(0)).finish())
 }
 
 export function decodeCurrent (key: Uint8Array, stored: Uint8Array): CurrentSlot {
-  const body = new Reader(unseal(CURRENT, key, stored))
+  const body = new Reader(verifyChecksum(CURRENT, key, stored))
   const slot = body.u32()
   const rejoin = new Uint8Array(body.bytes())
   body.end()
@@ -109,12 +109,12 @@ export function decodeCurrent (key: Uint8Array, stored: Uint8Array): CurrentSlot
 }
 
 function encodeOld (key: Uint8Array, { clusterId, incarnation, at, reason, isDropped }: OldSlot): Uint8Array {
-  return seal(SET_ASIDE, key,
+  return withChecksum(SET_ASIDE, key,
     new Writer().u8(isDropped ? 1 : 0).u64(Math.floor(at)).text(clusterId).text(incarnation).text(reason).finish())
 }
 
 function decodeOld (key: Uint8Array, stored: Uint8Array): OldSlot {
-  const body = new Reader(unseal(SET_ASIDE, key, stored))
+  const body = new Reader(verifyChecksum(SET_ASIDE, key, stored))
   const isDropped = body.u8() === 1
   const old = {
     slot: readU32(key, key.length - 4), isDropped, at: body.u64(), clusterId: body.text(), incarnation: body.text(), reason: body.text()

@@ -8,7 +8,7 @@ import { corruptError, decodeStored } from '../damage.js'
 import { deleteRange, firstKey } from '../delete-range.js'
 import { decodeCheckpoint, decodeManifest, encodeCheckpoint, encodeManifest } from './records.js'
 import { RareMap } from '../../base/memory/rare-collections.js'
-import type { GroupKeys } from '../keys.js'
+import type { KeyLayout } from '../keys.js'
 import type { CompressedChunk } from './chunks.js'
 import type { Vault } from '../vault.js'
 import type { OrderedStore, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp } from '../types.js'
@@ -32,7 +32,7 @@ export interface SnapshotOptions {
  */
 export class Snapshots {
   readonly #store: OrderedStore
-  readonly #keys: GroupKeys
+  readonly #keys: KeyLayout
   readonly #namespace: string
   readonly #vault: Vault
   readonly #options: SnapshotOptions
@@ -46,7 +46,7 @@ export class Snapshots {
   /** Snapshots that the batch of an installation deletes. Their chunks may be gone before that batch is reported as durable. */
   #replaced: readonly SnapshotManifest[] | undefined
 
-  private constructor (store: OrderedStore, keys: GroupKeys, namespace: string, vault: Vault, options: SnapshotOptions) {
+  private constructor (store: OrderedStore, keys: KeyLayout, namespace: string, vault: Vault, options: SnapshotOptions) {
     this.#vault = vault
     this.#store = store
     this.#keys = keys
@@ -55,7 +55,7 @@ export class Snapshots {
   }
 
   static async load (
-    store: OrderedStore, keys: GroupKeys, namespace: string, vault: Vault, options: SnapshotOptions
+    store: OrderedStore, keys: KeyLayout, namespace: string, vault: Vault, options: SnapshotOptions
   ): Promise<Snapshots> {
     const snapshots = new Snapshots(store, keys, namespace, vault, options)
     await snapshots.#loadStaged()

@@ -1,7 +1,7 @@
 import { Uint8ArrayList } from 'uint8arraylist'
 import { allocateShared, writeLength } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
-import { freeHandedOver } from '../../base/memory/free.js'
+import { freeIfMarked } from '../../base/memory/free.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
@@ -98,7 +98,7 @@ export class FrameDecoder {
     this.#held += data.byteLength
     if (this.#held < this.#needed) return undefined
     const bytes = asPlainBytes(Buffer.concat(this.#parts))
-    for (const part of this.#parts) freeHandedOver(part)
+    for (const part of this.#parts) freeIfMarked(part)
     this.#parts = []
     this.#held = 0
     return bytes

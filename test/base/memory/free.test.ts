@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { free, freeHandedOver, handOver, withoutHeader } from '../../../src/base/memory/free.js'
+import { free, freeIfMarked, markFreeable, withoutHeader } from '../../../src/base/memory/free.js'
 
 const LARGE = 20_000
 
@@ -15,29 +15,29 @@ describe('free', () => {
     const arrays = [new Uint8Array(100), new Uint8Array(LARGE + 1).subarray(1)]
     for (const bytes of arrays) {
       free(bytes)
-      freeHandedOver(handOver(bytes))
+      freeIfMarked(markFreeable(bytes))
     }
     expect(arrays.map(bytes => bytes.length)).toEqual([100, LARGE])
   })
 })
 
-describe('freeHandedOver', () => {
-  it('frees only the array that was handed over', () => {
+describe('freeIfMarked', () => {
+  it('frees only the array that was marked as freeable', () => {
     const bytes = new Uint8Array(LARGE)
-    freeHandedOver(bytes)
-    freeHandedOver(withoutHeader(bytes, 12))
-    freeHandedOver(handOver(bytes).subarray())
+    freeIfMarked(bytes)
+    freeIfMarked(withoutHeader(bytes, 12))
+    freeIfMarked(markFreeable(bytes).subarray())
     expect(bytes.length).toBe(LARGE)
-    freeHandedOver(bytes)
+    freeIfMarked(bytes)
     expect(bytes.length).toBe(0)
   })
 
   it('frees the body in place of the array whose header was read', () => {
-    const bytes = handOver(new Uint8Array(LARGE))
+    const bytes = markFreeable(new Uint8Array(LARGE))
     const body = withoutHeader(bytes, 12)
-    freeHandedOver(bytes)
+    freeIfMarked(bytes)
     expect(body.length).toBe(LARGE - 12)
-    freeHandedOver(body)
+    freeIfMarked(body)
     expect(bytes.length).toBe(0)
   })
 })

@@ -10,7 +10,7 @@ export type RowDamage = typeof rowDamages[number]
 export interface RowChoice {
   readonly namespace: string
   readonly slot: number
-  /** The key of the row. Default: any row, lease, session or frame of the history. */
+  /** The key of the row. Default: any row, lease, session or chunk of the history. */
   readonly key?: string | undefined
 }
 

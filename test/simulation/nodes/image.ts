@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { decodeBlock } from '../../../src/raft/block.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { readU64 } from '../../../src/storage/codec.js'
-import { GroupKeys } from '../../../src/storage/index.js'
+import { KeyLayout } from '../../../src/storage/index.js'
 import { nodeKey } from '../../../src/storage/keys.js'
 import { decodeCurrent } from '../../../src/storage/group/slots.js'
 import { decodeHardState, decodeIdentity, decodeLogStart } from '../../../src/storage/group/records.js'
@@ -10,7 +10,7 @@ import type { Entry, HardState } from '../../../src/raft/types.js'
 import type { GroupIdentity, StoreOp } from '../../../src/storage/index.js'
 
 /** Length of format and checksum, which precede the block. */
-const SEAL_BYTES = 5
+const CHECKSUM_HEADER_BYTES = 5
 
 const CURRENT_SLOT = byteString(nodeKey('slot'))
 
@@ -33,7 +33,7 @@ export class GroupPlaces {
   readonly staged: string
 
   constructor (namespace: string, slot = 0) {
-    const keys = new GroupKeys(namespace, slot)
+    const keys = new KeyLayout(namespace, slot)
     this.all = byteString(keys.all.gte)
     this.log = byteString(keys.log)
     this.hardState = byteString(keys.hardState)
@@ -56,7 +56,7 @@ export class Image {
   readonly entries = new Map<number, Stored>()
   /** The membership changes in the log, in order. */
   readonly configurations = new Map<number, Entry>()
-  private readonly frames = new Set<number>()
+  private readonly logRecords = new Set<number>()
   private readonly currentSlot: string
   slot = 0
   places: GroupPlaces
@@ -77,7 +77,7 @@ export class Image {
       if (key.startsWith(this.places.log)) {
         const first = readU64(op.key, this.places.log.length)
         if (op.type === 'put') fresh.push(...this.put(first, op.value))
-        else this.frames.delete(first)
+        else this.logRecords.delete(first)
       } else if (key === this.places.hardState) this.hard = op.type === 'put' ? decodeHardState(op.key, op.value).hardState : undefined
       else if (key === this.places.logStart && op.type === 'put') {
         started = true
@@ -87,8 +87,8 @@ export class Image {
         if (op.type === 'del') this.clear()
       }
     }
-    // A snapshot replaces the whole log. A compaction keeps at least the last frame.
-    if (started && this.frames.size === 0) {
+    // A snapshot replaces the whole log. A compaction keeps at least the last log record.
+    if (started && this.logRecords.size === 0) {
       this.entries.clear()
       this.configurations.clear()
       this.lastIndex = this.start
@@ -102,11 +102,11 @@ export class Image {
     this.use(current === undefined ? 0 : decodeCurrent(...current).slot)
     const rows = all.filter(([key]) => byteString(key).startsWith(this.places.all))
     const start = rows.find(([key]) => byteString(key) === this.places.logStart)
-    const from = start === undefined ? 1 : decodeLogStart(...start).frame
+    const from = start === undefined ? 1 : decodeLogStart(...start).firstRecord
     const isLeftOver = (key: Uint8Array): boolean => byteString(key).startsWith(this.places.log) && readU64(key, this.places.log.length) < from
     this.apply(rows.filter(([key]) => !isLeftOver(key)).map(([key, value]) => ({ type: 'put', key, value })))
     this.begin(start === undefined ? 0 : decodeLogStart(...start).index)
-    if (this.frames.size === 0) this.lastIndex = this.start
+    if (this.logRecords.size === 0) this.lastIndex = this.start
   }
 
   /** Switches to another slot, which has no known data yet. */
@@ -121,9 +121,9 @@ export class Image {
   private put (first: number, value: Uint8Array): Entry[] {
     for (let index = first; index <= this.lastIndex; index++) this.entries.delete(index)
     for (const index of this.configurations.keys()) if (index >= first) this.configurations.delete(index)
-    for (const frame of this.frames) if (frame >= first) this.frames.delete(frame)
-    this.frames.add(first)
-    const entries = decodeBlock(value.slice(SEAL_BYTES))
+    for (const logRecord of this.logRecords) if (logRecord >= first) this.logRecords.delete(logRecord)
+    this.logRecords.add(first)
+    const entries = decodeBlock(value.slice(CHECKSUM_HEADER_BYTES))
     for (const entry of entries) {
       this.entries.set(entry.index, { term: entry.term, sum: crc32(entry.data, entry.kind.length), entry })
       if (entry.kind === 'config') this.configurations.set(entry.index, entry)
@@ -142,7 +142,7 @@ export class Image {
   private clear (): void {
     this.entries.clear()
     this.configurations.clear()
-    this.frames.clear()
+    this.logRecords.clear()
     this.start = 0
     this.lastIndex = 0
   }

@@ -57,7 +57,7 @@ function compare (namespace: string, places: GroupPlaces, written: readonly Reco
     const known = after.entries.get(index)
     return index > after.start && (known?.term !== term || known.sum !== sum)
   })
-  // Each frame contains the checksum of the previous one, and each hard state the end of the log. So any later record shows the loss.
+  // Each log record contains the checksum of the previous one, and each hard state the end of the log. So any later record shows the loss.
   if (forgetsLog) return behind.some(({ ops }) => ops.some(({ type, key }) => type === 'put' && isLogOrVote(places, byteString(key)))) ? 'seen' : 'unseen'
   if (after.hard.term === term && after.hard.vote === vote) return 'same'
   const { term: remembered } = after.hard

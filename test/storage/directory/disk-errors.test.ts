@@ -20,11 +20,11 @@ describe('a failed read', () => {
 
   it('of the journal is not called damage', async () => {
     const store = await diskStore()
-    const frame = put('g/raft/a\0log/1', 'frame')
-    await store.batch([frame], { sync: true })
+    const logRecord = put('g/raft/a\0log/1', 'entry')
+    await store.batch([logRecord], { sync: true })
     using read = vi.spyOn(JournalFile.prototype, 'readPart')
     read.mockImplementationOnce(() => { throw Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO', syscall: 'read' }) })
-    await expect(store.get(frame.key)).rejects.toMatchObject({ name: 'StoreIOError' })
-    expect(text(await store.get(frame.key))).toBe('frame')
+    await expect(store.get(logRecord.key)).rejects.toMatchObject({ name: 'StoreIOError' })
+    expect(text(await store.get(logRecord.key))).toBe('entry')
   })
 })

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { openGroupStorage } from '../../../src/storage/group/group-storage.js'
-import { GroupKeys } from '../../../src/storage/keys.js'
+import { KeyLayout } from '../../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
 import { bytes, collect, command, commands, config, configuration, dump, gated, identity, diskStore, metaAt, NAMESPACE, store, stream, text, write } from '../support.js'
 import type { Entry } from '../../../src/raft/types.js'
@@ -98,7 +98,7 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     expect((await (await reopen(on)).initial(0)).lastIndex).toBe(101)
   })
 
-  it('replaces the last entries, inside a frame, at its start and across frames', async () => {
+  it('replaces the last entries, inside a log record, at its start and across log records', async () => {
     const on = await create()
     const group = await created(on, genesis)
     const check = async (expected: string): Promise<void> => {
@@ -174,7 +174,7 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     const ops: StoreOp[] = []
     group.append(ops, write(commands(4, 5, 1)))
     expect(indexes(await group.read(2, 1 << 20))).toBe('2@1 3@1')
-    // The new frame has the key of an older one, which is still in the store.
+    // The new log record has the key of an older one, which is still in the store.
     group.append(ops, write(commands(2, 2, 2), { term: 2, commit: 1 }))
     expect(indexes(await group.read(1, 1 << 20))).toBe('1@1')
     await on.batch(ops, { sync: true })
@@ -196,7 +196,7 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     expect(indexes(await reading)).toBe('1@1 2@1 3@2 4@2')
   })
 
-  it('removes whole frames, and keeps one that is needed in part', async () => {
+  it('removes whole log records, and keeps one that is needed in part', async () => {
     const on = await create()
     const group = await created(on, genesis)
     await store(group, on, write(commands(2, 5, 1), { term: 1, commit: 5 }))
@@ -223,24 +223,24 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     const on = await create()
     const group = await created(on, genesis)
     await store(group, on, write(commands(2, 10, 1), { term: 1, commit: 1 }))
-    // Frames of the same size, because all indexes have two digits.
+    // Log records of the same size, because all indexes have two digits.
     for (let first = 11; first <= 26; first += 3) await store(group, on, write(commands(first, first + 2, 1), { term: 1, commit: 1 }))
     const all = group.logBytes
-    const frame = group.logBytesAfter(25)
+    const logRecord = group.logBytesAfter(25)
     expect(group.logBytesAfter(28)).toBe(0)
-    expect(group.logBytesAfter(22)).toBe(2 * frame)
-    expect(group.logBytesAfter(21)).toBe(3 * frame) // a part of a frame counts as a whole one
+    expect(group.logBytesAfter(22)).toBe(2 * logRecord)
+    expect(group.logBytesAfter(21)).toBe(3 * logRecord) // a part of a log record counts as a whole one
     expect(group.logBytesAfter(0)).toBe(all)
-    expect([1, 2 * frame, 3 * frame - 1, 3 * frame, all].map(bytes => group.logTailStart(28, bytes))).toEqual([26, 23, 23, 20, 1])
-    expect(group.logTailStart(19, 2 * frame)).toBe(14)
+    expect([1, 2 * logRecord, 3 * logRecord - 1, 3 * logRecord, all].map(bytes => group.logTailStart(28, bytes))).toEqual([26, 23, 23, 20, 1])
+    expect(group.logTailStart(19, 2 * logRecord)).toBe(14)
     await store(group, on, write(commands(23, 25, 2), { term: 2, commit: 1 }))
-    expect(group.logBytes).toBe(all - frame)
+    expect(group.logBytes).toBe(all - logRecord)
     await group.saveSnapshot(metaAt(16, 1), stream('state'), { retain: 3 })
     await compact(group, on, 16, 1)
     for (const log of [group, await reopen(on)]) {
-      expect(log.logBytes).toBe(3 * frame)
-      expect(log.logBytesAfter(19)).toBe(2 * frame)
-      expect(log.logTailStart(25, 2 * frame)).toBe(20)
+      expect(log.logBytes).toBe(3 * logRecord)
+      expect(log.logBytesAfter(19)).toBe(2 * logRecord)
+      expect(log.logTailStart(25, 2 * logRecord)).toBe(20)
       expect(log.logTailStart(25, all)).toBe(17)
     }
   })
@@ -296,7 +296,7 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     expect((await openGroupStorage(on, '/raft/a/log')).identity).toBeUndefined()
     const initial = await (await openGroupStorage(on, '/raft/a')).initial(0)
     expect(initial.lastIndex).toBe(3)
-    const keys = new GroupKeys('/raft/a')
+    const keys = new KeyLayout('/raft/a')
     expect((await collect(on.range(keys.all))).flat().every(([key]) => text(key)?.startsWith('g/raft/a\0'))).toBe(true)
   })
 })

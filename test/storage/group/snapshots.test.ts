@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest'
 import { MalformedFrameError, StorePoisonedError, UnavailableError } from '../../../src/errors.js'
 import { CHUNK_BYTES } from '../../../src/storage/group/chunks.js'
 import { openGroupStorage } from '../../../src/storage/group/group-storage.js'
-import { GroupKeys } from '../../../src/storage/keys.js'
+import { KeyLayout } from '../../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
 import { collect, config, identity, diskStore, metaAt, NAMESPACE, store, stream, text, write, commands } from '../support.js'
 import type { GroupStorage, OrderedStore, SnapshotChunk, SnapshotManifest, StoreOp } from '../../../src/storage/types.js'
 
-const keys = new GroupKeys(NAMESPACE)
+const keys = new KeyLayout(NAMESPACE)
 
 async function group (on: OrderedStore): Promise<GroupStorage> {
   const opened = await openGroupStorage(on, NAMESPACE)

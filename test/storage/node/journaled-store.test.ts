@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { StoreCorruptError } from '../../../src/errors.js'
 import { FILE_HEADER, JournalFile } from '../../../src/storage/node/journal/journal-file.js'
-import { GroupKeys } from '../../../src/storage/keys.js'
+import { KeyLayout } from '../../../src/storage/keys.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { orderedStoreSuite } from '../ordered-store.suite.js'
 import { bytes, collect, diskStore, filesOf, random, temporaryDirectory, text } from '../support.js'
@@ -16,7 +16,7 @@ const FILE_BYTES = 4_096
 const open = async (path: string, fileBytes = FILE_BYTES): Promise<JournaledStore> => await diskStore(path, { fileBytes })
 
 const ALL = { gte: Uint8Array.of(0), lt: new Uint8Array(16).fill(0xff) }
-const groups = ['/raft/a', '/raft/b', '/raft/b/log'].map(name => new GroupKeys(name))
+const groups = ['/raft/a', '/raft/b', '/raft/b/log'].map(name => new KeyLayout(name))
 const [a] = groups
 const put = (key: Uint8Array, value: string): StoreOp => ({ type: 'put', key, value: bytes(value) })
 const journalFiles = async (path: string): Promise<string[]> => (await filesOf(path)).map(([name]) => name).filter(name => name.startsWith('journal-')).sort()
@@ -43,7 +43,7 @@ describe('JournaledStore', () => {
     const model = new Map<string, string>()
     const keyOf = (): Uint8Array => {
       const group = groups[pick(3)]
-      return [group.frame(1 + pick(30)), group.hardState, group.logStart, group.epochs, group.named('x'), bytes(`n/${pick(9)}`)][pick(6)]
+      return [group.logRecord(1 + pick(30)), group.hardState, group.logStart, group.epochs, group.named('x'), bytes(`n/${pick(9)}`)][pick(6)]
     }
     for (let round = 0; round < 600; round++) {
       const where = `seed ${seed}, round ${round}`
@@ -81,7 +81,7 @@ describe('JournaledStore', () => {
   it('loses only the record that was being written when the machine stopped', async () => {
     const path = await temporaryDirectory()
     const store = await open(path, 64 * 1024)
-    for (let index = 1; index <= 20; index++) await store.batch([put(a.frame(index), `entry ${index}`), put(a.hardState, String(index))], { sync: true })
+    for (let index = 1; index <= 20; index++) await store.batch([put(a.logRecord(index), `entry ${index}`), put(a.hardState, String(index))], { sync: true })
     await store.close()
     const file = join(path, 'journal-0')
     const whole = await readFile(file)
@@ -92,12 +92,12 @@ describe('JournaledStore', () => {
       torn.fill(0xff, cut, cut + 8)
       await writeFile(file, torn)
       const next = await open(path, 64 * 1024)
-      expect([text(await next.get(a.hardState)), text(await next.get(a.frame(19))), text(await next.get(a.frame(20)))]).toEqual(['19', 'entry 19', undefined])
+      expect([text(await next.get(a.hardState)), text(await next.get(a.logRecord(19))), text(await next.get(a.logRecord(20)))]).toEqual(['19', 'entry 19', undefined])
       // What is written now must not be mixed with the rest of that record.
-      await next.batch([put(a.frame(20), 'other')], { sync: true })
+      await next.batch([put(a.logRecord(20), 'other')], { sync: true })
       await next.close()
       const again = await open(path, 64 * 1024)
-      expect(text(await again.get(a.frame(20)))).toBe('other')
+      expect(text(await again.get(a.logRecord(20)))).toBe('other')
       await again.close()
       for (const name of await journalFiles(path)) if (name !== 'journal-0') await rm(join(path, name))
     }
@@ -106,7 +106,7 @@ describe('JournaledStore', () => {
   it('refuses to start if a record before the last one is damaged', async () => {
     const path = await temporaryDirectory()
     const store = await open(path, 64 * 1024)
-    for (let index = 1; index <= 5; index++) await store.batch([put(a.frame(index), `entry ${index}`)], { sync: true })
+    for (let index = 1; index <= 5; index++) await store.batch([put(a.logRecord(index), `entry ${index}`)], { sync: true })
     await store.close()
     const file = join(path, 'journal-0')
     const damaged = await readFile(file)
@@ -118,7 +118,7 @@ describe('JournaledStore', () => {
   it('refuses to start if the beginning of the newest file is damaged', async () => {
     const path = await temporaryDirectory()
     const store = await open(path, 64 * 1024)
-    for (let index = 1; index <= 5; index++) await store.batch([put(a.frame(index), `entry ${index}`)], { sync: true })
+    for (let index = 1; index <= 5; index++) await store.batch([put(a.logRecord(index), `entry ${index}`)], { sync: true })
     await store.close()
     const file = join(path, 'journal-0')
     const damaged = await readFile(file)
@@ -132,10 +132,10 @@ describe('JournaledStore', () => {
     const store = await open(path, 2_048)
     // The first files are freed, so that the oldest one does not begin with record 1.
     for (let term = 1; term <= 100; term++) await store.batch([put(a.hardState, String(term))], { sync: true })
-    for (let index = 1; index <= 60; index++) await store.batch([put(a.frame(index), `entry ${index}`)], { sync: true })
+    for (let index = 1; index <= 60; index++) await store.batch([put(a.logRecord(index), `entry ${index}`)], { sync: true })
     // These two may be lost unnoticed, because damage that reaches the last record looks like a crash.
-    await store.batch([put(a.frame(61), 'x'.repeat(300))], { sync: true })
-    await store.batch([put(a.frame(62), 'x'.repeat(300))], { sync: true })
+    await store.batch([put(a.logRecord(61), 'x'.repeat(300))], { sync: true })
+    await store.batch([put(a.logRecord(62), 'x'.repeat(300))], { sync: true })
     await store.close()
     const check = async (name: string, damage: (file: string) => Promise<void>): Promise<void> => {
       const copy = await temporaryDirectory()
@@ -144,7 +144,7 @@ describe('JournaledStore', () => {
       const opened = await open(copy).catch((error: unknown) => { expect(error).toBeInstanceOf(StoreCorruptError) })
       if (opened === undefined) return
       expect(text(await opened.get(a.hardState)), name).toBe('100')
-      for (let index = 1; index <= 60; index++) expect(text(await opened.get(a.frame(index))), name).toBe(`entry ${index}`)
+      for (let index = 1; index <= 60; index++) expect(text(await opened.get(a.logRecord(index))), name).toBe(`entry ${index}`)
     }
     for (const name of await journalFiles(path)) {
       await check(name, rm)
@@ -155,35 +155,35 @@ describe('JournaledStore', () => {
   it('does not take large values for garbage, which it would copy again and again', async () => {
     const store = await open(await temporaryDirectory(), 8 << 20)
     const value = new Uint8Array(7 << 20)
-    for (let index = 1; index <= 8; index++) await store.batch([{ type: 'put', key: a.frame(index), value }], { sync: true })
+    for (let index = 1; index <= 8; index++) await store.batch([{ type: 'put', key: a.logRecord(index), value }], { sync: true })
     using append = vi.spyOn(JournalFile.prototype, 'append')
     await store.batch([put(a.hardState, 'vote')], { sync: true })
     expect(append.mock.calls[0][0]).toBeLessThan(100)
-    expect(await store.get(a.frame(1))).toHaveLength(value.length)
+    expect(await store.get(a.logRecord(1))).toHaveLength(value.length)
   })
 
   it('starts again after several power cuts that each left only the header of a new file', async () => {
     const path = await temporaryDirectory()
     const store = await open(path, 64 * 1024)
-    await store.batch([put(a.frame(1), 'entry'), put(a.epochs, 'me')], { sync: true })
-    await store.batch([{ type: 'del', key: a.frame(1) }], { sync: true })
+    await store.batch([put(a.logRecord(1), 'entry'), put(a.epochs, 'me')], { sync: true })
+    await store.batch([{ type: 'del', key: a.logRecord(1) }], { sync: true })
     await store.close()
     for (let cut = 1; cut <= 4; cut++) {
       const next = await open(path, 64 * 1024)
       const before = await filesOf(path)
-      await next.batch([put(a.frame(1), `lost ${cut}`)], { sync: true })
+      await next.batch([put(a.logRecord(1), `lost ${cut}`)], { sync: true })
       await next.close()
       const [name, content] = (await filesOf(path)).find(([, content]) => content.includes(`lost ${cut}`)) as [string, Buffer]
       const old = before.find(([known]) => known === name)?.[1] ?? Buffer.alloc(0)
       await writeFile(join(path, name), Buffer.concat([content.subarray(0, FILE_HEADER), old.subarray(FILE_HEADER)]))
     }
-    expect(await (await open(path)).get(a.frame(1))).toBeUndefined()
+    expect(await (await open(path)).get(a.logRecord(1))).toBeUndefined()
   })
 
   it('keeps few files if it is often opened and little is written', async () => {
     const path = await temporaryDirectory()
     const first = await open(path, 1024 * 1024)
-    for (let index = 1; index <= 9; index++) await first.batch([put(a.frame(index), 'x'.repeat(100_000))], { sync: true })
+    for (let index = 1; index <= 9; index++) await first.batch([put(a.logRecord(index), 'x'.repeat(100_000))], { sync: true })
     await first.close()
     for (let start = 0; start < 40; start++) {
       const store = await open(path, 1024 * 1024)
@@ -197,22 +197,22 @@ describe('JournaledStore', () => {
   it('finishes a batch that LevelDB has and the journal lacks', async () => {
     const [path, before] = [await temporaryDirectory(), await temporaryDirectory()]
     const store = await open(path)
-    await store.batch([put(a.frame(1), 'first')], { sync: true })
+    await store.batch([put(a.logRecord(1), 'first')], { sync: true })
     await cp(join(path, 'journal-0'), join(before, 'journal-0'))
-    await store.batch([put(a.frame(1), 'second'), put(a.epochs, 'me')], { sync: true })
+    await store.batch([put(a.logRecord(1), 'second'), put(a.epochs, 'me')], { sync: true })
     await store.close()
     await cp(join(before, 'journal-0'), join(path, 'journal-0'))
     const again = await open(path)
-    expect([text(await again.get(a.frame(1))), text(await again.get(a.epochs))]).toEqual(['second', 'me'])
-    await again.batch([put(a.frame(1), 'third')], { sync: true })
+    expect([text(await again.get(a.logRecord(1))), text(await again.get(a.epochs))]).toEqual(['second', 'me'])
+    await again.batch([put(a.logRecord(1), 'third')], { sync: true })
     await again.close()
-    expect(text(await (await open(path)).get(a.frame(1)))).toBe('third')
+    expect(text(await (await open(path)).get(a.logRecord(1)))).toBe('third')
   })
 
   it('refuses to start without a part of the journal', async () => {
     const path = await temporaryDirectory()
     const store = await open(path)
-    for (let index = 1; index <= 50; index++) await store.batch([put(a.frame(index), 'x'.repeat(400)), put(a.epochs, String(index))], { sync: true })
+    for (let index = 1; index <= 50; index++) await store.batch([put(a.logRecord(index), 'x'.repeat(400)), put(a.epochs, String(index))], { sync: true })
     await store.close()
     const names = await journalFiles(path)
     expect(names.length).toBeGreaterThan(3)
@@ -227,15 +227,15 @@ describe('JournaledStore', () => {
   it('removes old values of logs from the disk', async () => {
     const path = await temporaryDirectory()
     const store = await open(path, 64 * 1024)
-    await store.batch([put(a.frame(1), 'secret'), put(a.frame(2), 'kept'), put(a.epochs, 'me')], { sync: true })
-    await store.batch([put(a.frame(1), 'public')], { sync: true })
+    await store.batch([put(a.logRecord(1), 'secret'), put(a.logRecord(2), 'kept'), put(a.epochs, 'me')], { sync: true })
+    await store.batch([put(a.logRecord(1), 'public')], { sync: true })
     // A record that needs a file of its own, and a vote that does not wait for the end.
-    await store.batch([put(a.frame(3), 'x'.repeat(100_000))], { sync: true })
+    await store.batch([put(a.logRecord(3), 'x'.repeat(100_000))], { sync: true })
     const done = store.compact(a.all, { signal: new AbortController().signal })
     await store.batch([put(a.hardState, 'vote')], { sync: true })
     await done
     const files = (await filesOf(path)).filter(([, content]) => content.includes('secret'))
     expect(files.map(([name]) => name)).toEqual([])
-    expect([text(await store.get(a.frame(1))), text(await store.get(a.frame(2)))]).toEqual(['public', 'kept'])
+    expect([text(await store.get(a.logRecord(1))), text(await store.get(a.logRecord(2)))]).toEqual(['public', 'kept'])
   })
 })

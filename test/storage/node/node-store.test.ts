@@ -116,7 +116,7 @@ describe('openNodeStore', () => {
 
   it('creates no journal in a directory of format 1, and changes none of its rows', async () => {
     const path = await temporaryDirectory()
-    const rows = [['g/raft/a\0log/1', 'frame'], ['n/format', 'raftmesh 1']]
+    const rows = [['g/raft/a\0log/1', 'entry'], ['n/format', 'raftmesh 1']]
     const old = new LevelOrderedStore(await openLevel(path))
     await old.batch(rows.map(([key, value]) => put(key, value)), { sync: true })
     await old.close()
@@ -144,8 +144,8 @@ describe('openNodeStore', () => {
       await work(store)
       await store.close()
     }
-    const [vote, frame] = [put('g/raft/a\0stable/raft/hard-state', 'vote'), put('g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame')]
-    await level(async store => { await store.batch([vote, frame], { sync: true }) })
+    const [vote, logRecord] = [put('g/raft/a\0stable/raft/hard-state', 'vote'), put('g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'entry')]
+    await level(async store => { await store.batch([vote, logRecord], { sync: true }) })
     using write = vi.spyOn(Journal.prototype, 'write')
     write.mockRejectedValueOnce(new Error('the disk is full'))
     await expect(open(path)).rejects.toThrow('the disk is full')
@@ -153,12 +153,12 @@ describe('openNodeStore', () => {
     await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 6']) })
     for (const crashed of [true, false]) {
       const converted = await open(path)
-      expect((await dump(converted.store)).filter(([key]) => key !== 'n/split-batch')).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'frame'],
+      expect((await dump(converted.store)).filter(([key]) => key !== 'n/split-batch')).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'entry'],
         ['g/raft/a\0stable/raft/hard-state', 'vote'], ['n/format', 'raftmesh 6']])
       await converted.close()
       await level(async store => {
-        expect(await store.get(frame.key)).toBeUndefined()
-        if (crashed) await store.batch([put('n/converting', 'raftmesh 2'), frame], { sync: true })
+        expect(await store.get(logRecord.key)).toBeUndefined()
+        if (crashed) await store.batch([put('n/converting', 'raftmesh 2'), logRecord], { sync: true })
       })
     }
   })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../../src/errors.js'
-import { handOver } from '../../../src/base/memory/free.js'
+import { markFreeable } from '../../../src/base/memory/free.js'
 import { FrameDecoder, encodedLengthBytes, joinFrames, packFrames } from '../../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */
@@ -18,9 +18,9 @@ function read (bytes: Uint8Array, cuts: readonly number[], max = 1 << 20): Uint8
   return frames
 }
 
-describe('parts of a frame that were handed over', () => {
+describe('parts of a frame that were marked as freeable', () => {
   const sent = [new Uint8Array(100).fill(1), new Uint8Array(29_896).fill(2)]
-  const threeParts = (): Uint8Array[] => [0, 10_000, 20_000].map(at => handOver(joinFrames(sent).slice(at, at + 10_000)))
+  const threeParts = (): Uint8Array[] => [0, 10_000, 20_000].map(at => markFreeable(joinFrames(sent).slice(at, at + 10_000)))
 
   it('are freed, unless another frame is a view of them', () => {
     const [decoder, parts] = [new FrameDecoder(1 << 20), threeParts()]

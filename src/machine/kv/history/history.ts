@@ -14,18 +14,18 @@ const MAX_SCANNED_CHANGES = 10_000
 export interface ChangesOptions { readonly span: KeySpan, readonly from: number, readonly maxBytes: number }
 export interface Changes { readonly changes: KvChange[], readonly next: number }
 
-/** A frame of history in the store: its last revision and its size. */
-export interface Frame {
+/** A chunk of history in the store: its last revision and its size. */
+export interface HistoryChunk {
   readonly last: number
   readonly bytes: number
-  /** Last revision of the frame before, or a compacted revision. It shows when a frame is missing. Undefined in frames of format 5. */
+  /** Last revision of the chunk before, or a compacted revision. It shows when a chunk is missing. Undefined in chunks of format 5. */
   readonly after?: number | undefined
-  /** The first and last entry of the log that have values of the frame. Undefined if the frame has all values itself. */
+  /** The first and last entry of the log that have values of the chunk. Undefined if the chunk has all values itself. */
   readonly logged?: { readonly first: number, readonly last: number }
 }
 
 /**
- * Tracks where the history of changes is: frames in the store, oldest first, and a copy of the newest changes in memory (the window). The
+ * Tracks where the history of changes is: chunks in the store, oldest first, and a copy of the newest changes in memory (the window). The
  * window is empty unless a watch has read the history lately.
  */
 export class History {
@@ -34,7 +34,7 @@ export class History {
   /** Revision of the newest change. 0, or any compacted revision, if there is none. */
   lastChange = 0
   readonly #namespace: string
-  #frames: Frame[] = []
+  #chunks: HistoryChunk[] = []
   #bytes = 0
   #stored = 0
   #window: ChangeList[] = []
@@ -47,7 +47,7 @@ export class History {
     this.#namespace = namespace
   }
 
-  /** Size of all frames in the store. */
+  /** Size of all chunks in the store. */
   get bytes (): number { return this.#bytes }
   /** The store has all changes up to this revision. */
   get stored (): number { return this.#stored }
@@ -59,34 +59,34 @@ export class History {
   /** Returns the changes of the window, oldest first, without most of those before `revision`. */
   recent (revision: number): Iterable<readonly KvChange[]> { return changesFrom(this.#window, revision) }
 
-  /** Index of the first log entry that a frame refers to, or Infinity. */
-  get firstLogged (): number { return this.#frames.find(({ logged }) => logged !== undefined)?.logged?.first ?? Infinity }
+  /** Index of the first log entry that a chunk refers to, or Infinity. */
+  get firstLogged (): number { return this.#chunks.find(({ logged }) => logged !== undefined)?.logged?.first ?? Infinity }
 
-  /** Returns the frames that refer to entries of the log up to `index`, oldest first. */
-  loggedUpTo (index: number): Frame[] { return this.#frames.filter(({ logged }) => logged !== undefined && logged.first <= index) }
+  /** Returns the chunks that refer to entries of the log up to `index`, oldest first. */
+  loggedUpTo (index: number): HistoryChunk[] { return this.#chunks.filter(({ logged }) => logged !== undefined && logged.first <= index) }
 
-  /** Replaces a frame by some that have all values themselves. */
-  replace (frame: Frame, complete: readonly Frame[]): void {
-    const place = this.#frames.indexOf(frame)
+  /** Replaces a chunk by some that have all values themselves. */
+  replace (chunk: HistoryChunk, complete: readonly HistoryChunk[]): void {
+    const place = this.#chunks.indexOf(chunk)
     if (place === -1) {
-      // A write has deleted the frame meanwhile. Its replacements are compacted too, so the next write deletes them.
-      this.#frames.unshift(...complete)
+      // A write has deleted the chunk meanwhile. Its replacements are compacted too, so the next write deletes them.
+      this.#chunks.unshift(...complete)
     } else {
-      this.#frames.splice(place, 1, ...complete)
-      this.#bytes -= frame.bytes
+      this.#chunks.splice(place, 1, ...complete)
+      this.#bytes -= chunk.bytes
     }
     this.#bytes += bytesOf(complete)
   }
 
-  /** Starts again with the frames that are in the store, and an empty window. `revision`: the last revision that they cover. */
-  reset (frames: readonly Frame[], revision: number, compacted: number): void {
-    this.#frames = [...frames]
-    this.#bytes = bytesOf(frames)
+  /** Starts again with the chunks that are in the store, and an empty window. `revision`: the last revision that they cover. */
+  reset (chunks: readonly HistoryChunk[], revision: number, compacted: number): void {
+    this.#chunks = [...chunks]
+    this.#bytes = bytesOf(chunks)
     this.#stored = revision
     this.clearWindow()
     this.#windowFrom = revision + 1
     this.compacted = compacted
-    this.lastChange = frames.at(-1)?.last ?? 0
+    this.lastChange = chunks.at(-1)?.last ?? 0
   }
 
   /** Notes that a watch reads the history, so that the next changes are kept in the window. */
@@ -118,34 +118,34 @@ export class History {
     this.#window = this.#window.slice(out)
   }
 
-  /** Adds the frames of a finished write. Skips frames that end at or before `compacted`, because the write did not store them. */
-  landed (frames: readonly Frame[], compacted: number): void {
-    for (const frame of frames) {
-      this.#stored = frame.last
-      if (frame.last <= compacted) continue
-      this.#frames.push(frame)
-      this.#bytes += frame.bytes
+  /** Adds the chunks of a finished write. Skips chunks that end at or before `compacted`, because the write did not store them. */
+  landed (chunks: readonly HistoryChunk[], compacted: number): void {
+    for (const chunk of chunks) {
+      this.#stored = chunk.last
+      if (chunk.last <= compacted) continue
+      this.#chunks.push(chunk)
+      this.#bytes += chunk.bytes
     }
   }
 
-  /** Returns the stored frames that have only compacted changes. */
-  compactedFrames (): Frame[] {
-    const kept = this.#frames.findIndex(({ last }) => last > this.compacted)
-    return this.#frames.slice(0, kept === -1 ? undefined : kept)
+  /** Returns the stored chunks that have only compacted changes. */
+  compactedChunks (): HistoryChunk[] {
+    const kept = this.#chunks.findIndex(({ last }) => last > this.compacted)
+    return this.#chunks.slice(0, kept === -1 ? undefined : kept)
   }
 
-  /** Forgets frames that were deleted from the store. */
-  forget (frames: readonly Frame[]): void {
-    if (frames.length === 0) return
-    const deleted = new Set(frames)
-    this.#frames = this.#frames.filter(frame => !deleted.has(frame))
-    this.#bytes = bytesOf(this.#frames)
+  /** Forgets chunks that were deleted from the store. */
+  forget (chunks: readonly HistoryChunk[]): void {
+    if (chunks.length === 0) return
+    const deleted = new Set(chunks)
+    this.#chunks = this.#chunks.filter(chunk => !deleted.has(chunk))
+    this.#bytes = bytesOf(this.#chunks)
   }
 
   /** Returns the first revision up to which history must be compacted, so that the rest takes at most `most` bytes. */
   compactionRevision (most: number): number {
     let left = this.#bytes
-    for (const { last, bytes } of this.#frames) {
+    for (const { last, bytes } of this.#chunks) {
       if (left <= most) break
       left -= bytes
       if (left <= most) return last
@@ -162,7 +162,7 @@ export class History {
   }
 }
 
-const bytesOf = (frames: readonly Frame[]): number => frames.reduce((sum, { bytes }) => sum + bytes, 0)
+const bytesOf = (chunks: readonly HistoryChunk[]): number => chunks.reduce((sum, { bytes }) => sum + bytes, 0)
 
 /** Returns the changes that match the span, up to the limits. `end` becomes `next` if all changes were looked at. */
 export function selectChanges (lists: Iterable<readonly KvChange[]>, { span, from, maxBytes }: ChangesOptions, end: number): Changes {

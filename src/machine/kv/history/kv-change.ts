@@ -38,7 +38,7 @@ export function refersTo (entry: LoggedCommand, changes: readonly KvChange[]): b
   return changes.some(({ events }) => events.some(event => event.type === 'put' && offsetIn(entry, event.row.value) !== -1))
 }
 
-/** Returns the estimated size of a change in memory, or in a frame. */
+/** Returns the estimated size of a change in memory, or in a chunk. */
 export function changeBytes ({ events }: KvChange): number {
   let bytes = CHANGE_OVERHEAD
   for (const event of events) {

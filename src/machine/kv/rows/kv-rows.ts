@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import {
-  CodecError, concat, decodeStored, machinePrefix, prefixEnd, Reader, readU32, seal, unseal, Writer, writeU32, writeU64
+  CodecError, concat, decodeStored, machinePrefix, prefixEnd, Reader, readU32, withChecksum, verifyChecksum, Writer, writeU32, writeU64
 } from '../../../storage/index.js'
 import { allocateShared } from '../../../base/bytes.js'
 import type { ByteRange } from '../../../storage/index.js'
@@ -11,7 +11,7 @@ export type { KvRow } from '../commands/kv-types.js'
 
 const ROW = 2
 const RECORD = 3
-const FRAME = 4
+const HISTORY_CHUNK = 4
 const TIMED_ROW = 5
 const META = 6
 const TALLIED_META = 7
@@ -45,9 +45,9 @@ const asStored: OpenRecord = stored => stored
 /** @throws StoreCorruptError */
 export function decodeRow (namespace: string, key: Uint8Array, stored: Uint8Array, open = asStored): KvRow {
   return decodeStored(namespace, 'a row', () => {
-    const sealed = open(stored)
-    const isTimed = sealed[0] === TIMED_ROW
-    const body = new Reader(unseal(isTimed ? TIMED_ROW : ROW, key, sealed))
+    const checksummed = open(stored)
+    const isTimed = checksummed[0] === TIMED_ROW
+    const body = new Reader(verifyChecksum(isTimed ? TIMED_ROW : ROW, key, checksummed))
     const [modRevision, createRevision, version, lease] = [body.u64(), body.u64(), body.u64(), body.u64()]
     const modTime = isTimed ? body.u64() : undefined
     return { key, value: body.raw(body.left), createRevision, modRevision, version, lease, modTime }
@@ -55,19 +55,21 @@ export function decodeRow (namespace: string, key: Uint8Array, stored: Uint8Arra
 }
 
 /** Encodes a record of a table other than the rows. `at`: the record's whole key in the store. */
-export const encodeRecord = (at: Uint8Array, value: Uint8Array): Uint8Array => seal(RECORD, at, value)
+export const encodeRecord = (at: Uint8Array, value: Uint8Array): Uint8Array => withChecksum(RECORD, at, value)
 
 /** @throws StoreCorruptError */
 export function decodeRecord (namespace: string, at: Uint8Array, stored: Uint8Array, open = asStored): Uint8Array {
-  return decodeStored(namespace, 'a lease or session', () => unseal(RECORD, at, open(stored)))
+  return decodeStored(namespace, 'a lease or session', () => verifyChecksum(RECORD, at, open(stored)))
 }
 
-/** Encodes a frame of history. `at`: its whole key in the store. */
-export const encodeFrame = (at: Uint8Array, body: Uint8Array): Uint8Array => seal(FRAME, at, body)
+/** Encodes a chunk of history. `at`: its whole key in the store. */
+export const encodeHistoryChunk = (at: Uint8Array, body: Uint8Array): Uint8Array => withChecksum(HISTORY_CHUNK, at, body)
 
 /** @throws StoreCorruptError */
-export function decodeFrame<T> (namespace: string, at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array) => T, open = asStored): T {
-  return decodeStored(namespace, 'a part of its history', () => read(unseal(FRAME, at, open(stored))))
+export function decodeHistoryChunk<T> (
+  namespace: string, at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array) => T, open = asStored
+): T {
+  return decodeStored(namespace, 'a part of its history', () => read(verifyChecksum(HISTORY_CHUNK, at, open(stored))))
 }
 
 /** State of the tables in the store. */
@@ -87,17 +89,17 @@ const METADATA = new TextEncoder().encode('kv-meta')
 
 export function encodeMeta ({ generation, applied, revision, compacted, contents }: KvMeta): Uint8Array {
   const body = new Writer().u64(generation).u64(applied).u64(revision).u64(compacted)
-  if (contents === undefined) return seal(META, METADATA, body.finish())
+  if (contents === undefined) return withChecksum(META, METADATA, body.finish())
   // Damage can make a row appear and then be deleted, which the count has never included. The sum still shows that.
-  return seal(TALLIED_META, METADATA, body.u64(Math.max(0, contents.count)).u32(contents.sum).u64(contents.lastChange).finish())
+  return withChecksum(TALLIED_META, METADATA, body.u64(Math.max(0, contents.count)).u32(contents.sum).u64(contents.lastChange).finish())
 }
 
 /** @throws StoreCorruptError */
 export function decodeMeta (namespace: string, stored: Uint8Array, open = asStored): KvMeta {
   return decodeStored(namespace, 'its applied index', () => {
-    const sealed = open(stored)
-    const isTallied = sealed[0] === TALLIED_META
-    const body = new Reader(unseal(isTallied ? TALLIED_META : META, METADATA, sealed))
+    const checksummed = open(stored)
+    const isTallied = checksummed[0] === TALLIED_META
+    const body = new Reader(verifyChecksum(isTallied ? TALLIED_META : META, METADATA, checksummed))
     const meta = { generation: body.u64(), applied: body.u64(), revision: body.u64(), compacted: body.u64() }
     const contents = isTallied ? { count: body.u64(), sum: body.u32(), lastChange: body.u64() } : undefined
     body.end()
@@ -105,7 +107,7 @@ export function decodeMeta (namespace: string, stored: Uint8Array, open = asStor
   })
 }
 
-/** Tables of a generation: rows, records, and frames of history by their last revision. */
+/** Tables of a generation: rows, records, and chunks of history by their last revision. */
 export type Table = 'row' | RecordTable | 'history'
 
 /** Letters of the tables in the store's keys. They also determine the order of the tables there and in snapshots. */

@@ -1,7 +1,7 @@
 import { byteString, copyOf, fromByteString } from '../../../base/bytes.js'
 import { RareMap } from '../../../base/memory/rare-collections.js'
 import { Arena } from '../../../base/memory/arena.js'
-import { FrameBuilder } from '../history/frame-builder.js'
+import { HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
 import { SortedNames } from './sorted-names.js'
 import type { ChangeList } from '../history/change-list.js'
@@ -35,7 +35,7 @@ export const isDeleted = (cell: Cell): boolean => cell.row === undefined && cell
 
 /** Changes that are applied and not in the store yet: the newest cell of each key, and the history of changes. */
 export class Overlay {
-  readonly history = new FrameBuilder()
+  readonly history = new HistoryChunkBuilder()
   /** Most cells are small rows. These are packed, and the map has their offset in `#rows`. */
   readonly #cells = new RareMap<string, Cell | number>()
   readonly #rows = new Arena()

@@ -1,7 +1,7 @@
 
 import { corruptError } from '../../../storage/damage.js'
 import { Tally } from './tally.js'
-import type { Frame } from '../history/history.js'
+import type { HistoryChunk } from '../history/history.js'
 import type { NamedCell } from './overlay.js'
 import type { TallyValue } from './tally.js'
 
@@ -16,7 +16,7 @@ export interface ExpectedState {
 }
 
 /**
- * Checks that a scan of the whole state is in order and complete. Pass it the cells table by table, and then the frames of the history.
+ * Checks that a scan of the whole state is in order and complete. Pass it the cells table by table, and then the chunks of the history.
  * Reading has checked the checksum of each.
  *
  * @throws StoreCorruptError from every method
@@ -24,7 +24,7 @@ export interface ExpectedState {
 export class StateCheck {
   readonly found = new Tally()
   #last: NamedCell | undefined
-  /** Last revision of the frame before. Undefined before the first frame. */
+  /** Last revision of the chunk before. Undefined before the first chunk. */
   #covered: number | undefined
 
   constructor (private readonly namespace: string, readonly expected: ExpectedState) {}
@@ -39,7 +39,7 @@ export class StateCheck {
     }
   }
 
-  frame ({ after, last }: Frame): void {
+  chunk ({ after, last }: HistoryChunk): void {
     if (after !== undefined) this.#checkCovered(after)
     this.#covered = last
   }
@@ -53,7 +53,7 @@ export class StateCheck {
     if (sum !== tally.sum) throw corruptError(this.namespace, 'some of its rows are not those that were written last')
   }
 
-  /** Checks that the frames so far end with the change of this revision, unless that is compacted. */
+  /** Checks that the chunks so far end with the change of this revision, unless that is compacted. */
   #checkCovered (revision: number): void {
     if (this.#covered === undefined ? revision <= this.expected.compacted : revision === this.#covered) return
     throw corruptError(this.namespace, `a part of its history is missing or out of place, at revision ${revision}`)

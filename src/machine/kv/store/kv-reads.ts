@@ -4,8 +4,8 @@ import { selectChanges } from '../history/history.js'
 import { changeBytes } from '../history/kv-change.js'
 import { rowWithoutValue } from './kv-tables.js'
 import { cellName } from '../rows/overlay.js'
-import type { RangeRequest } from '../rows/command-view.js'
-import type { EncodedFrame } from '../history/frame-builder.js'
+import type { RangeRequest } from '../rows/buffered-view.js'
+import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { Changes, ChangesOptions, History } from '../history/history.js'
 import type { KvTables, TableSnapshot } from './kv-tables.js'
 import type { KvChange, KvRow } from '../commands/kv-types.js'
@@ -16,7 +16,7 @@ import type { OrderedStore } from '../../../storage/index.js'
 const DEFAULT_PAGE_BYTES = 1024 * 1024
 /** Maximum bytes of values that one page reads without returning them. The store has no other way to read a row's other fields. */
 const MAX_READ_BYTES = 8 * 1024 * 1024
-/** Bytes of old history that one call reads. Not a number of frames, because a frame may have one change or thousands. */
+/** Bytes of old history that one call reads. Not a number of chunks, because a chunk may have one change or thousands. */
 const HISTORY_BYTES = 1024 * 1024
 
 /** The state that {@link KvReads} reads. Its functions return the present state, which changes while a read waits for the store. */
@@ -75,19 +75,19 @@ export class KvReads {
     let found: HistoryPart
     try {
       found = from > history.stored
-        ? await readPendingFrames(tables, pendingFrames(this.#source.layers(), from))
-        : await readStoredFrames(tables, from, history.stored + 1)
+        ? await readPendingChunks(tables, pendingChunks(this.#source.layers(), from))
+        : await readStoredChunks(tables, from, history.stored + 1)
     } catch (error) {
       if (tables === this.#source.tables()) throw error
       return await this.changes(options)
     } finally {
       releaseLog()
     }
-    // If history was compacted meanwhile, or a restore replaced it, the frames may be incomplete.
+    // If history was compacted meanwhile, or a restore replaced it, the chunks may be incomplete.
     history.assertAvailable(from)
     if (tables !== this.#source.tables()) return await this.changes(options)
-    const { frames, end } = found
-    return selectChanges(frames.map(frame => frame.filter(({ revision }) => revision < end)), options, end)
+    const { chunks, end } = found
+    return selectChanges(chunks.map(chunk => chunk.filter(({ revision }) => revision < end)), options, end)
   }
 
   async leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> {
@@ -140,41 +140,41 @@ export class KvReads {
   }
 }
 
-/** Frames of the history. They have all requested changes before revision `end`. */
-interface HistoryPart { readonly frames: KvChange[][], readonly end: number }
+/** Chunks of the history. They have all requested changes before revision `end`. */
+interface HistoryPart { readonly chunks: KvChange[][], readonly end: number }
 
-/** Returns frames that are not in the store yet, from revision `from` on, up to about {@link HISTORY_BYTES}. */
-function pendingFrames (layers: readonly Overlay[], from: number): EncodedFrame[] {
-  const found: EncodedFrame[] = []
+/** Returns chunks that are not in the store yet, from revision `from` on, up to about {@link HISTORY_BYTES}. */
+function pendingChunks (layers: readonly Overlay[], from: number): EncodedHistoryChunk[] {
+  const found: EncodedHistoryChunk[] = []
   let bytes = 0
   for (const { history } of layers) {
-    for (const encoded of history.frames(from)) {
+    for (const encoded of history.chunks(from)) {
       found.push(encoded)
-      bytes += encoded.frame.bytes
+      bytes += encoded.chunk.bytes
       if (bytes >= HISTORY_BYTES) return found
     }
   }
   return found
 }
 
-/** Decodes frames that are not in the store yet. There must be at least one. */
-async function readPendingFrames (tables: KvTables, pending: readonly EncodedFrame[]): Promise<HistoryPart> {
-  const frames: KvChange[][] = []
-  for (const encoded of pending) frames.push(await tables.decodePending(encoded))
-  return { frames, end: pending[pending.length - 1].frame.last + 1 }
+/** Decodes chunks that are not in the store yet. There must be at least one. */
+async function readPendingChunks (tables: KvTables, pending: readonly EncodedHistoryChunk[]): Promise<HistoryPart> {
+  const chunks: KvChange[][] = []
+  for (const encoded of pending) chunks.push(await tables.decodePending(encoded))
+  return { chunks, end: pending[pending.length - 1].chunk.last + 1 }
 }
 
-/** Reads stored frames from revision `from` to before `end`, up to about {@link HISTORY_BYTES}. */
-async function readStoredFrames (tables: KvTables, from: number, end: number): Promise<HistoryPart> {
-  const frames: KvChange[][] = []
+/** Reads stored chunks from revision `from` to before `end`, up to about {@link HISTORY_BYTES}. */
+async function readStoredChunks (tables: KvTables, from: number, end: number): Promise<HistoryPart> {
+  const chunks: KvChange[][] = []
   let bytes = 0
-  for await (const frame of tables.frames(from)) {
-    frames.push(frame)
-    const { revision } = frame[frame.length - 1]
-    for (const change of frame) bytes += changeBytes(change)
-    // More frames may have landed since the read began.
+  for await (const chunk of tables.chunks(from)) {
+    chunks.push(chunk)
+    const { revision } = chunk[chunk.length - 1]
+    for (const change of chunk) bytes += changeBytes(change)
+    // More chunks may have landed since the read began.
     if (revision >= end) break
-    if (bytes >= HISTORY_BYTES) return { frames, end: revision + 1 }
+    if (bytes >= HISTORY_BYTES) return { chunks, end: revision + 1 }
   }
-  return { frames, end }
+  return { chunks, end }
 }

@@ -2,7 +2,7 @@ import { changeBytes } from '../history/kv-change.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
 import { Tally } from '../rows/tally.js'
-import type { Frame } from '../history/history.js'
+import type { HistoryChunk } from '../history/history.js'
 import type { KvTables } from './kv-tables.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange } from '../commands/kv-types.js'
@@ -12,14 +12,14 @@ import type { OrderedStore, StoreOp } from '../../../storage/index.js'
 /** Limits of one batch that is written. */
 const BATCH_ITEMS = 1000
 const BATCH_BYTES = 1024 * 1024
-/** Bytes of changes that are gathered into frames. */
+/** Bytes of changes that are gathered into chunks. */
 const GATHERED_BYTES = 256 * 1024
 
 /** The facts about a restored generation that the machine needs. */
 export interface Restored {
   readonly compacted: number
   readonly revision: number
-  readonly frames: Frame[]
+  readonly chunks: HistoryChunk[]
   readonly leases: LeaseTable
   readonly tally: Tally
 }
@@ -28,7 +28,7 @@ export interface Restored {
 export async function restoreInto (
   tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly KvItem[]>, signal: AbortSignal
 ): Promise<Restored> {
-  const frames: Frame[] = []
+  const chunks: HistoryChunk[] = []
   const leases = new LeaseTable()
   const tally = new Tally()
   let [compacted, revision] = [0, 0]
@@ -36,11 +36,11 @@ export async function restoreInto (
   let bytes = 0
   let changes: KvChange[] = []
   let changed = 0
-  const endFrame = (): void => {
+  const endChunk = (): void => {
     if (changes.length === 0) return
-    const put = tables.putChanges(changes, frames.at(-1)?.last ?? 0)
+    const put = tables.putChanges(changes, chunks.at(-1)?.last ?? 0)
     ops.push(...put.ops)
-    frames.push(...put.frames)
+    chunks.push(...put.chunks)
     bytes += changed
     changes = []
     changed = 0
@@ -67,7 +67,7 @@ export async function restoreInto (
       case 'change':
         changes.push(item.change)
         changed += changeBytes(item.change)
-        if (changed >= GATHERED_BYTES) endFrame()
+        if (changed >= GATHERED_BYTES) endChunk()
     }
   }
   for await (const items of lists) {
@@ -80,7 +80,7 @@ export async function restoreInto (
       bytes = 0
     }
   }
-  endFrame()
+  endChunk()
   await store.batch(ops, { sync: true })
-  return { compacted, revision, frames, leases, tally }
+  return { compacted, revision, chunks, leases, tally }
 }

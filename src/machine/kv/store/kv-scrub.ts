@@ -1,5 +1,5 @@
 import { CELL_TABLES } from '../rows/kv-rows.js'
-import type { EncodedFrame } from '../history/frame-builder.js'
+import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { KvTables, TableSnapshot } from './kv-tables.js'
 import type { NamedCell } from '../rows/overlay.js'
 import type { StateCheck } from '../rows/state-check.js'
@@ -19,8 +19,8 @@ export interface ScrubOptions {
 /** The whole state at one moment, which later commands do not change. */
 export interface StateView extends TableSnapshot {
   readonly tables: KvTables
-  /** Frames of the history that may not be in the store yet. */
-  readonly recent: readonly EncodedFrame[]
+  /** Chunks of the history that may not be in the store yet. */
+  readonly recent: readonly EncodedHistoryChunk[]
   readonly check: StateCheck
 }
 
@@ -44,12 +44,12 @@ export async function scrubState (view: StateView, { pace, probe, digest }: Scru
     }
   }
   let covered = check.expected.compacted
-  for await (const { frames, bytes } of tables.checkedFrames(covered + 1, view)) {
-    for (const frame of frames) check.frame(frame)
-    covered = frames.at(-1)?.last ?? covered
-    if (!await pace(bytes, frames.length)) return false
+  for await (const { chunks, bytes } of tables.checkedChunks(covered + 1, view)) {
+    for (const chunk of chunks) check.chunk(chunk)
+    covered = chunks.at(-1)?.last ?? covered
+    if (!await pace(bytes, chunks.length)) return false
   }
-  for (const { frame } of recent) if (frame.last > covered) check.frame(frame)
+  for (const { chunk } of recent) if (chunk.last > covered) check.chunk(chunk)
   check.end()
   return true
 }

@@ -3,17 +3,17 @@ import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
 import { changeSize, decodeChanges } from '../history/kv-change.js'
 import {
-  CELL_TABLES, decodeFrame, decodeRecord, decodeRow, encodeFrame, encodeMeta, encodeRecord, encodeRow, KvKeys
+  CELL_TABLES, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys
 } from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
 import { RareMap } from '../../../base/memory/rare-collections.js'
 import { ChangeList } from '../history/change-list.js'
-import { FRAME_BYTES, FrameBuilder } from '../history/frame-builder.js'
+import { HISTORY_CHUNK_BYTES, HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
-import { handOver } from '../../../base/memory/free.js'
-import type { EncodedFrame } from '../history/frame-builder.js'
+import { markFreeable } from '../../../base/memory/free.js'
+import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { ReadValue } from '../history/kv-change.js'
-import type { Frame } from '../history/history.js'
+import type { HistoryChunk } from '../history/history.js'
 import type { ReadableLog } from '../history/logged-values.js'
 import type { KvMeta, Table } from '../rows/kv-rows.js'
 import type { KvItem } from './kv-snapshot.js'
@@ -83,111 +83,116 @@ export class KvTables {
   put (cell: Cell): StoreOp {
     const at = this.storeKey(cell)
     if (isDeleted(cell)) return { type: 'del', key: at }
-    return this.#vault.put(at, cell.row !== undefined ? handOver(encodeRow(cell.row)) : encodeRecord(at, cell.value as Uint8Array))
+    return this.#vault.put(at, cell.row !== undefined ? markFreeable(encodeRow(cell.row)) : encodeRecord(at, cell.value as Uint8Array))
   }
 
   putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {
     return this.#vault.put(this.keys.meta, encodeMeta({ generation: this.generation, ...meta }))
   }
 
-  /** Returns the operations that write changes as frames that have all values themselves, and these frames. `after`: see {@link Frame}. */
-  putChanges (changes: readonly KvChange[], after: number | undefined): { ops: StoreOp[], frames: Frame[] } {
-    const builder = new FrameBuilder()
+  /**
+   * Returns the operations that write changes as chunks that have all values themselves, and these chunks. `after`: see {@link
+   * HistoryChunk}.
+   */
+  putChanges (changes: readonly KvChange[], after: number | undefined): { ops: StoreOp[], chunks: HistoryChunk[] } {
+    const builder = new HistoryChunkBuilder()
     for (const list of completeLists(changes)) builder.add(list, after)
-    const all = [...builder.frames()]
-    return { ops: all.map(encoded => this.putFrame(encoded)), frames: all.map(({ frame }) => frame) }
+    const all = [...builder.chunks()]
+    return { ops: all.map(encoded => this.putChunk(encoded)), chunks: all.map(({ chunk }) => chunk) }
   }
 
-  putFrame ({ frame, body }: EncodedFrame): StoreOp {
-    const at = this.#frameAt(frame)
-    return this.#vault.put(at, handOver(encodeFrame(at, body)))
+  putChunk ({ chunk, body }: EncodedHistoryChunk): StoreOp {
+    const at = this.#chunkAt(chunk)
+    return this.#vault.put(at, markFreeable(encodeHistoryChunk(at, body)))
   }
 
-  /** Deletes frames from the store. It uses several batches if there are many frames, so it is not atomic. */
-  async deleteFrames (frames: readonly Frame[], options: { sync: boolean }): Promise<void> {
-    for (let from = 0; from < frames.length; from += KEYS_PER_BATCH) {
-      const part = frames.slice(from, from + KEYS_PER_BATCH)
-      await this.#store.batch(part.map(frame => ({ type: 'del', key: this.#frameAt(frame) })), options)
+  /** Deletes chunks from the store. It uses several batches if there are many chunks, so it is not atomic. */
+  async deleteChunks (chunks: readonly HistoryChunk[], options: { sync: boolean }): Promise<void> {
+    for (let from = 0; from < chunks.length; from += KEYS_PER_BATCH) {
+      const part = chunks.slice(from, from + KEYS_PER_BATCH)
+      await this.#store.batch(part.map(chunk => ({ type: 'del', key: this.#chunkAt(chunk) })), options)
     }
   }
 
-  /** Returns the start of the key of the frame that ends with `revision`. */
-  #frameKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
+  /** Returns the start of the key of the chunk that ends with `revision`. */
+  #chunkKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
 
-  /** Returns the key of a frame. It has all that {@link Frame} tells, so that a list of the keys is enough to know the history. */
-  #frameAt ({ last, bytes, logged, after }: Frame): Uint8Array {
+  /** Returns the key of a chunk. It has all that {@link HistoryChunk} tells, so that a list of the keys is enough to know the history. */
+  #chunkAt ({ last, bytes, logged, after }: HistoryChunk): Uint8Array {
     const rest = new Writer().u32(bytes)
     if (logged !== undefined) rest.u64(logged.first).u64(logged.last)
     if (after !== undefined) rest.u64(after)
-    return concat(this.#frameKey(last), rest.finish())
+    return concat(this.#chunkKey(last), rest.finish())
   }
 
-  #frameOf (at: Uint8Array): Frame {
+  #chunkOf (at: Uint8Array): HistoryChunk {
     return decodeStored(this.#namespace, 'the key of a part of its history', () => {
       const key = new Reader(at.subarray(this.#prefix('history').length))
-      const frame = { last: key.u64(), bytes: key.u32() }
+      const chunk = { last: key.u64(), bytes: key.u32() }
       const logged = key.left >= 16 ? { logged: { first: key.u64(), last: key.u64() } } : {}
-      return { ...frame, ...logged, after: key.left === 0 ? undefined : key.u64() }
+      return { ...chunk, ...logged, after: key.left === 0 ? undefined : key.u64() }
     })
   }
 
-  /** Returns the stored frames that end at or after `revision`, in pages. */
-  #framePages (revision: number, snapshot?: StoreSnapshot): AsyncIterable<Array<[Uint8Array, Uint8Array]>> {
-    return this.#store.range({ gte: this.#frameKey(revision), lt: prefixEnd(this.#prefix('history')), snapshot })
+  /** Returns the stored chunks that end at or after `revision`, in pages. */
+  #chunkPages (revision: number, snapshot?: StoreSnapshot): AsyncIterable<Array<[Uint8Array, Uint8Array]>> {
+    return this.#store.range({ gte: this.#chunkKey(revision), lt: prefixEnd(this.#prefix('history')), snapshot })
   }
 
-  /** Returns the changes of each frame that ends at or after `revision`. */
-  async * frames (revision: number): AsyncGenerator<KvChange[]> {
-    for await (const page of this.#framePages(revision)) {
-      for (const [at, stored] of page) yield await this.#readFrame(at, stored)
+  /** Returns the changes of each chunk that ends at or after `revision`. */
+  async * chunks (revision: number): AsyncGenerator<KvChange[]> {
+    for await (const page of this.#chunkPages(revision)) {
+      for (const [at, stored] of page) yield await this.#readChunk(at, stored)
     }
   }
 
-  /** Checks the checksum of each frame that ends at or after `revision`. Returns the frames in lists, with the bytes that were read. */
-  async * checkedFrames (revision: number, { snapshot }: TableSnapshot): AsyncGenerator<{ frames: Frame[], bytes: number }> {
-    for await (const page of this.#framePages(revision, snapshot)) {
+  /** Checks the checksum of each chunk that ends at or after `revision`. Returns the chunks in lists, with the bytes that were read. */
+  async * checkedChunks (revision: number, { snapshot }: TableSnapshot): AsyncGenerator<{ chunks: HistoryChunk[], bytes: number }> {
+    for await (const page of this.#chunkPages(revision, snapshot)) {
       let bytes = 0
       for (const [at, stored] of page) {
-        bytes += decodeFrame(this.#namespace, at, stored, body => body.length, sealed => this.#vault.open(at, sealed))
+        bytes += decodeHistoryChunk(this.#namespace, at, stored, body => body.length, sealed => this.#vault.open(at, sealed))
       }
-      yield { frames: page.map(([at]) => this.#frameOf(at)), bytes }
+      yield { chunks: page.map(([at]) => this.#chunkOf(at)), bytes }
     }
   }
 
-  /** Returns the changes of a frame that is not in the store yet. */
-  async decodePending ({ frame, body }: EncodedFrame): Promise<KvChange[]> { return decodeChanges(body, await this.#valuesOf(frame)) }
+  /** Returns the changes of a chunk that is not in the store yet. */
+  async decodePending ({ chunk, body }: EncodedHistoryChunk): Promise<KvChange[]> {
+    return decodeChanges(body, await this.#valuesOf(chunk))
+  }
 
-  /** Loads the log entries that a frame refers to, if there are any. */
-  async #valuesOf ({ logged }: Frame): Promise<ReadValue | undefined> {
+  /** Loads the log entries that a chunk refers to, if there are any. */
+  async #valuesOf ({ logged }: HistoryChunk): Promise<ReadValue | undefined> {
     const { log } = this.#parts
     return logged === undefined || log === undefined ? undefined : await loadValues(log, this.#namespace, logged)
   }
 
-  async #readFrame (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
+  async #readChunk (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
     // The checksum first, because a damaged key may name any entries of the log.
-    const body = decodeFrame(this.#namespace, at, stored, checked => checked, bytes => this.#vault.open(at, bytes))
-    const readValue = await this.#valuesOf(this.#frameOf(at))
+    const body = decodeHistoryChunk(this.#namespace, at, stored, checked => checked, bytes => this.#vault.open(at, bytes))
+    const readValue = await this.#valuesOf(this.#chunkOf(at))
     return decodeStored(this.#namespace, 'a part of its history', () => decodeChanges(body, readValue))
   }
 
   /**
-   * Returns the operations that replace a frame by some that have all values themselves, and these frames. Undefined if the store does not
-   * have the frame any more.
+   * Returns the operations that replace a chunk by some that have all values themselves, and these chunks. Undefined if the store does not
+   * have the chunk any more.
    */
-  async completeFrame (frame: Frame): Promise<{ ops: StoreOp[], frames: Frame[] } | undefined> {
-    const at = this.#frameAt(frame)
+  async completeChunk (chunk: HistoryChunk): Promise<{ ops: StoreOp[], chunks: HistoryChunk[] } | undefined> {
+    const at = this.#chunkAt(chunk)
     const stored = await this.#store.get(at)
     if (stored === undefined) return undefined
-    const { ops, frames } = this.putChanges(await this.#readFrame(at, stored), frame.after)
-    return { ops: [{ type: 'del', key: at }, ...ops], frames }
+    const { ops, chunks } = this.putChanges(await this.#readChunk(at, stored), chunk.after)
+    return { ops: [{ type: 'del', key: at }, ...ops], chunks }
   }
 
-  /** Returns all frames, oldest first, without reading their changes. */
-  async frameList (): Promise<Frame[]> {
+  /** Returns all chunks, oldest first, without reading their changes. */
+  async chunkList (): Promise<HistoryChunk[]> {
     const prefix = this.#prefix('history')
-    const found: Frame[] = []
+    const found: HistoryChunk[] = []
     for await (const page of this.#store.range({ gte: prefix, lt: prefixEnd(prefix), keysOnly: true })) {
-      for (const [key] of page) found.push(this.#frameOf(key))
+      for (const [key] of page) found.push(this.#chunkOf(key))
     }
     return found
   }
@@ -249,7 +254,7 @@ export class KvTables {
    *
    * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
    */
-  async * items (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedFrame[]): AsyncGenerator<KvItem[]> {
+  async * items (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[]): AsyncGenerator<KvItem[]> {
     const { compacted, revision } = check.expected
     yield [{ type: 'head', compacted, revision }]
     for (const table of CELL_TABLES) {
@@ -259,17 +264,17 @@ export class KvTables {
       }
     }
     let last = compacted
-    const itemsOf = (frame: Frame, changes: readonly KvChange[]): KvItem[] => {
-      check.frame(frame)
+    const itemsOf = (chunk: HistoryChunk, changes: readonly KvChange[]): KvItem[] => {
+      check.chunk(chunk)
       const fresh = changes.filter(({ revision }) => revision > last)
-      last = frame.last
+      last = chunk.last
       return fresh.map(change => ({ type: 'change', change }))
     }
-    for await (const page of this.#framePages(compacted + 1, moment.snapshot)) {
-      for (const [at, stored] of page) yield itemsOf(this.#frameOf(at), await this.#readFrame(at, stored))
+    for await (const page of this.#chunkPages(compacted + 1, moment.snapshot)) {
+      for (const [at, stored] of page) yield itemsOf(this.#chunkOf(at), await this.#readChunk(at, stored))
     }
     // The snapshot of the store may already have some of the recent changes.
-    for (const encoded of recent) if (encoded.frame.last > last) yield itemsOf(encoded.frame, await this.decodePending(encoded))
+    for (const encoded of recent) if (encoded.chunk.last > last) yield itemsOf(encoded.chunk, await this.decodePending(encoded))
     check.end()
   }
 
@@ -287,14 +292,14 @@ function itemOf ({ table, key, row, value }: Cell): KvItem {
   return table === 'row' ? { type: 'row', row: row as KvRow } : { type: 'record', table, key, value: value as Uint8Array }
 }
 
-/** Returns the changes as lists that have all values themselves, of about the size of a frame. */
+/** Returns the changes as lists that have all values themselves, of about the size of a chunk. */
 function completeLists (changes: readonly KvChange[]): ChangeList[] {
   const lists: ChangeList[] = []
   let from = 0
   let bytes = 0
   for (const [i, change] of changes.entries()) {
     bytes += changeSize(change)
-    if (bytes < FRAME_BYTES && i < changes.length - 1) continue
+    if (bytes < HISTORY_CHUNK_BYTES && i < changes.length - 1) continue
     lists.push(new ChangeList(changes.slice(from, i + 1)))
     from = i + 1
     bytes = 0

@@ -1,7 +1,7 @@
 import { nextTurn } from '../../../base/async/clock.js'
-import { free, freeHandedOver } from '../../../base/memory/free.js'
-import type { EncodedFrame } from '../history/frame-builder.js'
-import type { Frame } from '../history/history.js'
+import { free, freeIfMarked } from '../../../base/memory/free.js'
+import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
+import type { HistoryChunk } from '../history/history.js'
 import type { KvMeta } from '../rows/kv-rows.js'
 import type { KvTables } from './kv-tables.js'
 import type { Overlay } from '../rows/overlay.js'
@@ -19,8 +19,8 @@ export interface OverlayWrite {
   readonly changes: Overlay
   /** The state after these changes. */
   readonly meta: Omit<KvMeta, 'generation'>
-  /** Stored frames that `meta.compacted` covers. The write deletes them. */
-  readonly compactedFrames: readonly Frame[]
+  /** Stored chunks that `meta.compacted` covers. The write deletes them. */
+  readonly compactedChunks: readonly HistoryChunk[]
   /** Approximate size of the batches in which a long history is written, in bytes. */
   readonly historyBatchBytes: number
 }
@@ -30,45 +30,45 @@ export interface OverlayWrite {
  * finds both or neither.
  *
  * A long history is written before the cells, in small batches. Large batches waste memory, because glibc keeps it for each thread that
- * has written one. A crash between the batches leaves frames that are newer than the stored revision. The next start deletes them.
+ * has written one. A crash between the batches leaves chunks that are newer than the stored revision. The next start deletes them.
  *
  * The changes are synced. Otherwise a power cut could undo a batch and keep a later one, whose applied index would then cover changes that
  * are lost (see LevelOrderedStore).
  */
 export async function writeOverlay (write: OverlayWrite): Promise<void> {
-  const { store, tables, clock, changes, meta, compactedFrames, historyBatchBytes } = write
-  const frames = changes.history.frames(meta.compacted + 1)
+  const { store, tables, clock, changes, meta, compactedChunks, historyBatchBytes } = write
+  const chunks = changes.history.chunks(meta.compacted + 1)
   for (let left = changes.history.encodedBytes; left > historyBatchBytes;) {
-    const { ops, bytes } = takeFrames(tables, frames, historyBatchBytes)
+    const { ops, bytes } = takeChunks(tables, chunks, historyBatchBytes)
     if (ops.length === 0) break
     await store.batch(ops, { sync: true })
-    for (const op of ops) if (op.type === 'put') freeHandedOver(op.value)
+    for (const op of ops) if (op.type === 'put') freeIfMarked(op.value)
     left -= bytes
   }
-  const ops = lastBatch(write, frames)
+  const ops = lastBatch(write, chunks)
   const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
   const pause = (): Promise<void> => nextTurn(clock)
   await (isLarge && !tables.isEncrypted ? store.largeBatch(ops, { sync: true, pause }) : store.batch([...ops], { sync: true }))
-  // The deletion comes last, because the previous state still needs these frames. It needs no sync, because the next start repeats it.
-  await tables.deleteFrames(compactedFrames, { sync: false })
+  // The deletion comes last, because the previous state still needs these chunks. It needs no sync, because the next start repeats it.
+  await tables.deleteChunks(compactedChunks, { sync: false })
 }
 
-/** Takes frames until they add up to `minBytes` or none is left. Returns the operations that write them, and their size. */
-function takeFrames (tables: KvTables, frames: Iterator<EncodedFrame>, minBytes: number): { ops: StoreOp[], bytes: number } {
+/** Takes chunks until they add up to `minBytes` or none is left. Returns the operations that write them, and their size. */
+function takeChunks (tables: KvTables, chunks: Iterator<EncodedHistoryChunk>, minBytes: number): { ops: StoreOp[], bytes: number } {
   const ops: StoreOp[] = []
   let bytes = 0
   while (bytes < minBytes) {
-    const { done, value: encoded } = frames.next()
+    const { done, value: encoded } = chunks.next()
     if (done === true) break
-    ops.push(tables.putFrame(encoded))
+    ops.push(tables.putChunk(encoded))
     bytes += encoded.body.length
     free(encoded.body)
   }
   return { ops, bytes }
 }
 
-function * lastBatch ({ tables, changes, meta }: OverlayWrite, frames: Iterator<EncodedFrame>): Generator<StoreOp> {
+function * lastBatch ({ tables, changes, meta }: OverlayWrite, chunks: Iterator<EncodedHistoryChunk>): Generator<StoreOp> {
   for (const [, cell] of changes) yield tables.put(cell)
-  yield * takeFrames(tables, frames, Infinity).ops
+  yield * takeChunks(tables, chunks, Infinity).ops
   yield tables.putMeta(meta)
 }

@@ -4,7 +4,7 @@ import { Arena } from '../../../base/memory/arena.js'
 import { damagedDirectory, diskError } from '../../directory/disk-errors.js'
 import { FILE_HEADER, JournalFile } from './journal-file.js'
 import { KeyIndex, ReplayedKeys } from './key-index.js'
-import { pack, unpack } from './place.js'
+import { pack, unpack } from './location.js'
 import {
   hasLaterRecord, isFlippedRecord, NO_CHANGE, operationsSize, readOp, readOps, readRecord, RECORD_HEADER, writeRecordHeader
 } from './record.js'
@@ -74,9 +74,9 @@ export class Journal {
   get newestFileFrom (): number { return this.#used.at(-1)?.firstRecord ?? 0 }
 
   get (key: Uint8Array): Uint8Array | undefined {
-    const place = this.#index.get(key)
-    if (place === undefined) return undefined
-    const { file, offset, size } = unpack(place)
+    const location = this.#index.get(key)
+    if (location === undefined) return undefined
+    const { file, offset, size } = unpack(location)
     const found = readOp(this.#readPart(file, offset, size), 0)
     if (Buffer.compare(found.key, key) !== 0 || found.value === undefined) throw this.#changed(file, offset)
     return found.value
@@ -148,7 +148,7 @@ export class Journal {
     const file = await this.#fileFor(size)
     const from = file.end
     const number = this.#lastRecord + 1
-    // Throws if the end has no place, before anything is written that a restart could not read.
+    // Throws if the end has no location, before anything is written that a restart could not read.
     pack({ file: file.number, offset: from + size, size: 0 })
     await file.append(size, (buffer, at) => {
       let end = at + RECORD_HEADER
@@ -166,14 +166,14 @@ export class Journal {
     }
   }
 
-  /** Notes the new place of a key, or that it was deleted. */
+  /** Notes the new location of a key, or that it was deleted. */
   #note (file: JournalFile, { key, value, size }: StoredOp, offset: number): void {
     let before
     if (value === undefined) before = this.#index.delete(key)
     else {
-      const place = pack({ file: file.number, offset, size })
-      before = this.#index.set(key, place)
-      file.live += unpack(place).size
+      const location = pack({ file: file.number, offset, size })
+      before = this.#index.set(key, location)
+      file.live += unpack(location).size
     }
     if (before === undefined) return
     const old = unpack(before)
@@ -271,8 +271,8 @@ export class Journal {
     this.#lastRecord = this.#used[0].firstRecord - 1
     for (const file of this.#used) await this.#readAll(file, keys)
     this.#index = new KeyIndex(keys)
-    for (const place of keys.places()) {
-      const { file, size } = unpack(place)
+    for (const location of keys.locations()) {
+      const { file, size } = unpack(location)
       this.#files[file].live += size
     }
     this.#release()

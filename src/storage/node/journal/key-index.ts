@@ -1,72 +1,72 @@
 import { byteString } from '../../../base/bytes.js'
 import { readU32, writeU64 } from '../../codec.js'
-import { SortedPlaces } from './sorted-places.js'
+import { SortedLocations } from './sorted-locations.js'
 
 /** The keys of a group begin with its name and a zero byte. */
 const SEPARATOR = '\0'
-const FRAME = 'log/'
+const LOG_RECORD = 'log/'
 const NUMBER_LENGTH = 8
 
-/** The places of a group's keys: frames of the log by their first index, and a few others by name. */
-interface Group { readonly frames: SortedPlaces, readonly others: Map<string, number> }
-interface Split { readonly group: string, readonly name: string, readonly frame: number | undefined }
+/** The locations of a group's keys: records of the log by their first index, and a few others by name. */
+interface Group { readonly logRecords: SortedLocations, readonly others: Map<string, number> }
+interface Split { readonly group: string, readonly name: string, readonly logRecord: number | undefined }
 
-/** Collects the places of keys while the journal is read at the start. Cleaning has moved frames, so they come in any order. */
+/** Collects the locations of keys while the journal is read at the start. Cleaning has moved log records, so they come in any order. */
 export class ReplayedKeys {
-  readonly groups = new Map<string, { readonly frames: Map<number, number>, readonly others: Map<string, number> }>()
+  readonly groups = new Map<string, { readonly logRecords: Map<number, number>, readonly others: Map<string, number> }>()
 
-  /** `place`: undefined if the key was deleted. */
-  note (key: Uint8Array, place: number | undefined): void {
-    const { group, name, frame } = split(key)
-    let places = this.groups.get(group)
-    if (places === undefined) this.groups.set(group, places = { frames: new Map(), others: new Map() })
-    const map: Map<string | number, number> = frame === undefined ? places.others : places.frames
-    if (place === undefined) map.delete(frame ?? name)
-    else map.set(frame ?? name, place)
+  /** `location`: undefined if the key was deleted. */
+  note (key: Uint8Array, location: number | undefined): void {
+    const { group, name, logRecord } = split(key)
+    let locations = this.groups.get(group)
+    if (locations === undefined) this.groups.set(group, locations = { logRecords: new Map(), others: new Map() })
+    const map: Map<string | number, number> = logRecord === undefined ? locations.others : locations.logRecords
+    if (location === undefined) map.delete(logRecord ?? name)
+    else map.set(logRecord ?? name, location)
   }
 
-  * places (): Generator<number> {
-    for (const { frames, others } of this.groups.values()) {
-      yield * frames.values()
+  * locations (): Generator<number> {
+    for (const { logRecords, others } of this.groups.values()) {
+      yield * logRecords.values()
       yield * others.values()
     }
   }
 }
 
-/** Finds the place of each key, by group, so that the keys of one group are listed without a look at those of thousands of others. */
+/** Finds the location of each key, by group, so that the keys of one group are listed without a look at those of thousands of others. */
 export class KeyIndex {
   readonly #groups = new Map<string, Group>()
 
   constructor (replayed = new ReplayedKeys()) {
-    for (const [group, { frames, others }] of replayed.groups) {
-      if (frames.size + others.size > 0) this.#groups.set(group, { frames: new SortedPlaces(frames), others })
+    for (const [group, { logRecords, others }] of replayed.groups) {
+      if (logRecords.size + others.size > 0) this.#groups.set(group, { logRecords: new SortedLocations(logRecords), others })
     }
   }
 
   get (key: Uint8Array): number | undefined {
-    const { group, name, frame } = split(key)
-    const places = this.#groups.get(group)
-    return frame === undefined ? places?.others.get(name) : places?.frames.get(frame)
+    const { group, name, logRecord } = split(key)
+    const locations = this.#groups.get(group)
+    return logRecord === undefined ? locations?.others.get(name) : locations?.logRecords.get(logRecord)
   }
 
-  /** Returns the place that the key had before. */
-  set (key: Uint8Array, place: number): number | undefined {
-    const { group, name, frame } = split(key)
-    const { frames, others } = this.#groupOf(group)
-    if (frame !== undefined) return frames.set(frame, place)
+  /** Returns the location that the key had before. */
+  set (key: Uint8Array, location: number): number | undefined {
+    const { group, name, logRecord } = split(key)
+    const { logRecords, others } = this.#groupOf(group)
+    if (logRecord !== undefined) return logRecords.set(logRecord, location)
     const before = others.get(name)
-    others.set(name, place)
+    others.set(name, location)
     return before
   }
 
-  /** Returns the place that the key had. */
+  /** Returns the location that the key had. */
   delete (key: Uint8Array): number | undefined {
-    const { group, name, frame } = split(key)
-    const places = this.#groups.get(group)
-    if (places === undefined) return undefined
-    const before = frame === undefined ? places.others.get(name) : places.frames.delete(frame)
-    if (frame === undefined) places.others.delete(name)
-    if (places.frames.size + places.others.size === 0) this.#groups.delete(group)
+    const { group, name, logRecord } = split(key)
+    const locations = this.#groups.get(group)
+    if (locations === undefined) return undefined
+    const before = logRecord === undefined ? locations.others.get(name) : locations.logRecords.delete(logRecord)
+    if (logRecord === undefined) locations.others.delete(name)
+    if (locations.logRecords.size + locations.others.size === 0) this.#groups.delete(group)
     return before
   }
 
@@ -79,10 +79,10 @@ export class KeyIndex {
     const groups = own !== '' && to <= `${own.slice(0, -1)}\u0001` ? [own] : [...this.#groups.keys()].filter(group => group < to).sort()
     for (const group of groups) {
       if (found.length >= limit) break
-      const places = this.#groups.get(group)
-      if (places === undefined) continue
-      const first = from.startsWith(group) ? firstFrame(from.slice(group.length)) : 0
-      const keys = [...places.frames.keysFrom(first, limit).map(frameName), ...places.others.keys()].map(name => group + name)
+      const locations = this.#groups.get(group)
+      if (locations === undefined) continue
+      const first = from.startsWith(group) ? firstLogRecord(from.slice(group.length)) : 0
+      const keys = [...locations.logRecords.keysFrom(first, limit).map(logRecordName), ...locations.others.keys()].map(name => group + name)
       found.push(...keys.filter(key => key >= from && key < to).sort())
     }
     return found.slice(0, limit).map(key => new Uint8Array(Buffer.from(key, 'latin1')))
@@ -90,7 +90,7 @@ export class KeyIndex {
 
   #groupOf (name: string): Group {
     let group = this.#groups.get(name)
-    if (group === undefined) this.#groups.set(name, group = { frames: new SortedPlaces(), others: new Map() })
+    if (group === undefined) this.#groups.set(name, group = { logRecords: new SortedLocations(), others: new Map() })
     return group
   }
 }
@@ -99,23 +99,23 @@ export class KeyIndex {
 function split (key: Uint8Array): Split {
   const end = key.indexOf(0) + 1
   const group = byteString(key, 0, end)
-  const frame = frameAt(key, end)
-  return { group, name: frame === undefined ? byteString(key, end) : '', frame }
+  const logRecord = logRecordAt(key, end)
+  return { group, name: logRecord === undefined ? byteString(key, end) : '', logRecord }
 }
 
-/** Returns the first index of a frame, if the key has the name of one from `at` on. */
-function frameAt (key: Uint8Array, at: number): number | undefined {
-  if (key.length !== at + FRAME.length + NUMBER_LENGTH) return undefined
-  for (let i = 0; i < FRAME.length; i++) if (key[at + i] !== FRAME.charCodeAt(i)) return undefined
-  const frame = readU32(key, key.length - NUMBER_LENGTH) * 2 ** 32 + readU32(key, key.length - 4)
-  return Number.isSafeInteger(frame) ? frame : undefined
+/** Returns the first index of a log record, if the key has the name of one from `at` on. */
+function logRecordAt (key: Uint8Array, at: number): number | undefined {
+  if (key.length !== at + LOG_RECORD.length + NUMBER_LENGTH) return undefined
+  for (let i = 0; i < LOG_RECORD.length; i++) if (key[at + i] !== LOG_RECORD.charCodeAt(i)) return undefined
+  const logRecord = readU32(key, key.length - NUMBER_LENGTH) * 2 ** 32 + readU32(key, key.length - 4)
+  return Number.isSafeInteger(logRecord) ? logRecord : undefined
 }
 
-/** Returns the lowest first index of a frame whose name is not before `name`. */
-function firstFrame (name: string): number {
-  if (name <= FRAME) return 0
-  if (!name.startsWith(FRAME)) return Infinity
-  const rest = name.slice(FRAME.length)
+/** Returns the lowest first index of a log record whose name is not before `name`. */
+function firstLogRecord (name: string): number {
+  if (name <= LOG_RECORD) return 0
+  if (!name.startsWith(LOG_RECORD)) return Infinity
+  const rest = name.slice(LOG_RECORD.length)
   return numberAt(rest.padEnd(NUMBER_LENGTH, '\0'), 0) + (rest.length > NUMBER_LENGTH ? 1 : 0)
 }
 
@@ -126,8 +126,8 @@ function numberAt (text: string, at: number): number {
   return Number.isSafeInteger(number) ? number : Infinity
 }
 
-function frameName (first: number): string {
+function logRecordName (first: number): string {
   const bytes = new Uint8Array(NUMBER_LENGTH)
   writeU64(bytes, 0, first)
-  return FRAME + byteString(bytes)
+  return LOG_RECORD + byteString(bytes)
 }

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { open, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { byteString, isBefore, utf8Bytes } from '../../../base/bytes.js'
-import { CodecError, Reader, seal, unseal, Writer } from '../../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../codec.js'
 import { corruptError } from '../../damage.js'
 import { assertLevelUnlocked } from '../../directory/directory-lock.js'
 import { damagedDirectory } from '../../directory/disk-errors.js'
@@ -103,7 +103,7 @@ export class DamagedRows {
       this.#add(lost)
       await replaceFile(this.path, name + BLOCK_SUFFIX, bytes)
       const record = new Writer().text(lost.namespace).bytes(range.gte).bytes(range.lt).finish()
-      await replaceFile(this.path, name, seal(FORMAT, utf8Bytes(name), record))
+      await replaceFile(this.path, name, withChecksum(FORMAT, utf8Bytes(name), record))
       await overwrite(file, offset, emptyBlock(bytes.length))
     }
   }
@@ -129,7 +129,7 @@ const blockError = (path: string, { file, offset }: DamagedBlock): StoreCorruptE
 async function readRange (path: string, name: string): Promise<LostRange> {
   const stored = await readFile(join(path, name))
   try {
-    const reader = new Reader(unseal(FORMAT, utf8Bytes(name), stored))
+    const reader = new Reader(verifyChecksum(FORMAT, utf8Bytes(name), stored))
     return { name, namespace: reader.text(), gte: reader.bytes(), lt: reader.bytes() }
   } catch (error) {
     throw error instanceof CodecError ? damagedDirectory(path, `its file ${name} cannot be read`, error) : error

@@ -1,7 +1,7 @@
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../../base/bytes.js'
-import { CodecError, Reader, seal, unseal, Writer } from '../../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../codec.js'
 import { replaceFile } from '../../directory/replace-file.js'
 import { readLogFile } from './log-file.js'
 
@@ -26,7 +26,7 @@ export async function writeStopMark (path: string): Promise<void> {
       await file.close()
     }
   }
-  await replaceFile(path, NAME, seal(FORMAT, utf8Bytes(NAME), writer.finish()))
+  await replaceFile(path, NAME, withChecksum(FORMAT, utf8Bytes(NAME), writer.finish()))
 }
 
 /**
@@ -38,7 +38,8 @@ export async function readStopMark (path: string, names: readonly string[], mani
   if (!names.includes(NAME)) return sizes
   const stored = await readFile(join(path, NAME))
   try {
-    for (const reader = new Reader(unseal(FORMAT, utf8Bytes(NAME), stored)); reader.left > 0;) sizes.set(reader.text(), reader.u64())
+    const reader = new Reader(verifyChecksum(FORMAT, utf8Bytes(NAME), stored))
+    while (reader.left > 0) sizes.set(reader.text(), reader.u64())
   } catch (error) {
     // The mark has no data. Without it, the files are checked as after a crash.
     if (!(error instanceof CodecError)) throw error

@@ -111,16 +111,16 @@ describe.each([
       await machine.apply(log.slice(at, at + 20))
       await machine.flush()
     }
-    const frames = async (): Promise<number> => (await collect(store.range({ gte: new KvKeys(NAMESPACE).table(1, 'history'), lt: new KvKeys(NAMESPACE).table(1, 'row'), keysOnly: true }))).flat().length
-    const before = await frames()
+    const chunks = async (): Promise<number> => (await collect(store.range({ gte: new KvKeys(NAMESPACE).table(1, 'history'), lt: new KvKeys(NAMESPACE).table(1, 'row'), keysOnly: true }))).flat().length
+    const before = await chunks()
     await machine.apply([entry(201, { type: 'compact', revision: 150 })])
     await expect(machine.changes({ span: ALL, from: 150, maxBytes: 100 })).rejects.toThrow(CompactedError)
     await expect(machine.changes({ span: ALL, from: 1, maxBytes: 100 })).rejects.toMatchObject({ compacted: 150 })
     const expected = naive(log, commands).filter(line => parseInt(line) > 150)
     expect(await follow(machine, 151)).toEqual(expected)
     await machine.flush()
-    expect(await frames()).toBeLessThan(before / 2)
-    expect(await frames()).toBeGreaterThan(0)
+    expect(await chunks()).toBeLessThan(before / 2)
+    expect(await chunks()).toBeGreaterThan(0)
     await machine.close()
     const again = await open(store)
     expect(again.compacted).toBe(150)

@@ -47,14 +47,14 @@ it('after a crash between the batches of a write, every change is in the history
     expect((await open(first)).appliedIndex).toBe(10)
     expect(first.unsynced).toBe(0)
     const again = await open(first)
-    // These writes end their frames at different revisions than the interrupted write did.
+    // These writes end their chunks at different revisions than the interrupted write did.
     for (const index of [33, 333, 600]) await writeUpTo(again, index)
     expect(await stateOf(again) === state).toBe(true)
     expect(await historyBytes(first)).toBeLessThan(bytes + 1_000)
   }
 })
 
-it('many compacted frames are deleted in several batches, and the next start repeats a deletion that a power cut has undone', async () => {
+it('many compacted chunks are deleted in several batches, and the next start repeats a deletion that a power cut has undone', async () => {
   const store = new MemoryOrderedStore({ record: true })
   const machine = await open(store)
   for (let index = 1; index <= 1_500; index++) {

@@ -31,7 +31,7 @@ export interface CommandEffects {
 }
 
 /** The state as one command sees it: the state before it, and its own changes so far. */
-export class CommandView implements View {
+export class BufferedView implements View {
   compacted: number
   revision: number
   writes = 0

@@ -2,19 +2,19 @@
 const MOST_REMOVED = 16
 
 /**
- * A map from numbers to places, in ascending order. It takes 16 bytes for each, less than half of a Map. It is made for logs, which grow at
- * the end, and are deleted from the beginning or the end. Changes in the middle are slow.
+ * A map from numbers to locations, in ascending order. It takes 16 bytes for each, less than half of a Map. It is made for logs, which grow
+ * at the end, and are deleted from the beginning or the end. Changes in the middle are slow.
  */
-export class SortedPlaces {
+export class SortedLocations {
   #keys: number[] = []
-  #places: number[] = []
+  #locations: number[] = []
   /** Number of entries at the beginning that are removed. */
   #removed = 0
 
-  constructor (places: ReadonlyMap<number, number> = new Map()) {
-    for (const key of [...places.keys()].sort((a, b) => a - b)) {
+  constructor (locations: ReadonlyMap<number, number> = new Map()) {
+    for (const key of [...locations.keys()].sort((a, b) => a - b)) {
       this.#keys.push(key)
-      this.#places.push(places.get(key) as number)
+      this.#locations.push(locations.get(key) as number)
     }
   }
 
@@ -22,36 +22,36 @@ export class SortedPlaces {
 
   get (key: number): number | undefined {
     const at = this.#find(key)
-    return this.#keys[at] === key ? this.#places[at] : undefined
+    return this.#keys[at] === key ? this.#locations[at] : undefined
   }
 
-  /** Returns the place that the key had before. */
-  set (key: number, place: number): number | undefined {
+  /** Returns the location that the key had before. */
+  set (key: number, location: number): number | undefined {
     const at = this.#find(key)
     if (this.#keys[at] === key) {
-      const before = this.#places[at]
-      this.#places[at] = place
+      const before = this.#locations[at]
+      this.#locations[at] = location
       return before
     }
     if (at === this.#keys.length) {
       this.#keys.push(key)
-      this.#places.push(place)
+      this.#locations.push(location)
     } else {
       this.#keys.splice(at, 0, key)
-      this.#places.splice(at, 0, place)
+      this.#locations.splice(at, 0, location)
     }
     return undefined
   }
 
-  /** Returns the place that the key had. */
+  /** Returns the location that the key had. */
   delete (key: number): number | undefined {
     const at = this.#find(key)
     if (this.#keys[at] !== key) return undefined
-    const before = this.#places[at]
+    const before = this.#locations[at]
     if (at === this.#removed) this.#removeFirst()
     else {
       this.#keys.splice(at, 1)
-      this.#places.splice(at, 1)
+      this.#locations.splice(at, 1)
     }
     return before
   }
@@ -66,7 +66,7 @@ export class SortedPlaces {
     this.#removed++
     if (this.#removed < MOST_REMOVED || this.#removed < this.#keys.length / 2) return
     this.#keys = this.#keys.slice(this.#removed)
-    this.#places = this.#places.slice(this.#removed)
+    this.#locations = this.#locations.slice(this.#removed)
     this.#removed = 0
   }
 

@@ -1,6 +1,6 @@
 import { DeleteEvent, PutEvent, RowCell } from '../commands/applied-change.js'
 import { cellName } from './overlay.js'
-import type { BaseState } from './command-view.js'
+import type { BaseState } from './buffered-view.js'
 import type { Cell } from './overlay.js'
 import type { Tallied } from './tally.js'
 import type { KvEvent, KvRow, RecordTable, View } from '../commands/kv-types.js'
@@ -15,7 +15,7 @@ export type SetCell = (name: string, cell: Cell, before: Tallied | undefined) =>
  * The state as a put or delete of one key sees it. Changes take effect at once. That is possible because these commands check before they
  * change anything, and read no ranges, so nothing must ever be undone. Most commands are of this kind.
  */
-export class DirectView implements View {
+export class SingleKeyView implements View {
   /** The change of the last command that has written a row. */
   event: KvEvent | undefined
   writes = 0
