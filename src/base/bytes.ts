@@ -40,13 +40,6 @@ export function unshared<T extends Uint8Array> (bytes: T): T | Uint8Array<ArrayB
   return bytes.length > MAX_SHARED && 2 * bytes.length > bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
 }
 
-/** Writes a length as LEB128 at `offset`. Returns the offset after it. */
-export function writeLength (out: Uint8Array, offset: number, length: number): number {
-  for (; length >= 0x80; length >>>= 7) out[offset++] = (length & 0x7f) | 0x80
-  out[offset++] = length
-  return offset
-}
-
 const utf8 = new TextEncoder()
 /** Longest string that `utf8Bytes` encodes without a TextEncoder, which takes a µs even for a short one. Most keys are shorter. */
 const SHORT_TEXT = 64
@@ -123,16 +116,4 @@ export function keyAfter (key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
   next.set(key)
   return next
-}
-
-/** Returns the position of the first string at or after `text` in a sorted list, for example of {@link byteString}s. */
-export function lowerBound (sorted: readonly string[], text: string): number {
-  let low = 0
-  let high = sorted.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (sorted[middle] < text) low = middle + 1
-    else high = middle
-  }
-  return low
 }

@@ -1,3 +1,4 @@
+import { isPaddedVarint, MAX_VARINT_BYTES, readVarint, varintEnd, varintSize, writeVarint } from './varint.js'
 import type { Entry, EntryKind } from './types.js'
 
 /**
@@ -119,25 +120,23 @@ class BlockReader {
   }
 
   byte (): number {
-    if (this.#offset >= this.#bytes.length) throw new BlockError(`the block is cut short at ${this.#bytes.length} bytes`)
+    if (this.#offset >= this.#bytes.length) throw this.#cutShort()
     return this.#bytes[this.#offset++]
   }
 
   varint (): number {
-    let byte = this.byte()
-    if (byte < 0x80) return byte
-    let value = byte & 0x7f
-    // Multiplied and not shifted: JavaScript's shifts are of 32 bits.
-    for (let scale = 0x80; ; scale *= 0x80) {
-      byte = this.byte()
-      value += (byte & 0x7f) * scale
-      if (!Number.isSafeInteger(value)) throw new BlockError('an integer of the block is over 2^53')
-      if (byte < 0x80) {
-        if (byte === 0) throw new BlockError('an integer of the block is longer than it needs to be')
-        return value
-      }
-    }
+    const bytes = this.#bytes
+    const start = this.#offset
+    const end = varintEnd(bytes, start, MAX_VARINT_BYTES)
+    if (end === undefined && bytes.length - start < MAX_VARINT_BYTES) throw this.#cutShort()
+    const value = end === undefined ? Infinity : readVarint(bytes, start, end)
+    if (end === undefined || !Number.isSafeInteger(value)) throw new BlockError('an integer of the block is over 2^53')
+    if (isPaddedVarint(bytes, start, end)) throw new BlockError('an integer of the block is longer than it needs to be')
+    this.#offset = end
+    return value
   }
+
+  #cutShort (): BlockError { return new BlockError(`the block is cut short at ${this.#bytes.length} bytes`) }
 
   bytes (length: number): Uint8Array {
     const end = this.#offset + length
@@ -167,26 +166,4 @@ function kindCode (kind: EntryKind): number {
 function checked (value: number, what: string): number {
   if (!Number.isSafeInteger(value) || value < 0) throw new BlockError(`${value} is no ${what}: a safe integer of 0 or more is needed`)
   return value
-}
-
-function varintSize (value: number): number {
-  let size = 1
-  while (value >= 0x80) {
-    value = Math.floor(value / 0x80)
-    size++
-  }
-  return size
-}
-
-function writeVarint (out: Uint8Array, offset: number, value: number): number {
-  while (value > 0x7fff_ffff) {
-    out[offset++] = (value % 0x80) | 0x80
-    value = Math.floor(value / 0x80)
-  }
-  while (value >= 0x80) {
-    out[offset++] = (value & 0x7f) | 0x80
-    value >>>= 7
-  }
-  out[offset++] = value
-  return offset
 }

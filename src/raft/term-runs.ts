@@ -1,3 +1,4 @@
+import { binarySearch } from './binary-search.js'
 import { fail } from './assert.js'
 
 /**
@@ -69,15 +70,9 @@ export class TermRuns {
   }
 
   #runOf (index: number): number {
-    let high = this.#first.length - 1
-    // Search from the end, because nearly all calls are about the last entries.
-    if (high >= 0 && index >= this.#first[high]) return high
-    let low = 0
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1
-      if (this.#first[middle] <= index) low = middle
-      else high = middle - 1
-    }
-    return low
+    const last = this.#first.length - 1
+    // Nearly all calls are about the last entries.
+    if (last >= 0 && index >= this.#first[last]) return last
+    return binarySearch(1, last, run => this.#first[run] <= index) - 1
   }
 }

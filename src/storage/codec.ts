@@ -53,11 +53,11 @@ export class Reader {
   /** Number of bytes not read yet. */
   get left (): number { return this.source.length - this.#offset }
 
-  u8 (): number { return this.source[this.#skip(1)] }
+  u8 (): number { return this.source[this.skip(1)] }
 
-  u32 (): number { return readU32(this.source, this.#skip(4)) }
+  u32 (): number { return readU32(this.source, this.skip(4)) }
 
-  u64 (): number { return readU64(this.source, this.#skip(8)) }
+  u64 (): number { return readU64(this.source, this.skip(8)) }
 
   bytes (): Uint8Array { return this.raw(this.u32()) }
 
@@ -72,7 +72,7 @@ export class Reader {
 
   /** Returns the next `length` bytes as a view, not a copy. */
   raw (length: number): Uint8Array {
-    const from = this.#skip(length)
+    const from = this.skip(length)
     return this.source.subarray(from, from + length)
   }
 
@@ -82,7 +82,7 @@ export class Reader {
   }
 
   /** Moves on by `length` bytes, and returns the offset where they begin. */
-  #skip (length: number): number {
+  protected skip (length: number): number {
     const from = this.#offset
     if (length > this.left) throw new CodecError(`${length} bytes expected at offset ${from}, but only ${this.left} are left`)
     this.#offset = from + length

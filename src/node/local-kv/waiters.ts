@@ -1,3 +1,4 @@
+import { lowerBound } from '../../base/binary-search.js'
 import { inSpan } from '../../machine/kv/history/history.js'
 import { keyOf } from '../../machine/kv/history/kv-change.js'
 import { byteString } from '../../storage/index.js'
@@ -130,22 +131,11 @@ class SortedRevisions {
   }
 
   firstWithin ({ from, to }: Range): number | undefined {
-    const end = to === undefined ? this.#keys.length : this.#place(to)
+    const end = to === undefined ? this.#keys.length : lowerBound(this.#keys, to)
     let first: number | undefined
-    for (let i = this.#place(from); i < end && first !== this.earliest; i++) {
+    for (let i = lowerBound(this.#keys, from); i < end && first !== this.earliest; i++) {
       if (first === undefined || this.#revisions[i] < first) first = this.#revisions[i]
     }
     return first
-  }
-
-  /** Returns the index of the first key that is not before `key`. */
-  #place (key: string): number {
-    let [low, high] = [0, this.#keys.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#keys[middle] < key) low = middle + 1
-      else high = middle
-    }
-    return low
   }
 }

@@ -1,3 +1,5 @@
+import { binarySearch } from '../../base/binary-search.js'
+
 /** One value of the log in the store: a packed block of entries, of which [first, first + count) are valid. */
 export interface LogRecord {
   readonly first: number
@@ -37,16 +39,7 @@ export class LogRecordIndex {
   }
 
   /** Returns the ordinal of the record that has `index`, or of the first record after it. */
-  ordinalOf (index: number): number {
-    let low = 0
-    let high = this.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#indexAfter(middle) <= index) low = middle + 1
-      else high = middle
-    }
-    return low
-  }
+  ordinalOf (index: number): number { return binarySearch(0, this.length, at => this.#indexAfter(at) <= index) }
 
   /** Removes the records before `ordinal`, and returns them. */
   removeBefore (ordinal: number): LogRecord[] {

@@ -1,5 +1,6 @@
+import { lowerBound } from '../../base/binary-search.js'
 import { ClosedError, StorePoisonedError } from '../../errors.js'
-import { byteString, copyOf, lowerBound } from '../../base/bytes.js'
+import { byteString, copyOf } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
 

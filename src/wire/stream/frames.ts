@@ -1,5 +1,6 @@
 import { Uint8ArrayList } from 'uint8arraylist'
-import { allocateShared, writeLength } from '../../base/bytes.js'
+import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
+import { allocateShared } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
 import { freeIfMarked } from '../../base/memory/free.js'
 
@@ -20,18 +21,15 @@ const MAX_PREFIX_BYTES = 4
 
 /** Reads the length of a frame that begins at `start`. Returns undefined if a part of the length is missing. */
 function decodeLength (bytes: Uint8Array, start: number): number | undefined {
-  let value = 0
-  for (let i = 0; i < MAX_PREFIX_BYTES; i++) {
-    if (start + i >= bytes.byteLength) return undefined
-    const byte = bytes[start + i]
-    value |= (byte & 0x7f) << (7 * i)
-    if (byte < 0x80) {
-      // Refuse encodings that are longer than needed, such as 0x80 0x00, so that each frame has only one encoding.
-      if (i > 0 && byte === 0) throw new MalformedFrameError('a frame length is not in its shortest form: the peer sent a broken frame')
-      return value
-    }
+  const end = varintEnd(bytes, start, MAX_PREFIX_BYTES)
+  if (end === undefined) {
+    if (bytes.byteLength - start < MAX_PREFIX_BYTES) return undefined
+    throw new MalformedFrameError(`a frame length is longer than ${MAX_PREFIX_BYTES} bytes: the peer sent a broken frame`)
   }
-  throw new MalformedFrameError(`a frame length is longer than ${MAX_PREFIX_BYTES} bytes: the peer sent a broken frame`)
+  if (isPaddedVarint(bytes, start, end)) {
+    throw new MalformedFrameError('a frame length is not in its shortest form: the peer sent a broken frame')
+  }
+  return readVarint(bytes, start, end)
 }
 
 /**
@@ -40,10 +38,6 @@ function decodeLength (bytes: Uint8Array, start: number): number | undefined {
  */
 export function asPlainBytes (bytes: Uint8Array): Uint8Array {
   return bytes instanceof Buffer ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : bytes
-}
-
-export function encodedLengthBytes (length: number): number {
-  return length < 0x80 ? 1 : length < 0x4000 ? 2 : length < 0x200000 ? 3 : 4
 }
 
 /** Splits the data of a stream into frames. A frame that is too long is refused as soon as its length has been read. */
@@ -77,7 +71,7 @@ export class FrameDecoder {
         throw new MalformedFrameError(
           `a frame is longer than the limit of ${this.maxFrameBytes} bytes: use the same maxFrameBytes on all nodes`)
       }
-      const start = at + encodedLengthBytes(length)
+      const start = at + varintSize(length)
       const end = start + length
       if (end > bytes.byteLength) {
         this.#keep(bytes, at, end - bytes.byteLength)
@@ -115,11 +109,11 @@ export class FrameDecoder {
 /** Joins frames and their lengths into one array, because a stream's cost is per send. */
 export function joinFrames (frames: readonly Uint8Array[]): Uint8Array {
   let size = 0
-  for (const f of frames) size += encodedLengthBytes(f.byteLength) + f.byteLength
+  for (const f of frames) size += varintSize(f.byteLength) + f.byteLength
   const out = allocateShared(size)
   let at = 0
   for (const f of frames) {
-    at = writeLength(out, at, f.byteLength)
+    at = writeVarint(out, at, f.byteLength)
     out.set(f, at)
     at += f.byteLength
   }
@@ -133,7 +127,7 @@ export function joinFrames (frames: readonly Uint8Array[]): Uint8Array {
 export function packFrames (frames: readonly Uint8Array[]): Uint8Array | Uint8ArrayList {
   const [frame] = frames
   if (frames.length !== 1 || frame.byteLength < LARGE_FRAME_BYTES) return joinFrames(frames)
-  const prefix = allocateShared(encodedLengthBytes(frame.byteLength))
-  writeLength(prefix, 0, frame.byteLength)
+  const prefix = allocateShared(varintSize(frame.byteLength))
+  writeVarint(prefix, 0, frame.byteLength)
   return new Uint8ArrayList(prefix, frame)
 }

@@ -1,3 +1,4 @@
+import { readVarint, varintEnd } from '../../base/varint.js'
 import { MalformedFrameError } from '../../errors.js'
 
 /** The numbers of a message's repeated fields, each with the repeated fields of its elements. */
@@ -55,14 +56,10 @@ class Counter {
     this.#at = end
   }
 
-  /** Multiplies in place of shifting, because JavaScript's shifts have 32 bits and a length may have more. */
+  /** A varint that has no end takes the rest of the message. */
   #varint (to: number): number {
-    let value = 0
-    for (let scale = 1; this.#at < to; scale *= 0x80) {
-      const byte = this.#bytes[this.#at++]
-      value += (byte & 0x7f) * scale
-      if (byte < 0x80) break
-    }
-    return value
+    const start = this.#at
+    this.#at = varintEnd(this.#bytes, start, to - start) ?? to
+    return readVarint(this.#bytes, start, this.#at)
   }
 }

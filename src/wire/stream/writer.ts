@@ -1,4 +1,4 @@
-import { encodedLengthBytes } from './frames.js'
+import { MAX_VARINT_BYTES, varintSize, writeVarint } from '../../base/varint.js'
 import type { Codec, Writer } from 'protons-runtime'
 
 /**
@@ -52,7 +52,7 @@ class FrameWriter {
 
   uint32 (value: number): this {
     this.#reserve(5)
-    this.#varint32(value >>> 0)
+    this.#varint(value >>> 0)
     return this
   }
 
@@ -70,19 +70,14 @@ class FrameWriter {
 
   uint64Number (value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) return this.#refuse(`uint64 ${value}`)
-    this.#reserve(10)
-    // Divide in place of shifting, because JavaScript's shifts have 32 bits.
-    while (value > 0x7fffffff) {
-      this.#buf[this.#pos++] = (value % 0x80) | 0x80
-      value = Math.floor(value / 0x80)
-    }
-    this.#varint32(value)
+    this.#reserve(MAX_VARINT_BYTES)
+    this.#varint(value)
     return this
   }
 
   bytes (value: Uint8Array): this {
     this.#reserve(5 + value.byteLength)
-    this.#varint32(value.byteLength)
+    this.#varint(value.byteLength)
     this.#buf.set(value, this.#pos)
     this.#pos += value.byteLength
     return this
@@ -93,7 +88,7 @@ class FrameWriter {
     if (value.length < 64 && this.#ascii(value)) return this
     const length = Buffer.byteLength(value)
     this.#reserve(5 + length)
-    this.#varint32(length)
+    this.#varint(length)
     this.#pos += this.#buf.write(value, this.#pos, length, 'utf8')
     return this
   }
@@ -110,12 +105,12 @@ class FrameWriter {
     if (fork === undefined) return this.#refuse('the end of a nested message that was never begun')
     const length = this.#pos - this.#start - fork - 1
     if (length >= 2 ** 28) return this.#refuse(`a nested message of ${length} bytes`)
-    const extra = encodedLengthBytes(length) - 1
+    const extra = varintSize(length) - 1
     this.#reserve(extra)
     const at = this.#start + fork
     if (extra > 0) this.#buf.copyWithin(at + 1 + extra, at + 1, this.#pos)
     this.#pos = at
-    this.#varint32(length)
+    this.#varint(length)
     this.#pos += length
     return this
   }
@@ -151,13 +146,7 @@ class FrameWriter {
     return true
   }
 
-  #varint32 (value: number): void {
-    while (value > 0x7f) {
-      this.#buf[this.#pos++] = (value & 0x7f) | 0x80
-      value >>>= 7
-    }
-    this.#buf[this.#pos++] = value
-  }
+  #varint (value: number): void { this.#pos = writeVarint(this.#buf, this.#pos, value) }
 
   #reserve (bytes: number): void {
     if (this.#pos + bytes <= this.#buf.byteLength) return

@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
+import { varintSize } from '../../../src/base/varint.js'
 import { MalformedFrameError } from '../../../src/errors.js'
 import { markFreeable } from '../../../src/base/memory/free.js'
-import { FrameDecoder, encodedLengthBytes, joinFrames, packFrames } from '../../../src/wire/stream/frames.js'
+import { FrameDecoder, joinFrames, packFrames } from '../../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */
 function read (bytes: Uint8Array, cuts: readonly number[], max = 1 << 20): Uint8Array[] {
@@ -85,7 +86,7 @@ describe('frames', () => {
 
   it('have lengths of one to four bytes', () => {
     for (const [length, bytes] of [[0, 1], [127, 1], [128, 2], [16_383, 2], [16_384, 3], [2_097_151, 3], [2_097_152, 4]]) {
-      expect(encodedLengthBytes(length)).toBe(bytes)
+      expect(varintSize(length)).toBe(bytes)
       expect(joinFrames([new Uint8Array(length)]).byteLength).toBe(length + bytes)
     }
   })

@@ -1,5 +1,5 @@
-import { writeLength } from '../../../base/bytes.js'
-import { Input, lengthBytes } from './kv-bytes.js'
+import { varintSize, writeVarint } from '../../../base/varint.js'
+import { Input } from './kv-bytes.js'
 import { BUNDLE, KvCommandError, Refused } from './kv-command.js'
 
 /** Maximum number of commands in a bundle, and of its bytes. A larger command is an entry of its own. */
@@ -21,13 +21,13 @@ export const isBundle = (bytes: Uint8Array): boolean => bytes[0] === BUNDLE
 /** Encodes commands, or results, as one piece. */
 export function encodeBundle (parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let size = 1
-  for (let i = 0; i < parts.length; i++) size += lengthBytes(parts[i].length) + parts[i].length
+  for (let i = 0; i < parts.length; i++) size += varintSize(parts[i].length) + parts[i].length
   const out = new Uint8Array(size)
   out[0] = BUNDLE
   let offset = 1
   for (let i = 0; i < parts.length; i++) {
     const part = parts[i]
-    offset = writeLength(out, offset, part.length)
+    offset = writeVarint(out, offset, part.length)
     out.set(part, offset)
     offset += part.length
   }

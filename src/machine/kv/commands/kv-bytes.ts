@@ -1,7 +1,11 @@
+import { isPaddedVarint, readVarint, varintEnd, writeVarint } from '../../../base/varint.js'
 import { concatAll, utf8Bytes } from '../../../base/bytes.js'
 
 /** Keeps a byte order mark: without it, two different names would become the same. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+/** Size of the longest varint of 53 bits. */
+const MAX_NUMBER_BYTES = 8
+const scratch = new Uint8Array(MAX_NUMBER_BYTES)
 
 /**
  * Writes the fields of a command or result. Numbers are safe integers of 0 or more, encoded as LEB128. Byte arrays and texts have their
@@ -18,9 +22,8 @@ export class Output {
 
   number (value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a safe integer of 0 or more`)
-    // Not with shifts, because they cut a number to 32 bits.
-    for (; value >= 0x80; value = Math.floor(value / 0x80)) this.#small.push((value % 0x80) | 0x80)
-    this.#small.push(value)
+    const end = writeVarint(scratch, 0, value)
+    for (let i = 0; i < end; i++) this.#small.push(scratch[i])
     return this
   }
 
@@ -52,13 +55,6 @@ export class Output {
   }
 }
 
-/** Returns the number of bytes that `writeLength` writes. Code that runs for every write uses both, because an `Output` is slower. */
-export function lengthBytes (length: number): number {
-  let bytes = 1
-  for (; length >= 0x80; length >>>= 7) bytes++
-  return bytes
-}
-
 /** A list has more items than the reader accepts. */
 export class TooManyItemsError extends Error {
   override readonly name = 'TooManyItemsError'
@@ -85,16 +81,15 @@ export class Input {
   }
 
   number (): number {
-    let value = 0
-    for (let scale = 1; scale <= 2 ** 49; scale *= 0x80) {
-      const byte = this.byte()
-      value += (byte & 0x7f) * scale
-      if (byte >= 0x80) continue
-      if (byte === 0 && scale > 1) throw this.fail('a number has more bytes than it needs')
-      if (!Number.isSafeInteger(value)) break
-      return value
-    }
-    throw this.fail('a number is over 2^53')
+    const { source } = this
+    const start = this.#offset
+    const end = varintEnd(source, start, MAX_NUMBER_BYTES)
+    if (end === undefined) throw this.fail(this.left < MAX_NUMBER_BYTES ? 'it ends early' : 'a number is over 2^53')
+    if (isPaddedVarint(source, start, end)) throw this.fail('a number has more bytes than it needs')
+    const value = readVarint(source, start, end)
+    if (!Number.isSafeInteger(value)) throw this.fail('a number is over 2^53')
+    this.#offset = end
+    return value
   }
 
   flag (): boolean {

@@ -1,6 +1,7 @@
-import { allocateShared, writeLength } from '../../../base/bytes.js'
+import { varintSize, writeVarint } from '../../../base/varint.js'
+import { allocateShared } from '../../../base/bytes.js'
 import { PutCommand } from './applied-change.js'
-import { Input, lengthBytes, Output } from './kv-bytes.js'
+import { Input, Output } from './kv-bytes.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
 import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET } from './kv-types.js'
 import { readOp, readTxn, writeOp, writeTxn } from './txn-codec.js'
@@ -95,9 +96,9 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
  * because it is mostly copied into a bundle at once.
  */
 function encodePut (key: Uint8Array, value: Uint8Array): Uint8Array {
-  const out = allocateShared(1 + lengthBytes(key.length) + key.length + value.length)
+  const out = allocateShared(1 + varintSize(key.length) + key.length + value.length)
   out[0] = PUT
-  const start = writeLength(out, 1, key.length)
+  const start = writeVarint(out, 1, key.length)
   out.set(key, start)
   out.set(value, start + key.length)
   return out

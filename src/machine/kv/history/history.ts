@@ -1,3 +1,4 @@
+import { binarySearch } from '../../../base/binary-search.js'
 import { CompactedError } from '../../../errors.js'
 import { isWithin } from '../../../storage/index.js'
 import { changesFrom } from './change-list.js'
@@ -189,12 +190,5 @@ export const inSpan = (event: KvEvent, span: KeySpan): boolean => isWithin(keyOf
 
 /** Returns the position of the first change at or after `revision`. */
 function firstIndexFrom (changes: readonly KvChange[], revision: number): number {
-  let low = 0
-  let high = changes.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (changes[middle].revision < revision) low = middle + 1
-    else high = middle
-  }
-  return low
+  return binarySearch(0, changes.length, at => changes[at].revision < revision)
 }

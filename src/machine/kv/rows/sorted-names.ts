@@ -1,4 +1,4 @@
-import { lowerBound } from '../../../base/bytes.js'
+import { lowerBound } from '../../../base/binary-search.js'
 
 /** Number of new names from which one sort is cheaper than inserting each of them. */
 const MANY_NAMES = 128

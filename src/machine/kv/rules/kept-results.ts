@@ -1,3 +1,4 @@
+import { binarySearch } from '../../../base/binary-search.js'
 import { CodecError, readU32, readU64, writeU32, writeU64 } from '../../../storage/index.js'
 
 /** Bytes of an item: sequence (8) and size (4) of a result. */
@@ -26,19 +27,19 @@ export class KeptResults {
   * sequences (): Generator<number> { for (let at = 0; at < this.list.length; at += ITEM) yield readU64(this.list, at) }
 
   has (sequence: number): boolean {
-    const at = this.#placeOf(sequence)
+    const at = this.#offsetOf(sequence)
     return at < this.list.length && readU64(this.list, at) === sequence
   }
 
   /** Returns the results below `sequence`. */
-  before (sequence: number): KeptResults { return new KeptResults(this.list.subarray(0, this.#placeOf(sequence))) }
+  before (sequence: number): KeptResults { return new KeptResults(this.list.subarray(0, this.#offsetOf(sequence))) }
 
   /** Returns the results from `sequence` on. */
-  from (sequence: number): KeptResults { return new KeptResults(this.list.subarray(this.#placeOf(sequence))) }
+  from (sequence: number): KeptResults { return new KeptResults(this.list.subarray(this.#offsetOf(sequence))) }
 
   /** Returns the list with one more result. */
   with (sequence: number, bytes: number): KeptResults {
-    const at = this.#placeOf(sequence)
+    const at = this.#offsetOf(sequence)
     const list = new Uint8Array(this.list.length + ITEM)
     list.set(this.list.subarray(0, at))
     writeU64(list, at, sequence)
@@ -48,13 +49,7 @@ export class KeptResults {
   }
 
   /** Returns the offset of the first item that is not below `sequence`. */
-  #placeOf (sequence: number): number {
-    let [low, high] = [0, this.count]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (readU64(this.list, middle * ITEM) < sequence) low = middle + 1
-      else high = middle
-    }
-    return low * ITEM
+  #offsetOf (sequence: number): number {
+    return binarySearch(0, this.count, at => readU64(this.list, at * ITEM) < sequence) * ITEM
   }
 }

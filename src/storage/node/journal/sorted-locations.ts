@@ -1,3 +1,5 @@
+import { binarySearch } from '../../../base/binary-search.js'
+
 /** How many removed entries may stay in front of the others before the arrays are copied. */
 const MOST_REMOVED = 16
 
@@ -72,15 +74,10 @@ export class SortedLocations {
 
   /** Returns the position of the first key that is at least `key`. */
   #find (key: number): number {
-    let low = this.#removed
-    let high = this.#keys.length
+    const low = this.#removed
+    const high = this.#keys.length
     // Most calls are for the newest entry, or a newer one.
     if (high > low && this.#keys[high - 1] <= key) return this.#keys[high - 1] === key ? high - 1 : high
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#keys[middle] < key) low = middle + 1
-      else high = middle
-    }
-    return low
+    return binarySearch(low, high, at => this.#keys[at] < key)
   }
 }

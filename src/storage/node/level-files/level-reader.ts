@@ -1,3 +1,4 @@
+import { MAX_VARINT_BYTES, readVarint, varintEnd } from '../../../base/varint.js'
 import { CodecError, Reader } from '../../codec.js'
 
 /** Bytes that LevelDB adds to each key in its files: a sequence number, and whether the key is deleted. */
@@ -5,14 +6,12 @@ const KEY_SUFFIX = 8
 
 /** Reads the encodings of LevelDB's files. */
 export class LevelReader extends Reader {
-  /** Reads a number that has 7 bits in each byte, the lowest first. */
   varint (): number {
-    for (let value = 0, factor = 1; factor < 2 ** 64; factor *= 128) {
-      const byte = this.u8()
-      value += (byte & 0x7f) * factor
-      if (byte < 0x80) return value
-    }
-    throw new CodecError('a number is too long')
+    const start = this.source.length - this.left
+    const end = varintEnd(this.source, start, MAX_VARINT_BYTES)
+    if (end === undefined) throw new CodecError(this.left < MAX_VARINT_BYTES ? 'a number is cut short' : 'a number is too long')
+    this.skip(end - start)
+    return readVarint(this.source, start, end)
   }
 
   littleEndian (bytes: number): number { return this.raw(bytes).reduceRight((value, byte) => value * 256 + byte, 0) }
