@@ -1,5 +1,4 @@
 import type { ByteRange } from '../base/bytes.js'
-import type { AtRest, Vault } from './vault.js'
 import type { Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/types.js'
 
 /** One operation of an atomic batch. Keys are bytes and sort as bytes. */
@@ -21,6 +20,38 @@ export interface RangeOptions {
   signal?: AbortSignal
 }
 
+/** Converts a group's records for the store and back. With encryption at rest, it seals and opens them. */
+export interface Vault {
+  /**
+   * Returns the operation that stores `value` under `key`. The store reads the operation's value when it accepts it, and only then is the
+   * value sealed.
+   */
+  put: (key: Uint8Array, value: Uint8Array) => StoreOp
+  /**
+   * Returns the value that was put.
+   *
+   * @throws CodecError
+   */
+  open: (key: Uint8Array, stored: Uint8Array) => Uint8Array
+}
+
+/** State of a group's encryption at rest on this node. */
+export interface AtRest {
+  /** Id of the key that new records are sealed with; undefined without encryption. */
+  readonly key?: string | undefined
+  /**
+   * Ids of all keys that are needed to read the namespace's data on this node, including data of earlier memberships. There is more than
+   * one, or `plain` is true, while older data is being encrypted again.
+   */
+  readonly needs: readonly string[]
+  /** Whether unencrypted records may be left from before encryption was turned on. */
+  readonly plain: boolean
+  /** Bytes that this process has encrypted again. */
+  readonly rewritten: number
+  /** Why encrypting older data again has stopped. The next start tries again. */
+  readonly failure?: string | undefined
+}
+
 /** A view of the store that later writes don't change. Close it, or LevelDB keeps everything that it can see for ever. */
 export interface StoreSnapshot { close: () => Promise<void> }
 
@@ -33,7 +64,7 @@ export interface OrderedStore {
   /**
    * Like `batch`, for many operations. It takes them in parts and waits for `pause` in between, so that this thread can do other work. The
    * batch is as atomic as any other, and lands like one that was passed to `batch` after the last pause. Don't pass operations of a vault
-   * that encrypts, because they would be sealed too early. Values that were handed over (see `handOver`) may be freed.
+   * that encrypts, because they would be sealed too early. Values that are marked with `markFreeable` may be freed.
    */
   largeBatch: (ops: Iterable<StoreOp>, options: { sync: boolean, pause: () => Promise<void> }) => Promise<void>
   /**

@@ -151,7 +151,7 @@ export const recipes = [
       seeds: 200
     }
   ]),
-  ...inFile('src/machine/kv/rules/leases.ts', [
+  ...inFile('src/machine/kv/rules/revoke.ts', [
     {
       name: 'taken-items-go-with-their-lease',
       bug: 'A queue item is deleted when the lease of its consumer ends',

@@ -10,8 +10,7 @@ import { decodeSealed, encodeSealed, epochOf, isSealed } from './sealed-record.j
 import type { KeyRing } from '../../crypto/index.js'
 import type { EpochRecord } from './epochs.js'
 import type { KeyLayout } from '../keys.js'
-import type { OrderedStore, StoreOp } from '../types.js'
-import type { AtRest, Vault } from '../vault.js'
+import type { AtRest, OrderedStore, StoreOp, Vault } from '../types.js'
 import type { Log } from '../../base/log.js'
 
 /** Maximum number of epochs. Each start of the process adds one. Beyond the maximum, the records of older epochs are sealed again. */

@@ -16,9 +16,8 @@ import { silentLog } from '../../base/log.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { LogContents } from './record-log.js'
 import type { HardStateRecord } from './records.js'
-import type { AtRest, Vault } from '../vault.js'
 import type {
-  GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp
+  AtRest, GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp, Vault
 } from '../types.js'
 import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../../raft/types.js'
 import type { Log } from '../../base/log.js'

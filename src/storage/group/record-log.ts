@@ -9,9 +9,8 @@ import { LogRecordIndex } from './log-record-index.js'
 import { decodeLogStart, encodeLogStart } from './records.js'
 import type { LogRecord } from './log-record-index.js'
 import type { KeyLayout } from '../keys.js'
-import type { Vault } from '../vault.js'
 import type { LogStart } from './records.js'
-import type { OrderedStore, StoreOp } from '../types.js'
+import type { OrderedStore, StoreOp, Vault } from '../types.js'
 import type { Configuration, Entry } from '../../raft/types.js'
 
 /** Format 1 did not include the checksum of the previous record. */

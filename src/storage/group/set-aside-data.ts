@@ -8,8 +8,7 @@ import { RareMap } from '../../base/memory/rare-collections.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { SealedVaultOptions } from '../at-rest/sealed-vault.js'
 import type { OldSlot, Slots } from './slots.js'
-import type { SetAside } from '../types.js'
-import type { AtRest } from '../vault.js'
+import type { AtRest, SetAside } from '../types.js'
 import type { Log } from '../../base/log.js'
 
 export interface SetAsideDataOptions extends Omit<SealedVaultOptions, 'keys' | 'ring'> {

@@ -10,8 +10,7 @@ import { decodeCheckpoint, decodeManifest, encodeCheckpoint, encodeManifest } fr
 import { RareMap } from '../../base/memory/rare-collections.js'
 import type { KeyLayout } from '../keys.js'
 import type { CompressedChunk } from './chunks.js'
-import type { Vault } from '../vault.js'
-import type { OrderedStore, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp } from '../types.js'
+import type { OrderedStore, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp, Vault } from '../types.js'
 import type { SnapshotMeta } from '../../raft/types.js'
 
 /** A snapshot that is being received. `finished`: all chunks are there and match the manifest. */

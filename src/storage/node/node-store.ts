@@ -4,14 +4,14 @@ import { Level } from 'level'
 import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '../../errors.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { openToOthers } from '../../base/owner-only.js'
-import { adoptLogs } from './adopt-logs.js'
+import { encodeOps } from './journal/record.js'
 import { dataPath } from '../directory/data-path.js'
 import { firstKey } from '../delete-range.js'
 import { inUseError, lockDirectory } from '../directory/directory-lock.js'
 import { damagedDirectory, describe, diskError, levelCode } from '../directory/disk-errors.js'
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
-import { nodeKey } from '../keys.js'
+import { GROUPS, isOfLog, nodeKey } from '../keys.js'
 import { DamagedRows } from './level-files/damaged-rows.js'
 import { writeStopMark } from './level-files/stop-mark.js'
 import { LevelOrderedStore } from './level-store.js'
@@ -20,7 +20,7 @@ import { syncDirectory } from '../directory/sync-directory.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
 import type { RootLevel } from './level-store.js'
-import type { StoreOp } from '../types.js'
+import type { OrderedStore, StoreOp } from '../types.js'
 
 /**
  * Version of everything in the database. Increase it when an older version of raftmesh would misread new data, or this one old data. Format
@@ -264,5 +264,18 @@ async function openLevel (path: string): Promise<RootLevel> {
     if (code !== undefined) throw error
     throw new StoreIdentityError(
       `Cannot open ${path} as a raftmesh database (${describe(error)}): choose another directory`, { cause: error })
+  }
+}
+
+/**
+ * Moves the logs of all groups from LevelDB, where format 2 had them, into the journal. After a crash, call it again: what was moved is in
+ * the journal only, or the same in both.
+ */
+async function adoptLogs (level: OrderedStore, journal: Journal): Promise<void> {
+  for await (const page of level.range(GROUPS)) {
+    const logs = page.filter(([key]) => isOfLog(key))
+    if (logs.length === 0) continue
+    await journal.write([encodeOps(logs.map(([key, value]) => ({ type: 'put', key, value })))])
+    await level.batch(logs.map(([key]) => ({ type: 'del', key })), { sync: true })
   }
 }

@@ -104,7 +104,7 @@ export type KvCommand = KvOp
 
 export type QueuePush = Extract<QueueCommand, { type: 'queue-push' }>
 
-/** A command of the queue with the name `queue`. See queues.ts. */
+/** A command of the queue with the name `queue`. See rules/queue.ts. */
 export type QueueCommand =
   | { readonly type: 'queue-push', readonly queue: string, readonly id?: Uint8Array, readonly value: Uint8Array }
   /** Takes up to `limit` items. They are attached to a new lease of `visibility` milliseconds, whose id is the revision. */

@@ -1,8 +1,7 @@
-import { concat, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
+import { concat, Reader, u64, Writer } from '../../../storage/index.js'
 import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, OWNER_SHARE, RESERVED_LEASES } from '../commands/kv-types.js'
-import { queueLeaseEnded } from './queues.js'
-import { answerCount, forgetSession } from './sessions.js'
-import type { CommandContext, KvResult, RefusalReason, View } from '../commands/kv-types.js'
+import { forgetSession } from './sessions.js'
+import type { CommandContext, RefusalReason, View } from '../commands/kv-types.js'
 
 /** A lease as it is stored. */
 export interface LeaseRecord {
@@ -81,55 +80,10 @@ export function detach (view: View, id: number, key: Uint8Array): void {
   view.deleteRecord('attached', attachedKey(id, key))
 }
 
-/** Ends a lease, with its keys and the results of its session. Returns whether the lease existed. */
-export function endLease (view: View, id: number, context: CommandContext): boolean {
-  const lease = leaseAt(view, id)
-  if (lease === undefined) return false
-  const held = attachedRecords(view, id, lease)
-  // The lease goes first, so that nothing that happens with its keys finds them attached to a half-deleted lease.
+/** Deletes a lease and the results of its session. The caller deals with the keys that are attached to it. */
+export function deleteLease (view: View, id: number): void {
   view.deleteRecord('lease', leaseKey(id))
   forgetSession(view, id)
-  for (const { key: at } of held) {
-    view.deleteRecord('attached', at)
-    const row = view.row(keyOfAttached(at))
-    if (row !== undefined && !queueLeaseEnded(view, row, context)) view.deleteRow(row.key)
-  }
-  return true
-}
-
-function attachedRecords (view: View, id: number, { keys }: LeaseRecord): Array<{ key: Uint8Array }> {
-  return keys === 0 ? [] : view.records('attached', { from: leaseKey(id), to: prefixEnd(leaseKey(id)), limit: MAX_LEASE_KEYS })
-}
-
-/**
- * Loads the keys of all leases before the command does anything. Each range that is not in memory makes the command start again, so a
- * hundred leases could cost a hundred times their work.
- */
-function loadAttachedRecords (view: View, ids: readonly number[]): void {
-  let keys = 0
-  for (const id of ids) {
-    const lease = leaseAt(view, id)
-    if (lease === undefined) continue
-    keys += lease.keys
-    if (keys > MAX_LEASE_KEYS) return
-    attachedRecords(view, id, lease)
-  }
-}
-
-/**
- * Ends leases in the given order, until they have more than {@link MAX_LEASE_KEYS} keys and results together, but at least one. The rest is
- * left for another command: one command must not stop the group for as long as a million deletions take.
- */
-export function revoke (view: View, ids: readonly number[], context: CommandContext): KvResult {
-  if (ids.length > 1) loadAttachedRecords(view, ids)
-  let held = 0
-  let count = 0
-  for (const id of ids) {
-    held += (leaseAt(view, id)?.keys ?? 0) + answerCount(view, id)
-    if (held > MAX_LEASE_KEYS && count > 0) break
-    if (endLease(view, id, context)) count++
-  }
-  return { ok: true, type: 'counted', revision: context.revision, count }
 }
 
 function putLease (view: View, id: number, lease: LeaseRecord): void {
