@@ -16,4 +16,4 @@ export type {
   KeysOptions, KeyValue, Lease, LeaseOperations, LeaseOptions, LeaseStatus, LiveEvent, LiveSubscription, Page, ReadOptions, ReadResult, Row,
   ScanOptions, Session, SessionOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent,
   WatchOptions, WriteOptions, Written
-} from '../recipes/shared/types.js'
+} from '../recipes/key-value.js'

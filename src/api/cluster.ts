@@ -5,7 +5,7 @@ import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterState, ClusterStats, OtherGroup } from './stats.js'
 import type { VerifyOperations } from './verification.js'
 import type { Recipes } from '../recipes/recipes.js'
-import type { KeyValue, Session, SessionOptions, WriteOptions } from '../recipes/shared/types.js'
+import type { KeyValue, Session, SessionOptions, WriteOptions } from '../recipes/key-value.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId, TypedEventTarget } from '@libp2p/interface'
 

@@ -1,5 +1,5 @@
 import type { ChangeOptions } from './membership.js'
-import type { Key } from '../recipes/shared/types.js'
+import type { Key } from '../recipes/key-value.js'
 import type { PeerId } from '@libp2p/interface'
 
 /**

@@ -6,7 +6,7 @@ import type {
 } from './queue/queue.js'
 import type {
   Changes, Key, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, WatchOptions, WriteOptions, Written
-} from './shared/types.js'
+} from './key-value.js'
 
 /** The part of Standard Schema (https://standardschema.dev) that raftmesh uses. Schemas of zod, valibot and ArkType have it. */
 export interface StandardSchema<Input = unknown, Output = Input> {

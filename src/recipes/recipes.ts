@@ -8,7 +8,7 @@ import type { JsonView, StandardSchema } from './json-types.js'
 import type { Lock, LockOptions } from './lock/lock.js'
 import type { Queue } from './queue/queue.js'
 import type { Semaphore } from './lock/semaphore.js'
-import type { LeaseOptions } from './shared/types.js'
+import type { LeaseOptions } from './key-value.js'
 
 /** Recipes for coordination between processes, on members and clients alike. */
 export interface Recipes {

@@ -3,7 +3,7 @@ import { isIdle, plan } from '../recipes/cron/plan.js'
 import { encodeRecord, progressKey, ROOT } from '../recipes/cron/rows.js'
 import { waitFor } from './wait.js'
 import type { JobView } from '../recipes/cron/plan.js'
-import type { KeyValue } from '../recipes/shared/types.js'
+import type { KeyValue } from '../recipes/key-value.js'
 import type { WaitLimits } from './wait.js'
 
 /** Wakes the scheduler for each job that is due, and waits until no job is due or active. */

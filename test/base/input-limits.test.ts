@@ -16,7 +16,7 @@ import { decodeText } from '../../src/base/text-file.js'
 import { collect } from '../storage/support.js'
 import type { ConfigMetadata } from '../../src/recipes/config/config-rows.js'
 import type { ImportedEntry } from '../../src/recipes/import/import-entries.js'
-import type { KeyValue } from '../../src/recipes/shared/types.js'
+import type { KeyValue } from '../../src/recipes/key-value.js'
 
 const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth)
 async function * each<T> (...items: T[]): AsyncGenerator<T> { yield * items }

@@ -12,7 +12,7 @@ import { readToken } from '../../src/cli/token.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
 import type { Parsed } from '../../src/cli/args.js'
-import type { Txn } from '../../src/recipes/shared/types.js'
+import type { Txn } from '../../src/recipes/key-value.js'
 import type { Client } from '../../src/api/api.js'
 
 let directory: string

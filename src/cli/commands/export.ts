@@ -2,7 +2,7 @@ import { STANDARD_STREAM } from '../input-file.js'
 import { writeNewFile } from '../new-file.js'
 import { printData, textField, toJson } from '../output.js'
 import type { Handler } from '../context.js'
-import type { Row } from '../../recipes/shared/types.js'
+import type { Row } from '../../recipes/key-value.js'
 
 /** The largest page that a scan allows. Each page is read at one revision. */
 const PAGE_ROWS = 10_000

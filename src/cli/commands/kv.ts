@@ -6,7 +6,7 @@ import { UsageError } from '../args.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { printData, printLines, table, textField, toJson } from '../output.js'
 import type { Handler } from '../context.js'
-import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/shared/types.js'
+import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
 import type { Parsed } from '../args.js'
 
 export const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {

@@ -2,7 +2,7 @@ import { escapeLine } from '../../base/escape-line.js'
 import { textField, toJson } from '../output.js'
 import type { Parsed } from '../args.js'
 import type { Output } from '../output.js'
-import type { KeyValue, WatchEvent } from '../../recipes/shared/types.js'
+import type { KeyValue, WatchEvent } from '../../recipes/key-value.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
 

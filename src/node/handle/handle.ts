@@ -28,7 +28,7 @@ import { KvWatch } from './watch.js'
 import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
   ReadOptions, ReadResult, RecipeContext, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
-} from '../../recipes/shared/types.js'
+} from '../../recipes/key-value.js'
 import type { NamedBarrier } from '../../recipes/lock/barrier.js'
 import type { CronApi } from '../../recipes/cron/types.js'
 import type { DoubleBarrier } from '../../recipes/lock/double-barrier.js'

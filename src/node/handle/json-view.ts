@@ -13,7 +13,7 @@ import type {
 import type { Recipes } from '../../recipes/recipes.js'
 import type {
   BatchOperation, LiveEvent, LiveSubscription, RecipeContext, Row, ScanOptions, Watch, WatchEvent
-} from '../../recipes/shared/types.js'
+} from '../../recipes/key-value.js'
 
 const valueOf = (key: Uint8Array): string => `The value of ${showKey(key)}`
 const keyFields = (key: Uint8Array): JsonKey => ({ key: toText(key), keyBytes: key })

@@ -5,7 +5,7 @@ import { pause } from '../../base/async/signals.js'
 import { startOfLease } from '../../recipes/shared/late-grant.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Grant } from '../../recipes/shared/late-grant.js'
-import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/shared/types.js'
+import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
 

@@ -4,7 +4,7 @@ import {
 } from '../../errors.js'
 import type { Answer, TopicPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { LiveEvent, LiveSubscription } from '../../recipes/shared/types.js'
+import type { LiveEvent, LiveSubscription } from '../../recipes/key-value.js'
 
 type ListenAnswer = Answer<'listen'>
 

@@ -7,7 +7,7 @@ import { pause } from '../../base/async/signals.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RefusalReason } from '../../machine/kv/commands/kv-types.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { WriteOptions } from '../../recipes/shared/types.js'
+import type { WriteOptions } from '../../recipes/key-value.js'
 
 const RETRY = { minMs: 10, maxMs: 500 }
 

@@ -4,7 +4,7 @@ import { isTransient } from '../../recipes/shared/waiting.js'
 import type { Answer, WatchPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvChange } from '../../machine/kv/commands/kv-types.js'
-import type { Watch, WatchEvent } from '../../recipes/shared/types.js'
+import type { Watch, WatchEvent } from '../../recipes/key-value.js'
 import type { Log } from '../../base/log.js'
 
 const RETRY = { minMs: 20, maxMs: 2_000 }

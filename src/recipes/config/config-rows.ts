@@ -1,5 +1,5 @@
 import { encodeText, ownPrefix } from '../shared/names.js'
-import type { Row } from '../shared/types.js'
+import type { Row } from '../key-value.js'
 
 /**
  * The rows of a project:

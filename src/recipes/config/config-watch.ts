@@ -1,5 +1,5 @@
 import type { ConfigEvent } from './config.js'
-import type { Watch, WatchEvent } from '../shared/types.js'
+import type { Watch, WatchEvent } from '../key-value.js'
 
 /** Changes of a configuration. `return()` closes the watch at once, even while `next()` is pending or before it was first called. */
 export class ConfigWatch implements AsyncIterableIterator<ConfigEvent> {

@@ -4,7 +4,7 @@ import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from '.
 import { ConfigWatch } from './config-watch.js'
 import { checkName } from '../shared/names.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
-import type { ReadOptions, RecipeContext, Row, TxnOperation, Value, WatchEvent, WriteOptions } from '../shared/types.js'
+import type { ReadOptions, RecipeContext, Row, TxnOperation, Value, WatchEvent, WriteOptions } from '../key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ConfigOptions {

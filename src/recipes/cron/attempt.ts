@@ -8,7 +8,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import type { Definition } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { RunHandler } from './types.js'
-import type { Lease, RecipeContext, TxnOperationResult } from '../shared/types.js'
+import type { Lease, RecipeContext, TxnOperationResult } from '../key-value.js'
 
 export interface AttemptInit {
   readonly context: RecipeContext

@@ -1,5 +1,5 @@
 import { handleWatchError } from '../shared/waiting.js'
-import type { Key, RecipeContext, Row } from '../shared/types.js'
+import type { Key, RecipeContext, Row } from '../key-value.js'
 
 export interface Follower {
   /** Forget everything: all rows are reported again. */

@@ -4,7 +4,7 @@ import type { Definition, Progress } from './job.js'
 import type { JobView, SeenRun } from './plan.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
 import type { Ticks } from './schedule.js'
-import type { Row } from '../shared/types.js'
+import type { Row } from '../key-value.js'
 
 /** The state of one job, as the scheduler knows it. */
 export class JobState {

@@ -5,7 +5,7 @@ import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import type { StoredSchedule } from './schedule.js'
 import type { Delivery, Job, JobOptions, Missed, NewJob, Overlap, Retries, Schedule, SkipReason } from './types.js'
-import type { Changes } from '../shared/types.js'
+import type { Changes } from '../key-value.js'
 import type { Duration, InNumbers } from '../../base/values.js'
 
 /** A job as it is stored. */

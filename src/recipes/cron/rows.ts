@@ -11,7 +11,7 @@
 import { isProgress, isTime, readDefinition } from './job.js'
 import type { Definition, Progress } from './job.js'
 import type { Run, RunState } from './types.js'
-import type { Row } from '../shared/types.js'
+import type { Row } from '../key-value.js'
 
 export interface RunRecord {
   readonly state: RunState

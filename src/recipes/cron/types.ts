@@ -1,4 +1,4 @@
-import type { Changes, Complete, LeaseOptions, Value } from '../shared/types.js'
+import type { Changes, Complete, LeaseOptions, Value } from '../key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
 

@@ -1,5 +1,5 @@
 import type { LogEvent } from './event-log.js'
-import type { LiveSubscription } from '../shared/types.js'
+import type { LiveSubscription } from '../key-value.js'
 
 export type LogMessage =
   | { readonly kind: 'appended' } & LogEvent

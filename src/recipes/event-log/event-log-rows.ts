@@ -1,5 +1,5 @@
 import { ownPrefix } from '../shared/names.js'
-import type { Row } from '../shared/types.js'
+import type { Row } from '../key-value.js'
 
 /**
  * The rows of an event log:

@@ -7,7 +7,7 @@ import { checkName } from '../shared/names.js'
 import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { EventLogKeys } from './event-log-rows.js'
-import type { Comparison, ReadOptions, RecipeContext, Row, TxnOperation, Value, WriteOptions } from '../shared/types.js'
+import type { Comparison, ReadOptions, RecipeContext, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface EventLogOptions {

@@ -2,7 +2,7 @@ import { TooLargeError } from '../../errors.js'
 import { toBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { KeyValue, Value } from '../shared/types.js'
+import type { KeyValue, Value } from '../key-value.js'
 
 export interface ImportedEntry { readonly key: string | Uint8Array, readonly value: Value }
 

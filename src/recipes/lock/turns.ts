@@ -4,7 +4,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
 import type { CheckTickets, Line } from './line.js'
 import type { Ticket } from './ticket.js'
-import type { LeaseOptions, RecipeContext } from '../shared/types.js'
+import type { LeaseOptions, RecipeContext } from '../key-value.js'
 import type { Duration } from '../../base/values.js'
 
 export interface TurnOptions extends LeaseOptions {

@@ -8,7 +8,7 @@ import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { QueueItem } from './queue-item.js'
 import type { PopOptions } from './queue.js'
-import type { RecipeContext } from '../shared/types.js'
+import type { RecipeContext } from '../key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
 

@@ -16,7 +16,7 @@ import type { KvAnswer, QueueCommand, QueueItem as StoredItem } from '../../mach
 import type { ItemTable, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions } from './queue-consumer.js'
 import type { QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
-import type { Changes, RecipeContext, Value, WriteOptions } from '../shared/types.js'
+import type { Changes, RecipeContext, Value, WriteOptions } from '../key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
 

@@ -3,7 +3,7 @@ import { ClosedError, InvalidArgumentError, LeaseLostError, LeaseNotFoundError, 
 import { holdLease } from '../../../src/node/handle/lease.js'
 import { StallingClock } from '../support/leasing.js'
 import { settle } from '../support/manual-clock.js'
-import type { Lease, LeaseOperations } from '../../../src/recipes/shared/types.js'
+import type { Lease, LeaseOperations } from '../../../src/recipes/key-value.js'
 
 /** Simulates a handle with leases, and records when each keep-alive was sent. */
 class Leases {

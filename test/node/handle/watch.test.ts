@@ -8,7 +8,7 @@ import { ManualClock } from '../support/manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { KvChange, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Answer, Query, WatchPosition } from '../../../src/node/protocol/queries.js'
-import type { WatchEvent } from '../../../src/recipes/shared/types.js'
+import type { WatchEvent } from '../../../src/recipes/key-value.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)

@@ -4,7 +4,7 @@ import { LiveTopics } from '../../../src/node/leader/live.js'
 import { subscribe } from '../../../src/node/handle/live-subscription.js'
 import { ManualClock, settle } from '../support/manual-clock.js'
 import type { Answer, TopicPosition } from '../../../src/node/protocol/queries.js'
-import type { LiveSubscription } from '../../../src/recipes/shared/types.js'
+import type { LiveSubscription } from '../../../src/recipes/key-value.js'
 
 const NOW: TopicPosition = { epoch: 0, position: 0 }
 const say = (text: string): { data: Uint8Array, publisher: string } => ({ data: new TextEncoder().encode(text), publisher: 'p' })

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, InvalidArgumentError, NotFoundError, UnknownOutcomeError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
 import type { Config, ConfigEvent } from '../../../src/recipes/config/config.js'
-import type { Page } from '../../../src/recipes/shared/types.js'
+import type { Page } from '../../../src/recipes/key-value.js'
 
 let world: World
 let config: Config

@@ -6,7 +6,7 @@ import { eventLogKeys } from '../../../src/recipes/event-log/event-log-rows.js'
 import { World } from '../support/world.js'
 import type { LogEvent } from '../../../src/recipes/event-log/event-log.js'
 import type { LogMessage } from '../../../src/recipes/event-log/event-log-listening.js'
-import type { LiveEvent, LiveSubscription } from '../../../src/recipes/shared/types.js'
+import type { LiveEvent, LiveSubscription } from '../../../src/recipes/key-value.js'
 import type { SimClient } from '../support/client.js'
 
 let world: World

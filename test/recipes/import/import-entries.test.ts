@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { TooLargeError } from '../../../src/errors.js'
 import { importEntries } from '../../../src/recipes/import/import-entries.js'
-import type { BatchOperation, KeyValue } from '../../../src/recipes/shared/types.js'
+import type { BatchOperation, KeyValue } from '../../../src/recipes/key-value.js'
 
 it('writes entries in batches of limited size, in order', async () => {
   const batches: Array<readonly BatchOperation[]> = []

@@ -4,7 +4,7 @@ import { settled } from '../support/pending.js'
 import { World } from '../support/world.js'
 import type { Fate, SimClient } from '../support/client.js'
 import type { Leader } from '../../../src/recipes/lock/election.js'
-import type { ScanOptions } from '../../../src/recipes/shared/types.js'
+import type { ScanOptions } from '../../../src/recipes/key-value.js'
 
 let world: World
 beforeEach(() => { world = new World() })

@@ -5,7 +5,7 @@ import type { Call, OpenCall } from '../../linearizability/history.js'
 import type { NamespacePlan } from './plan.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
-import type { Consistency, Written } from '../../../src/recipes/shared/types.js'
+import type { Consistency, Written } from '../../../src/recipes/key-value.js'
 import type { Random } from '../random.js'
 
 const text = new TextDecoder()

@@ -5,7 +5,7 @@ import type { Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
 import type { OpenCall } from '../../../linearizability/history.js'
-import type { Consistency, Row } from '../../../../src/recipes/shared/types.js'
+import type { Consistency, Row } from '../../../../src/recipes/key-value.js'
 
 const text = new TextDecoder()
 

@@ -8,7 +8,7 @@ import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
 import type { KeySpan } from '../../../../src/machine/types.js'
-import type { KeyRange, Watch, WatchEvent } from '../../../../src/recipes/shared/types.js'
+import type { KeyRange, Watch, WatchEvent } from '../../../../src/recipes/key-value.js'
 
 /** A reader that continues where its last watch ended, whatever the reason. */
 interface Reader {
