@@ -27,7 +27,7 @@ export const layers = {
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
   'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure+.'] },
   'backup': { uses: ['raft', 'crypto', 'storage', 'machine'] },
-  'recipes': { uses: ['machine'], rooms: ['shared+lock+queue+cron+config+event-log+import+.'] },
+  'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },
   'node': {
     uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api'],
@@ -38,13 +38,16 @@ export const layers = {
   },
   'offline': {
     uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'node'],
-    rooms: ['format-1+migration+.']
+    rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts']
   },
   'deprecated.ts': { uses: ['crypto', 'recipes'] },
   'index.ts': {
     uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'node', 'offline', 'deprecated.ts']
   },
-  'gateway': { uses: ['machine', 'engine', 'recipes', 'api', 'node', 'index.ts'], rooms: ['dashboard', 'endpoints+.'] },
+  'gateway': {
+    uses: ['machine', 'engine', 'recipes', 'api', 'node', 'index.ts'],
+    rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
+  },
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {
     uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'node', 'offline', 'gateway'],

@@ -29,8 +29,8 @@ export type {
   ConfigWriteOptions, ConfigWritten, UpdateOptions as ConfigUpdateOptions
 } from './recipes/config/config.js'
 export type { ConfigMetadata } from './recipes/config/config-rows.js'
-export type { EventLog, EventLogOptions, EventReadOptions, FollowOptions, LogEvent } from './recipes/event-log/event-log.js'
-export type { Listening, LogMessage } from './recipes/event-log/event-log-listening.js'
+export type { EventLog, EventLogOptions, EventReadOptions, FollowOptions } from './recipes/event-log/event-log.js'
+export type { Listening, LogEvent, LogMessage } from './recipes/event-log/event-log-listening.js'
 export type { Permit, Semaphore } from './recipes/lock/semaphore.js'
 export type {
   ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem, QueueLength, QueueSettings,

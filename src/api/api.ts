@@ -13,7 +13,8 @@ export type { Duration, Size } from '../base/values.js'
 // All of its types except those that only recipes need.
 export type {
   BatchOperation, Changes, Comparison, Complete, Condition, Consistency, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeyRange,
-  KeysOptions, KeyValue, Lease, LeaseOperations, LeaseOptions, LeaseStatus, LiveEvent, LiveSubscription, Page, ReadOptions, ReadResult, Row,
-  ScanOptions, Session, SessionOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent,
-  WatchOptions, WriteOptions, Written
+  KeysOptions, KeyValue, Lease, LeaseOperations, LeaseOptions, LeaseStatus, LiveEvent, LiveSubscription, Page, ReadOptions, ReadResult,
+  Row, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent, WatchOptions, WriteOptions,
+  Written
 } from '../recipes/key-value.js'
+export type { Session, SessionOptions } from '../recipes/session.js'

@@ -2,14 +2,10 @@ import type { Callers } from './callers.js'
 import type { Connection } from './connection.js'
 import type { EventStreams } from './event-stream.js'
 import type { MeshView } from './mesh-view.js'
-import type { ResolvedGatewayOptions } from './options.js'
+import type { GatewayNode, ResolvedGatewayOptions } from './options.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { SharedWatches } from './shared-watches.js'
 import type { Clock } from '../base/async/clock.js'
-import type { RaftNode } from '../api/api.js'
-
-/** The part of a node that a gateway uses. A libp2p node of your own can provide it, too. */
-export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'>
 
 /** Everything that the endpoints of a gateway share. */
 export interface GatewayContext {

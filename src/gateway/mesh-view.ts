@@ -1,5 +1,5 @@
 import { mainAddress } from '../node/peers/describe-node.js'
-import type { GatewayNode } from './gateway-context.js'
+import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
 import type { Client, Cluster, ClusterStats } from '../api/api.js'
 import type { Clock } from '../base/async/clock.js'

@@ -4,6 +4,10 @@ import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
 import { warnIfBlank } from '../base/warn.js'
 import type { InNumbers, Size } from '../base/values.js'
+import type { RaftNode } from '../api/api.js'
+
+/** The part of a node that a gateway uses. A libp2p node of your own can provide it, too. */
+export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'>
 
 /** Limits on what HTTP clients can make the gateway do. */
 export interface GatewayLimits {

@@ -3,8 +3,7 @@ import { createServer as createTlsServer } from 'node:https'
 import { InvalidArgumentError } from '../errors.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
-import type { GatewayNode } from './gateway-context.js'
-import type { GatewayOptions } from './options.js'
+import type { GatewayNode, GatewayOptions } from './options.js'
 import type { AddressInfo } from 'node:net'
 
 export interface HttpServerOptions extends GatewayOptions {

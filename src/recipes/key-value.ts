@@ -1,10 +1,5 @@
-import type { Clock } from '../base/async/clock.js'
-import type { KvAnswer, QueueCommand } from '../machine/kv/commands/kv-types.js'
-import type { JsonKeyValue, StandardSchema } from './json-types.js'
-import type { Recipes } from './recipes.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Duration } from '../base/values.js'
-import type { Log } from '../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -236,26 +231,6 @@ export interface LeaseOperations {
   list: (options?: AbortOptions) => Promise<Array<{ id: number, ttl: number }>>
 }
 
-export interface SessionOptions extends AbortOptions {
-  /** How long the session lasts without a keep-alive, in ms. Default 10,000; from 100 to 24 hours. */
-  ttl?: Duration | undefined
-}
-
-/**
- * A handle whose writes are done exactly once. Each write has a number, and the group remembers its result. So if a response is lost, the
- * session safely sends the same write again. The session lasts as long as its lease.
- */
-export interface Session extends KeyValue, Pick<Recipes, 'config' | 'eventLog'>, AsyncDisposable {
-  /** Id of the session's lease. Set keys with this lease to have them deleted when the session ends. */
-  readonly id: number
-  /** Aborts with SessionExpiredError when the session has ended or may have ended. */
-  readonly signal: AbortSignal
-  /** Returns a view of this session in which values are JSON; see {@link Recipes.json}. */
-  json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonKeyValue<T, Input>
-  /** Ends the session and deletes the keys of its lease. Other writes of the session stay. */
-  close: (options?: AbortOptions) => Promise<void>
-}
-
 /** A message that was published to a topic. It is neither stored nor replicated. `publisher` is the peer id of the sender. */
 export interface LiveEvent { readonly topic: string, readonly data: Uint8Array, readonly publisher: string }
 
@@ -308,24 +283,4 @@ export interface KeyValue {
 export interface LiveSubscription extends AsyncIterableIterator<LiveEvent>, AsyncDisposable {
   /** Number of times that messages may have been lost. */
   readonly missed: number
-}
-
-/** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
-export interface RecipeContext {
-  readonly kv: KeyValue
-  /** Proposes a queue command, for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
-  readonly run: (command: QueueCommand, options?: WriteOptions) => Promise<KvAnswer>
-  /**
-   * `publish` and `subscribe` for topics of recipes. Such a topic is an `ownPrefix`, so the access rights for the recipe's keys apply to
-   * it, and it never collides with a program's own topic.
-   */
-  readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
-  /** Peer id of this node, if known. */
-  readonly self?: string
-  readonly clock: Clock
-  /** Returns a number in [0, 1). */
-  readonly random: () => number
-  readonly log: Log
-  /** Aborts when the handle is closed. */
-  readonly signal: AbortSignal
 }

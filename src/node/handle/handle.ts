@@ -27,8 +27,9 @@ import { showKey } from '../../api/validate.js'
 import { KvWatch } from './watch.js'
 import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
-  ReadOptions, ReadResult, RecipeContext, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
+  ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
 } from '../../recipes/key-value.js'
+import type { RecipeContext } from '../../recipes/shared/context.js'
 import type { NamedBarrier } from '../../recipes/lock/barrier.js'
 import type { CronApi } from '../../recipes/cron/types.js'
 import type { DoubleBarrier } from '../../recipes/lock/double-barrier.js'

@@ -4,7 +4,7 @@ import { checkFunction, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonQueue, JsonQueueEntry, JsonQueueItem } from '../../recipes/json-types.js'
 import type { PopOptions, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
-import type { RecipeContext } from '../../recipes/key-value.js'
+import type { RecipeContext } from '../../recipes/shared/context.js'
 
 /** Returns the view of a queue in which items are JSON. */
 export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input> {

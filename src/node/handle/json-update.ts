@@ -8,7 +8,8 @@ import { checkFunction } from './json-codec.js'
 import { checkLease } from './kv-operations.js'
 import type { Encoded, JsonCodec } from './json-codec.js'
 import type { JsonUpdateOptions } from '../../recipes/json-types.js'
-import type { RecipeContext, Row } from '../../recipes/key-value.js'
+import type { Row } from '../../recipes/key-value.js'
+import type { RecipeContext } from '../../recipes/shared/context.js'
 
 const DEFAULT_ATTEMPTS = 50
 const MAX_ATTEMPTS = 10_000

@@ -11,9 +11,8 @@ import type {
   StandardSchema
 } from '../../recipes/json-types.js'
 import type { Recipes } from '../../recipes/recipes.js'
-import type {
-  BatchOperation, LiveEvent, LiveSubscription, RecipeContext, Row, ScanOptions, Watch, WatchEvent
-} from '../../recipes/key-value.js'
+import type { BatchOperation, LiveEvent, LiveSubscription, Row, ScanOptions, Watch, WatchEvent } from '../../recipes/key-value.js'
+import type { RecipeContext } from '../../recipes/shared/context.js'
 
 const valueOf = (key: Uint8Array): string => `The value of ${showKey(key)}`
 const keyFields = (key: Uint8Array): JsonKey => ({ key: toText(key), keyBytes: key })

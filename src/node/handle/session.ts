@@ -9,7 +9,8 @@ import type { Proposed } from '../protocol/proposed.js'
 import type { HeldLease } from './lease.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { SessionWritesInit } from './session-writes.js'
-import type { Session as SessionApi, SessionOptions, WriteOptions } from '../../recipes/key-value.js'
+import type { WriteOptions } from '../../recipes/key-value.js'
+import type { Session as SessionApi, SessionOptions } from '../../recipes/session.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface SessionInit {

@@ -1,10 +1,10 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
-import { ConfigWatch } from './config-watch.js'
 import { checkName } from '../shared/names.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
-import type { ReadOptions, RecipeContext, Row, TxnOperation, Value, WatchEvent, WriteOptions } from '../key-value.js'
+import type { ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ConfigOptions {
@@ -271,4 +271,31 @@ export class Config {
 function checkMetadata (metadata: unknown): void {
   if (isMetadata(metadata)) return
   throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
+}
+
+/** Changes of a configuration. `return()` closes the watch at once, even while `next()` is pending or before it was first called. */
+class ConfigWatch implements AsyncIterableIterator<ConfigEvent> {
+  readonly #watch: Watch
+  readonly #toEvent: (event: WatchEvent) => ConfigEvent | undefined
+
+  constructor (watch: Watch, toEvent: (event: WatchEvent) => ConfigEvent | undefined) {
+    this.#watch = watch
+    this.#toEvent = toEvent
+  }
+
+  async next (): Promise<IteratorResult<ConfigEvent, undefined>> {
+    for (;;) {
+      const { done, value } = await this.#watch.next()
+      if (done === true) return { done, value: undefined }
+      const event = this.#toEvent(value)
+      if (event !== undefined) return { done: false, value: event }
+    }
+  }
+
+  async return (): Promise<IteratorResult<ConfigEvent, undefined>> {
+    await this.#watch[Symbol.asyncDispose]()
+    return { done: true, value: undefined }
+  }
+
+  [Symbol.asyncIterator] (): this { return this }
 }

@@ -8,7 +8,8 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import type { Definition } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { RunHandler } from './types.js'
-import type { Lease, RecipeContext, TxnOperationResult } from '../key-value.js'
+import type { Lease, TxnOperationResult } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 
 export interface AttemptInit {
   readonly context: RecipeContext

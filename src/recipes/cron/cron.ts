@@ -9,7 +9,8 @@ import type { Seen } from './rows.js'
 import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, Run, RunHandler, RunOptions, Subscription, UpdateOptions
 } from './types.js'
-import type { Changes, RecipeContext, Row } from '../key-value.js'
+import type { Changes, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 const MAX_CONCURRENCY = 10_000

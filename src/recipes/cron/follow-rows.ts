@@ -1,5 +1,6 @@
 import { handleWatchError } from '../shared/waiting.js'
-import type { Key, RecipeContext, Row } from '../key-value.js'
+import type { Key, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 
 export interface Follower {
   /** Forget everything: all rows are reported again. */

@@ -9,7 +9,8 @@ import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { JobState } from './job-states.js'
 import type { JobView, Plan } from './plan.js'
 import type { Timer } from '../../base/async/clock.js'
-import type { Comparison, RecipeContext, Txn, TxnOperation } from '../key-value.js'
+import type { Comparison, Txn, TxnOperation } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 
 /** Longest time until a job is checked again. Someone may set the wall clock in between. */
 const MAX_DELAY_MS = 10_000

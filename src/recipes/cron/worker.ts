@@ -7,7 +7,8 @@ import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { RunRecord, Seen } from './rows.js'
-import type { Lease, LeaseOptions, RecipeContext, Row } from '../key-value.js'
+import type { Lease, LeaseOptions, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { RunHandler, Subscription } from './types.js'
 
 export interface WorkerInit {

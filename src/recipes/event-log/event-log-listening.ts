@@ -1,5 +1,7 @@
-import type { LogEvent } from './event-log.js'
 import type { LiveSubscription } from '../key-value.js'
+
+/** An appended event. All members have the events in the same order. Indexes rise from event to event, with gaps. */
+export interface LogEvent { readonly index: number, readonly value: Uint8Array }
 
 export type LogMessage =
   | { readonly kind: 'appended' } & LogEvent

@@ -7,8 +7,10 @@ import { checkName } from '../shared/names.js'
 import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { EventLogKeys } from './event-log-rows.js'
-import type { Comparison, ReadOptions, RecipeContext, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
+import type { Comparison, ReadOptions, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { LogEvent } from './event-log-listening.js'
 
 export interface EventLogOptions {
   /**
@@ -17,9 +19,6 @@ export interface EventLogOptions {
    */
   retain?: number | undefined
 }
-
-/** An appended event. All members have the events in the same order. Indexes rise from event to event, with gaps. */
-export interface LogEvent { readonly index: number, readonly value: Uint8Array }
 
 export interface EventReadOptions extends AbortOptions {
   /**

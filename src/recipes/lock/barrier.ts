@@ -1,7 +1,7 @@
 import { checkOptions } from '../../base/arguments.js'
 import { ownPrefix } from '../shared/names.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
-import type { RecipeContext } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /**

@@ -8,7 +8,8 @@ import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { LineView } from './line.js'
 import type { Ticket } from './ticket.js'
-import type { LeaseOptions, RecipeContext, Row } from '../key-value.js'
+import type { LeaseOptions, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export const MAX_COUNT = 1_000

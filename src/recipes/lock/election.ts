@@ -11,7 +11,8 @@ import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { Held, Ticket } from './ticket.js'
 import type { TurnOptions } from './turns.js'
-import type { RecipeContext, Row, Value, WatchEvent } from '../key-value.js'
+import type { Row, Value, WatchEvent } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** The current leader: the value that it proclaims, and the token of its leadership. */

@@ -4,7 +4,8 @@ import { numberedKey } from '../shared/names.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import type { LeaseOptions, RecipeContext, Row } from '../key-value.js'
+import type { LeaseOptions, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** The tickets in a line, in the order of their arrival, as of a revision. */

@@ -6,7 +6,8 @@ import { HeldTicket } from './ticket.js'
 import { takeIfFree, takeTurn } from './turns.js'
 import type { Held } from './ticket.js'
 import type { TurnRequest, TurnOptions } from './turns.js'
-import type { LeaseOptions, RecipeContext, Row } from '../key-value.js'
+import type { LeaseOptions, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export const MAX_PERMITS = 10_000

@@ -1,6 +1,7 @@
 import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
-import type { Comparison, Lease, RecipeContext } from '../key-value.js'
+import type { Comparison, Lease } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** How long to wait for the response when a lease is revoked. Without a response, the lease ends after its ttl. */

@@ -4,7 +4,8 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
 import type { CheckTickets, Line } from './line.js'
 import type { Ticket } from './ticket.js'
-import type { LeaseOptions, RecipeContext } from '../key-value.js'
+import type { LeaseOptions } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { Duration } from '../../base/values.js'
 
 export interface TurnOptions extends LeaseOptions {

@@ -7,10 +7,18 @@ import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { QueueItem } from './queue-item.js'
-import type { PopOptions } from './queue.js'
-import type { RecipeContext } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
+
+export interface PopOptions extends AbortOptions {
+  /** Time in ms for which the items belong to this consumer, unless it extends them. Default 30,000; from 100 to 24 hours. */
+  visibility?: Duration | undefined
+  /** Maximum time in ms to wait if the queue is empty. Default 0; Infinity waits without a limit. */
+  wait?: Duration | undefined
+  /** Maximum number of items. Default 1, at most 100. Returns fewer if their values exceed 1 MiB together. */
+  limit?: number | undefined
+}
 
 export interface ConsumeOptions extends AbortOptions {
   /** Maximum number of handlers that run at a time. Default 1, at most 100. */

@@ -7,7 +7,7 @@ import { pause } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
-import type { RecipeContext } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ReleaseOptions extends AbortOptions {

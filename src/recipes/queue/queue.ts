@@ -14,13 +14,13 @@ import { watchUntil } from '../shared/waiting.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { KvAnswer, QueueCommand, QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
 import type { ItemTable, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
-import type { ConsumeOptions } from './queue-consumer.js'
+import type { ConsumeOptions, PopOptions } from './queue-consumer.js'
 import type { QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
-import type { Changes, RecipeContext, Value, WriteOptions } from '../key-value.js'
+import type { Changes, Value, WriteOptions } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { Duration } from '../../base/values.js'
 
-export type { ConsumeOptions, QueueEntry, QueueItem, QueueSettings, ReleaseOptions }
+export type { ConsumeOptions, PopOptions, QueueEntry, QueueItem, QueueSettings, ReleaseOptions }
 
 export interface PushOptions extends WriteOptions {
   /**
@@ -31,15 +31,6 @@ export interface PushOptions extends WriteOptions {
 
 /** Result of a push. `fresh` is false if the id was known, and `sequence` is then that of the earlier push. */
 export interface Pushed { readonly sequence: number, readonly fresh: boolean }
-
-export interface PopOptions extends AbortOptions {
-  /** Time in ms for which the items belong to this consumer, unless it extends them. Default 30,000; from 100 to 24 hours. */
-  visibility?: Duration | undefined
-  /** Maximum time in ms to wait if the queue is empty. Default 0; Infinity waits without a limit. */
-  wait?: Duration | undefined
-  /** Maximum number of items. Default 1, at most 100. Returns fewer if their values exceed 1 MiB together. */
-  limit?: number | undefined
-}
 
 export interface PeekOptions extends AbortOptions {
   /** Maximum number of items. Default 10, at most 1,000. */

@@ -1,5 +1,6 @@
 import { RaftMeshError } from '../../errors.js'
-import type { LeaseOperations, RecipeContext } from '../key-value.js'
+import type { LeaseOperations } from '../key-value.js'
+import type { RecipeContext } from './context.js'
 
 /** A lease that the group has granted, and the time at which its holder asked for it. */
 export interface Grant { readonly id: number, readonly ttl: number, readonly sentAt: number }

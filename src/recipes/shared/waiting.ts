@@ -4,7 +4,8 @@ import {
 } from '../../errors.js'
 import { retry } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
-import type { KeyRange, RecipeContext, WatchEvent } from '../key-value.js'
+import type { KeyRange, WatchEvent } from '../key-value.js'
+import type { RecipeContext } from './context.js'
 
 const RETRY = { minMs: 20, maxMs: 1_000 }
 /** Pause before the state is read again after a watch ended early. */

@@ -4,7 +4,7 @@ import { encodeKvCommand } from '../../../src/machine/index.js'
 import { openSession } from '../../../src/node/handle/session.js'
 import { SimClient } from '../../recipes/support/client.js'
 import { World } from '../../recipes/support/world.js'
-import type { Session } from '../../../src/recipes/key-value.js'
+import type { Session } from '../../../src/recipes/session.js'
 
 let world: World
 let client: SessionClient

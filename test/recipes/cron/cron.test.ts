@@ -7,7 +7,8 @@ import { encode, toDeleteRange } from '../../../src/node/handle/kv-operations.js
 import { job, led, takes } from './support.js'
 import type { Plan, SeenRun } from '../../../src/recipes/cron/plan.js'
 import type { NewJob, RunState } from '../../../src/recipes/cron/types.js'
-import type { RecipeContext, WatchOptions } from '../../../src/recipes/key-value.js'
+import type { WatchOptions } from '../../../src/recipes/key-value.js'
+import type { RecipeContext } from '../../../src/recipes/shared/context.js'
 import type { Led } from './support.js'
 
 let { world, leader, scheduler } = {} as Led

@@ -5,7 +5,7 @@ import { silentLog } from '../../../src/base/log.js'
 import type { Progress } from '../../../src/recipes/cron/job.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
 import type { NodePresence } from '../../../src/recipes/cron/scheduler.js'
-import type { RecipeContext } from '../../../src/recipes/key-value.js'
+import type { RecipeContext } from '../../../src/recipes/shared/context.js'
 import type { NewJob, RunContext, RunHandler, RunOptions, Subscription } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../support/client.js'
 

@@ -3,7 +3,7 @@ import { ClosedError, CompactedError, InvalidArgumentError, NotAuthorizedError }
 import { eventLogKeys } from '../../../src/recipes/event-log/event-log-rows.js'
 import { prefixEnd } from '../../../src/storage/index.js'
 import { World } from '../support/world.js'
-import type { LogEvent } from '../../../src/recipes/event-log/event-log.js'
+import type { LogEvent } from '../../../src/recipes/event-log/event-log-listening.js'
 
 let world: World
 beforeEach(() => { world = new World() })

@@ -4,7 +4,7 @@ import { Program } from './program.js'
 import type { Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { Session } from '../../../../src/recipes/key-value.js'
+import type { Session } from '../../../../src/recipes/session.js'
 
 interface Written { readonly who: string, readonly group: string, readonly value: string, how: 'done' | 'refused' | 'unknown', revision: number }
 
