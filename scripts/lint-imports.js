@@ -31,7 +31,7 @@ export function objectionTo (file, specifier) {
   if (fence !== undefined) return fence.why
   if (from.layer === to.layer) return to.room > from.room ? 'its room is above this one' : undefined
   const isUsed = ['errors.ts', 'base', ...layers[from.layer]?.uses ?? []].includes(to.layer)
-  const isBelow = order.indexOf(to.layer) < order.indexOf(from.layer) || from.layer === 'libp2p'
+  const isBelow = order.indexOf(to.layer) < order.indexOf(from.layer)
   return isUsed && isBelow ? undefined : `${from.layer} does not use ${to.layer}`
 }
 

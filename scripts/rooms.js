@@ -14,7 +14,7 @@ export const layers = {
   'raft': { uses: [] },
   'base': { uses: ['raft'], rooms: ['async', '.', 'memory'] },
   'crypto': { uses: [] },
-  'libp2p': { uses: ['wire'] },
+  'libp2p': { uses: [] },
   'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },
   'wire': {
     uses: ['raft', 'crypto', 'libp2p', 'storage'],

@@ -3,7 +3,7 @@ import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
-import { tunedNoise, tunedYamux } from '../../src/wire/index.js'
+import { tunedNoise, tunedYamux } from '../../src/libp2p/tuning.js'
 import type { LinkComponents } from '../../src/wire/index.js'
 import type { Libp2p } from '@libp2p/interface'
 

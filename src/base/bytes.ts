@@ -81,6 +81,14 @@ export const hex = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, byte
 /** Returns a copy. A Buffer's own `slice` would return a view. */
 export const copyOf = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)
 
+/**
+ * Returns a Buffer's bytes as a plain Uint8Array. Sockets return Buffers, whose `slice()` returns a view. That of a Uint8Array returns a
+ * copy, which is what all code here expects of it.
+ */
+export function asPlainBytes (bytes: Uint8Array): Uint8Array {
+  return bytes instanceof Buffer ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : bytes
+}
+
 export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0
 
 /** Returns whether `a` sorts before `b`. If they differ in one of the first bytes, this is ten times as fast as `Buffer.compare`. */

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import { free, markFreeable, isWorthFreeing } from '../base/memory/free.js'
-import { asPlainBytes } from '../wire/stream/frames.js'
+import { asPlainBytes } from '../base/bytes.js'
 import { hasFields } from './known-object.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
 import { onEncrypted } from './spent-frames.js'

@@ -1,6 +1,6 @@
 import { Uint8ArrayList } from 'uint8arraylist'
 import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
-import { allocateShared } from '../../base/bytes.js'
+import { allocateShared, asPlainBytes } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
 import { freeIfMarked } from '../../base/memory/free.js'
 
@@ -30,14 +30,6 @@ function decodeLength (bytes: Uint8Array, start: number): number | undefined {
     throw new MalformedFrameError('a frame length is not in its shortest form: the peer sent a broken frame')
   }
   return readVarint(bytes, start, end)
-}
-
-/**
- * Returns a Buffer's bytes as a plain Uint8Array. Sockets return Buffers, whose `slice()` returns a view. That of a Uint8Array returns a
- * copy, which is what all code here expects of it.
- */
-export function asPlainBytes (bytes: Uint8Array): Uint8Array {
-  return bytes instanceof Buffer ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : bytes
 }
 
 /** Splits the data of a stream into frames. A frame that is too long is refused as soon as its length has been read. */

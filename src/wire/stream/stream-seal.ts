@@ -1,8 +1,7 @@
 import { encodeFields, openAt, sealAt, SealError } from '../../crypto/index.js'
 import { MalformedFrameError } from '../../errors.js'
 import { BrokenSealError } from './errors.js'
-import { hex } from '../../base/bytes.js'
-import { asPlainBytes } from './frames.js'
+import { asPlainBytes, hex } from '../../base/bytes.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 
 /** Length of the salt that each side contributes to the keys of a stream. */
