@@ -93,6 +93,11 @@ export interface RaftInit {
    */
   balanceLeaders?: boolean | undefined
   /**
+   * Changes internals of libp2p, to make it faster and to avoid some of its faults. Set it to false if you suspect these changes, or if
+   * they do not fit your version of libp2p. Default: the environment variable `RAFTMESH_PATCH_LIBP2P`, otherwise true.
+   */
+  patchLibp2p?: boolean | undefined
+  /**
    * Returns the addresses by which this node enters the mesh, and whether they were reached. The node founds a group only after it has
    * reached a majority of these addresses and itself. Default: none, as for the first node of a mesh, which may found a group alone.
    */
@@ -136,6 +141,8 @@ export interface CreateNodeOptions extends AbortOptions {
   advertise?: number | undefined
   /** Spread the leaders of all groups evenly over the nodes: see {@link RaftInit.balanceLeaders}. Default true. */
   balanceLeaders?: boolean | undefined
+  /** Changes internals of libp2p: see {@link RaftInit.patchLibp2p}. Default: the variable `RAFTMESH_PATCH_LIBP2P`, otherwise true. */
+  patchLibp2p?: boolean | undefined
   /** Secret that gives a client this node's rights: see {@link RaftInit.operatorToken}. Default: none. */
   operatorToken?: string | undefined
   /** Limits on what other peers can make this node store or do. */

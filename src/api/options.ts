@@ -8,6 +8,7 @@ import { KeyRing } from '../crypto/index.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, presets } from './presets.js'
 import { checkAddress } from './address.js'
+import { FORMS, parseSwitch } from '../base/values.js'
 import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
   SplitFunction, TimeoutOptions
@@ -231,13 +232,14 @@ export function resolveKeyRing (own: JoinOptions['encryptionKey']): KeyRing | un
 export interface ResolvedInit extends Pick<RaftInit, 'dataDir' | 'store' | 'entryPoints' | 'operatorToken' | 'name' | 'logger'> {
   readonly advertise: number
   readonly balanceLeaders: boolean
+  readonly patchLibp2p: boolean
   readonly limits: NodeLimits
 }
 
 /** @throws InvalidArgumentError */
 export function resolveInit (init: RaftInit = {}): ResolvedInit {
   checkOptions(init, [
-    'dataDir', 'store', 'advertise', 'balanceLeaders', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger'
+    'dataDir', 'store', 'advertise', 'balanceLeaders', 'patchLibp2p', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger'
   ], 'the options of raft')
   checkOperatorToken(init.operatorToken)
   if (init.dataDir !== undefined && init.store !== undefined) throw new InvalidArgumentError('raft takes dataDir or store, not both')
@@ -246,7 +248,20 @@ export function resolveInit (init: RaftInit = {}): ResolvedInit {
   }
   const advertise = checkNumber(init.advertise, 8, 'advertise', { min: 0, max: 256, integer: true })
   const balanceLeaders = checkBoolean(init.balanceLeaders, true, 'balanceLeaders')
-  return { ...init, advertise, balanceLeaders, limits: resolveNodeLimits(init.limits) }
+  return { ...init, advertise, balanceLeaders, patchLibp2p: resolvePatchLibp2p(init.patchLibp2p), limits: resolveNodeLimits(init.limits) }
+}
+
+/**
+ * Returns the option `patchLibp2p`. Its default comes from the environment, so that an operator can turn the patches off in any program.
+ *
+ * @throws InvalidArgumentError
+ */
+export function resolvePatchLibp2p (given: boolean | undefined): boolean {
+  const text = process.env['RAFTMESH_PATCH_LIBP2P'] ?? ''
+  if (given !== undefined || text === '') return checkBoolean(given, true, 'patchLibp2p')
+  const isOn = parseSwitch(text)
+  if (isOn === undefined) throw new InvalidArgumentError(`RAFTMESH_PATCH_LIBP2P must be ${FORMS.switch}, got "${text}"`)
+  return isOn
 }
 
 /** Minimum length of an operator token, so that nobody can guess it. */

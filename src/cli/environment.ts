@@ -16,7 +16,7 @@ function isOfService (name: string, value: string): boolean {
 /** Returns a warning for each `RAFTMESH_…` variable that no command reads. It leaves out the value, which may be a secret. */
 export function unknownVariables (env: NodeJS.ProcessEnv): string[] {
   const ofFlags = Object.values<CommandSpec>(commands).flatMap(({ options }) => Object.values(options).flatMap(option => option.env ?? []))
-  const known = [...new Set([...ofFlags, 'RAFTMESH_SECRET'])]
+  const known = [...new Set([...ofFlags, 'RAFTMESH_SECRET', 'RAFTMESH_PATCH_LIBP2P'])]
   return Object.entries(env).flatMap(([given, value = '']) => {
     // Only Windows ignores the case of a name.
     const name = process.platform === 'win32' ? given.toUpperCase() : given

@@ -77,3 +77,14 @@ export function addReadShortcut (stream: unknown, read: (data: Uint8Array) => nu
   }
   return true
 }
+
+/** Streams of patched muxers. */
+const directlyReadable = new WeakSet<object>()
+
+/** Lets `readDirectly` patch this stream. */
+export function allowDirectReads (stream: MessageStream): void { directlyReadable.add(stream) }
+
+/** Adds a read shortcut to a stream of a patched muxer. Leaves all other streams untouched. */
+export function readDirectly (stream: object, read: (data: Uint8Array) => number): void {
+  if (directlyReadable.has(stream)) addReadShortcut(stream, read)
+}

@@ -3,7 +3,7 @@ import { allocateShared } from '../base/bytes.js'
 import { withoutHeader } from '../base/memory/free.js'
 import { hasFields } from './known-object.js'
 import { MAX_NOISE_PLAINTEXT } from './noise-shortcuts.js'
-import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
+import { addReadShortcut, addSendShortcut, allowDirectReads, isMessageStream } from './shortcuts.js'
 import type { MessageStream } from './shortcuts.js'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
@@ -61,6 +61,7 @@ export function addYamuxShortcuts (connection: unknown, muxer: unknown): boolean
 }
 
 function addStreamShortcut (connection: MessageStream, muxer: YamuxMuxer, stream: YamuxStream): void {
+  allowDirectReads(stream)
   // The receiver's shortcut reads only frames that arrive in one noise message.
   const { sendData } = stream
   stream.sendData = data => sendData.call(stream, data.byteLength > MAX_DATA_BYTES ? data.sublist(0, MAX_DATA_BYTES) : data)

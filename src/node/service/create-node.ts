@@ -8,9 +8,8 @@ import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkBoolean, checkOptions, warnOfIgnored } from '../../base/arguments.js'
 import { checkAddresses } from '../../api/address.js'
 import { loadNodeKey, openNodeStore } from '../../storage/index.js'
-import { tunedNoise, tunedYamux } from '../../libp2p/tuning.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
-import { endAddressTimer } from '../../libp2p/address-timer.js'
+import { libp2pPatches } from '../../libp2p/patches.js'
 import { BootstrapDialer, parseBootstrap } from './bootstrap-dialer.js'
 import { delayedIdentifyPush } from '../../libp2p/delayed-identify-push.js'
 import { isLoopback } from '../peers/addresses.js'
@@ -23,10 +22,12 @@ import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { isUnlisted } from '../peers/unknown-node.js'
 import { raftService } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
+import { resolvePatchLibp2p } from '../../api/options.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Raft, RaftNode as RaftNodeApi, RaftNodeEvents
 } from '../../api/api.js'
 import type { EntryPoint } from '../../formation/index.js'
+import type { Libp2pPatches } from '../../libp2p/patches.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { KadDHTComponents } from '@libp2p/kad-dht'
 import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
@@ -41,7 +42,7 @@ const DHT_PROTOCOL = '/raft/kad/1.0.0'
 const OPTIONS = [
   'name', 'logger',
   'dataDir', 'listen', 'announce', 'bootstrap', 'privateKey', 'mdns', 'advertise', 'balanceLeaders', 'operatorToken', 'limits', 'libp2p',
-  'signal'
+  'patchLibp2p', 'signal'
 ]
 
 type Services = ServiceMap & { raft: Raft }
@@ -65,6 +66,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   checkOptions(options, OPTIONS, 'the options of createNode')
   const announce = checkAddresses(options.announce ?? [], 'announce')
   const useMdns = checkBoolean(options.mdns, false, 'mdns')
+  const patchLibp2p = resolvePatchLibp2p(options.patchLibp2p)
   const invalid: Error[] = []
   const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
   const listen = listenAddresses(options, bootstrap)
@@ -80,8 +82,9 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
-    libp2p = await createLibp2p<Services>(libp2pOptions({ options, store, privateKey, listen, announce, useMdns, entryPoints, loggerOf }))
-    node = new RaftNode(libp2p, store, bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
+    const parts = { options, store, privateKey, listen, announce, useMdns, patchLibp2p, entryPoints, loggerOf }
+    libp2p = await createLibp2p<Services>(libp2pOptions(parts))
+    node = new RaftNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
   } catch (error) {
     await libp2p?.stop()
@@ -97,11 +100,14 @@ interface Parts {
   listen: string[]
   announce: string[]
   useMdns: boolean
+  patchLibp2p: boolean
   entryPoints: () => EntryPoint[]
   loggerOf: (base: ComponentLogger) => NodeLogger
 }
 
-function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns, entryPoints, loggerOf }: Parts): Libp2pOptions<Services> {
+function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
+  const { options, store, privateKey, listen, announce, useMdns, patchLibp2p, entryPoints, loggerOf } = parts
+  const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = options.libp2p ?? {}
   const services: NonNullable<Libp2pOptions<Services>['services']> = {
     identify: components => repeatedIdentify()(withLogger(components, loggerOf(components.logger))),
@@ -119,6 +125,7 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
       name: options.name,
       logger: options.logger,
       entryPoints,
+      patchLibp2p,
       ...(store === undefined ? {} : { store }),
       ...(options.advertise === undefined ? {} : { advertise: options.advertise }),
       ...(options.balanceLeaders === undefined ? {} : { balanceLeaders: options.balanceLeaders }),
@@ -132,9 +139,9 @@ function libp2pOptions ({ options, store, privateKey, listen, announce, useMdns,
     ...(privateKey === undefined ? {} : { privateKey }),
     ...(store === undefined ? {} : { datastore: store.datastore }),
     transports: [tcpByName()],
-    connectionEncrypters: [tunedNoise()],
+    connectionEncrypters: [patches.noise()],
     // The window is the only backpressure for reads. If it grew beyond the 4 MiB that a paused stream buffers, the stream would be reset.
-    streamMuxers: [tunedYamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
+    streamMuxers: [patches.yamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
     ...(useMdns ? { peerDiscovery: [mdns()] } : {}),
     ...own,
     addresses: { listen, ...(announce.length === 0 ? {} : { announce }), ...own.addresses },
@@ -166,8 +173,8 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   }
 
   constructor (
-    readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, bootstrap: Multiaddr[], invalid: readonly Error[],
-    dialDiscovered: boolean, options: CreateNodeOptions, logger: NodeLogger
+    readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, private readonly patches: Libp2pPatches,
+    bootstrap: Multiaddr[], invalid: readonly Error[], dialDiscovered: boolean, options: CreateNodeOptions, logger: NodeLogger
   ) {
     const log = logger.forComponent('raft:node')
     super(log)
@@ -214,7 +221,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     try {
       await this.libp2p.stop()
     } finally {
-      endAddressTimer(this.libp2p)
+      this.patches.endAddressTimer(this.libp2p)
       // Last, because libp2p writes to its datastore until it has stopped.
       await this.store?.close()
     }

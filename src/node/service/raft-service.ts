@@ -16,7 +16,7 @@ import { closeNamespaces } from './close-namespaces.js'
 import { CommandStreams } from './command-port.js'
 import { ControlSocket } from './control-socket.js'
 import { limitConnections } from './connection-limit.js'
-import { guardMuxers } from '../../libp2p/guarded-muxers.js'
+import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
 import { Rounds } from '../../base/async/rounds.js'
 import { Spacing } from '../../base/async/spacing.js'
@@ -108,10 +108,11 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
     this.#log = components.logger.forComponent('raft')
+    const patches = libp2pPatches(this.#init.patchLibp2p)
     // Before there are any connections, because the guard changes only new muxers.
-    guardMuxers(components.upgrader.getStreamMuxers().values())
+    patches.guardMuxers(components.upgrader.getStreamMuxers().values())
     if (init.limits?.connections !== undefined) {
-      limitConnections(components, this.#init.limits.connections, peer => this.running?.links.isMember(peer) === true)
+      limitConnections(components, this.#init.limits.connections, peer => this.running?.links.isMember(peer) === true, patches)
     }
   }
 

@@ -1,6 +1,6 @@
 import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
-import { addReadShortcut } from '../../libp2p/shortcuts.js'
+import { readDirectly } from '../../libp2p/shortcuts.js'
 import type { PartialFrames } from './partial-frames.js'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 
@@ -103,7 +103,7 @@ export class FramedStream {
     stream.addEventListener('end', this.#onEnd)
     // Add this listener last, because it immediately gets the data that has been read already.
     stream.addEventListener('message', this.#onMessage)
-    addReadShortcut(stream, data => {
+    readDirectly(stream, data => {
       // The decoder may free the data.
       const { byteLength } = data
       if (!this.#over) this.#onBytes(data)

@@ -1,0 +1,34 @@
+/**
+ * All changes that raftmesh makes to the internals of libp2p, noise and yamux, behind one switch: the option `patchLibp2p`. Workarounds
+ * that use only public interfaces, such as the repeated identify, do not depend on it.
+ */
+import { noise } from '@chainsafe/libp2p-noise'
+import { yamux } from '@chainsafe/libp2p-yamux'
+import { gateInbound } from './inbound-gate.js'
+import { guardMuxers } from './guarded-muxers.js'
+import { tunedNoise, tunedYamux } from './tuning.js'
+import type { Libp2p } from '@libp2p/interface'
+
+export interface Libp2pPatches {
+  readonly noise: typeof tunedNoise
+  readonly yamux: typeof tunedYamux
+  readonly guardMuxers: typeof guardMuxers
+  /** Absent without the patches: libp2p then decides alone which connections it accepts. */
+  readonly gateInbound?: typeof gateInbound
+  readonly endAddressTimer: typeof endAddressTimer
+}
+
+const patched: Libp2pPatches = { noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer }
+const stock: Libp2pPatches = { noise, yamux, guardMuxers: () => {}, endAddressTimer: () => {} }
+
+/** Returns the patches, or replacements that leave the libraries as they are. */
+export function libp2pPatches (isOn: boolean): Libp2pPatches { return isOn ? patched : stock }
+
+/**
+ * Ends a timer of libp2p that keeps the process alive for a second after the node has stopped: the address manager waits that long before
+ * it stores new addresses, and by then the store is closed. libp2p has no method for this. A version without such a timer is left as it is.
+ */
+function endAddressTimer (libp2p: Libp2p): void {
+  const { components } = libp2p as { components?: { addressManager?: { _updatePeerStoreAddresses?: { stop?: () => void } } } }
+  components?.addressManager?._updatePeerStoreAddresses?.stop?.()
+}
