@@ -15,7 +15,7 @@ await build({
   external: ['classic-level'],
   // Drops all modules of which nothing is used, such as most of libp2p from commands that need no network. Only this one is imported for its
   // effect.
-  treeshake: { moduleSideEffects: id => id.endsWith('/src/polyfill.ts') },
+  treeshake: { moduleSideEffects: id => id.endsWith('/src/base/polyfill.ts') },
   plugins: [{
     name: 'keep-urls',
     // A module that reads a file beside it must still find it from here.
