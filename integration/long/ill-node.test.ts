@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { Mesh } from '../../test/support/mesh.js'
 import { programPath } from '../../test/support/program.js'
 import { parseCommand } from '../../src/cli/args.js'
-import { runClientCommand } from '../../src/cli/commands/client-commands.js'
+import { runClientCommand } from '../../src/cli/commands/status.js'
 import { serveHttp } from '../../src/gateway/index.js'
 import { createNode, GroupFailedError, openNodeStore, StorePoisonedError } from '../../src/index.js'
 import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'

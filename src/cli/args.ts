@@ -3,9 +3,9 @@ import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.j
 import { devCommand } from './commands/http-options.js'
 import { kvCommands } from './commands/kv-specs.js'
 import { operatorCommands } from './commands/operator-specs.js'
-import { change, cronOptions, DASHES, reach, rights } from './option-specs.js'
+import { change, cronOptions, DASHES, reach, rights } from './shared-options.js'
 import { startOptions } from './commands/start-options.js'
-import type { CommandSpec, OptionSpec } from './option-specs.js'
+import type { CommandSpec, OptionSpec } from './shared-options.js'
 
 /** The command line is wrong: exit code 2, and a hint at the help of `command`. */
 export class UsageError extends Error {

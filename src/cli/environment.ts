@@ -1,6 +1,6 @@
 import { commands } from './args.js'
 import type { Parsed } from './args.js'
-import type { CommandSpec } from './option-specs.js'
+import type { CommandSpec } from './shared-options.js'
 
 const PREFIX = 'RAFTMESH_'
 

@@ -1,8 +1,8 @@
 import { commands, isCommand, subcommands } from './args.js'
-import { DASHES } from './option-specs.js'
+import { DASHES } from './shared-options.js'
 import { FORMS } from '../base/values.js'
 import type { CommandName } from './args.js'
-import type { CommandSpec } from './option-specs.js'
+import type { CommandSpec } from './shared-options.js'
 
 const VALUE_NOTES = {
   MS: FORMS.duration,

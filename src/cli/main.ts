@@ -39,7 +39,7 @@ async function main (argv: readonly string[]): Promise<number> {
   if (parsed.command === 'start') return await (await import('./commands/start.js')).runStart(parsed, { signal, output })
   if (isOffline(parsed.command)) return await (await import('./commands/offline.js')).runOffline(parsed, { signal, output })
   if (parsed.command === 'dev') return await (await import('./commands/dev.js')).runDev(parsed, { signal, output })
-  return await (await import('./commands/client-commands.js')).runClientCommand(parsed, { signal, output })
+  return await (await import('./commands/status.js')).runClientCommand(parsed, { signal, output })
 }
 
 function isOffline (command: string): boolean { return ['id', 'inspect', 'migrate', 'recover', 'restore'].includes(command) }

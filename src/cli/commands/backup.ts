@@ -1,6 +1,6 @@
 import { writeNewFile } from '../new-file.js'
 import { toJson } from '../output.js'
-import type { Handler } from '../context.js'
+import type { Handler } from '../command.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
 
 /** Writes a backup to a new file. */

@@ -1,6 +1,6 @@
 import { commands, subcommands, UsageError } from '../args.js'
 import { printLines } from '../output.js'
-import type { CommandSpec } from '../option-specs.js'
+import type { CommandSpec } from '../shared-options.js'
 import type { Output } from '../output.js'
 
 /** Prints a script that completes commands and options. Returns the exit code. */

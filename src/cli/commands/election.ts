@@ -1,7 +1,7 @@
 import { runCommand } from '../child.js'
 import { LOST } from './lock.js'
 import { printData, toJson, textField } from '../output.js'
-import type { Handler } from '../context.js'
+import type { Handler } from '../command.js'
 
 /** Waits until this process leads, and runs the command while it does. Returns the command's exit code. */
 export const runElection: Handler = async (client, parsed, { signal, output }) => {

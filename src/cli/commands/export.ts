@@ -1,7 +1,7 @@
 import { STANDARD_STREAM } from '../input-file.js'
 import { writeNewFile } from '../new-file.js'
 import { printData, textField, toJson } from '../output.js'
-import type { Handler } from '../context.js'
+import type { Handler } from '../command.js'
 import type { Row } from '../../recipes/key-value.js'
 
 /** The largest page that a scan allows. Each page is read at one revision. */

@@ -1,4 +1,4 @@
-import type { CommandSpec, OptionSpec } from '../option-specs.js'
+import type { CommandSpec, OptionSpec } from '../shared-options.js'
 
 /** Options of `start` for the HTTP gateway. */
 export const httpOptions = {

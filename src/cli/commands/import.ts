@@ -11,7 +11,7 @@ import { UsageError } from '../args.js'
 import { checkFileSize, readBytes, STANDARD_STREAM, unreadable } from '../input-file.js'
 import { toJson } from '../output.js'
 import type { Parsed } from '../args.js'
-import type { Context, Handler } from '../context.js'
+import type { Context, Handler } from '../command.js'
 import type { ImportedEntry } from '../../recipes/import/import-entries.js'
 import type { EntryFormat } from '../../recipes/import/parse-entries.js'
 

@@ -1,5 +1,5 @@
-import { consistency, reach } from '../option-specs.js'
-import type { CommandSpec } from '../option-specs.js'
+import { consistency, reach } from '../shared-options.js'
+import type { CommandSpec } from '../shared-options.js'
 
 const onVersion = {
   version: { type: 'string', value: 'N', help: 'only if the key is at this version; 0: only if there is no such key' }

@@ -5,7 +5,7 @@ import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { UsageError } from '../args.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { printData, printLines, table, textField, toJson } from '../output.js'
-import type { Handler } from '../context.js'
+import type { Handler } from '../command.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
 import type { Parsed } from '../args.js'
 

@@ -4,7 +4,7 @@ import { printLines, table, toJson } from '../output.js'
 import { READY_MS } from '../reach.js'
 import type { Client, MemberChangeOptions, VoteResult } from '../../api/api.js'
 import type { Parsed } from '../args.js'
-import type { Context } from '../context.js'
+import type { Context } from '../command.js'
 
 type Change = (client: Client, peers: readonly string[], options: MemberChangeOptions, parsed: Parsed) => Promise<VoteResult | void>
 

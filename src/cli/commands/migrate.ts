@@ -8,7 +8,7 @@ import { JSON_FILE, readText } from '../input-file.js'
 import { keyRing } from './keys.js'
 import { printLines, table, toJson } from '../output.js'
 import type { Parsed } from '../args.js'
-import type { Context } from '../context.js'
+import type { Context } from '../command.js'
 import type { Output } from '../output.js'
 import type { MachineKind, Migrated, MigrationProgress, MigrationReport, NamespaceMigration } from '../../offline/migrate.js'
 

@@ -23,7 +23,7 @@ export async function runOffline (parsed: Parsed, context: Context): Promise<num
 
 const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed, context: Context) => Promise<number>>> = {
   id: async (dataDir, parsed, { output }) => {
-    const { peerIdOf } = await import('../peer-id.js')
+    const { peerIdOf } = await import('./id.js')
     const peer = await peerIdOf(dataDir)
     output.out(parsed.flag('json') ? toJson({ peer }) : peer)
     return 0

@@ -1,5 +1,5 @@
-import { keyFile, reach, rights } from '../option-specs.js'
-import type { CommandSpec } from '../option-specs.js'
+import { keyFile, reach, rights } from '../shared-options.js'
+import type { CommandSpec } from '../shared-options.js'
 
 const stopped = {
   data: {

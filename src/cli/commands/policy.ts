@@ -1,5 +1,5 @@
 import { printLines, table, toJson } from '../output.js'
-import type { Handler } from '../context.js'
+import type { Handler } from '../command.js'
 import type { Role } from '../../api/api.js'
 
 export const showPolicy: Handler = async (client, _parsed, { signal, output, json }) => {

@@ -1,6 +1,6 @@
 import { httpOptions } from './http-options.js'
-import { keyFile } from '../option-specs.js'
-import type { OptionSpec } from '../option-specs.js'
+import { keyFile } from '../shared-options.js'
+import type { OptionSpec } from '../shared-options.js'
 
 /** Options of `raftmesh start`. Each can also be set by an environment variable: `--listen` by `RAFTMESH_LISTEN`. */
 export const startOptions = withEnvironment({

@@ -10,7 +10,7 @@ import { reachNode, reachStartingNode, READY_MS } from '../reach.js'
 import { runWatch } from './watch.js'
 import type { Client, ClusterStats, RemoteMembers } from '../../api/api.js'
 import type { CommandName, Parsed } from '../args.js'
-import type { Context, Handler } from '../context.js'
+import type { Context, Handler } from '../command.js'
 import type { OfflineCommand } from './offline.js'
 import type { Output } from '../output.js'
 

@@ -1,6 +1,6 @@
-import { StoreInUseError } from '../errors.js'
-import { readPeerId } from '../offline/node-identity.js'
-import { LocalNode } from './local-node.js'
+import { StoreInUseError } from '../../errors.js'
+import { readPeerId } from '../../offline/node-identity.js'
+import { LocalNode } from '../local-node.js'
 
 /** Returns the peer id of the node that uses a data directory, whether it is running or not. */
 export async function peerIdOf (dataDir: string): Promise<string> {
