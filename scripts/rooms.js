@@ -51,7 +51,7 @@ export const layers = {
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {
     uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'node', 'offline', 'gateway'],
-    rooms: ['commands+.']
+    rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']
   }
 }
 

@@ -6,7 +6,7 @@ import { parseCommand } from '../../src/cli/args.js'
 import { exportData } from '../../src/cli/commands/export.js'
 import { importData } from '../../src/cli/commands/import.js'
 import { LocalNodes } from '../support/local-nodes.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 import type { Client, Cluster } from '../../src/index.js'
 
 const NS = '/raft/transfer'

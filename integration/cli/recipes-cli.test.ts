@@ -2,11 +2,10 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { parseCommand } from '../../src/cli/args.js'
-import { runClientCommand } from '../../src/cli/commands/status.js'
+import { execute, parseCommand } from '../../src/cli/args.js'
 import { runStart } from '../../src/cli/commands/start.js'
 import '../../src/index.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const NS = '/raft/demo'
 const parse = (...argv: string[]): Parsed => {
@@ -40,7 +39,7 @@ async function type (argv: readonly string[], { seen = () => {}, signal = AbortS
   const dash = argv.indexOf('--')
   const [own, rest] = dash === -1 ? [argv, []] : [argv.slice(0, dash), argv.slice(dash)]
   const output = { out: (line: string) => { lines.push(line); seen(line) }, err: (line: string) => { seen(line) } }
-  await runClientCommand(parse(...own, '--data', join(directory, 'node'), ...rest), { signal, output })
+  await execute(parse(...own, '--data', join(directory, 'node'), ...rest), { signal, output })
   return lines.join('\n')
 }
 

@@ -2,11 +2,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { parseCommand } from '../../src/cli/args.js'
-import { runClientCommand } from '../../src/cli/commands/status.js'
+import { execute, parseCommand } from '../../src/cli/args.js'
 import { runStart } from '../../src/cli/commands/start.js'
 import { EncryptionKeyError, generateEncryptionKey } from '../../src/index.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const NS = '/raft/demo'
 const parse = (...argv: string[]): Parsed => {
@@ -27,7 +26,7 @@ afterEach(async () => {
 
 async function run (...argv: string[]): Promise<string> {
   const out: string[] = []
-  await runClientCommand(parse(...argv, '--data', join(directory, 'node')), { signal: AbortSignal.timeout(30_000), output: { out: line => { out.push(line) }, err: () => {} } })
+  await execute(parse(...argv, '--data', join(directory, 'node')), { signal: AbortSignal.timeout(30_000), output: { out: line => { out.push(line) }, err: () => {} } })
   return out.join('\n')
 }
 

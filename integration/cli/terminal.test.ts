@@ -3,14 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { parseCommand } from '../../src/cli/args.js'
-import { runClientCommand } from '../../src/cli/commands/status.js'
-import { runOffline } from '../../src/cli/commands/offline.js'
+import { execute, parseCommand } from '../../src/cli/args.js'
 import { errorLines } from '../../src/cli/output.js'
 import { streamOutput } from '../../src/cli/stream-output.js'
 import { createNode, generateEncryptionKey, KeyRing } from '../../src/index.js'
 import { inspectNode } from '../../src/offline/inspect.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 import type { RaftNode } from '../../src/index.js'
 
 const NS = '/raft/demo'
@@ -58,7 +56,7 @@ async function run (argv: readonly string[], { isTTY = true, data = 'node' } = {
   const output = streamOutput({ stdout: stream, stderr: stream }, error => { throw error })
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   const parsed = parseCommand([...argv.slice(0, end), '--data', join(directory, data), ...argv.slice(end)], {}) as Parsed
-  const code = await (parsed.command === 'inspect' ? runOffline : runClientCommand)(parsed, { signal: stop.signal, output }).catch((error: unknown) => {
+  const code = await execute(parsed, { signal: stop.signal, output }).catch((error: unknown) => {
     for (const line of errorLines(error, parsed.flag('json'))) output.err(line)
     return undefined
   })

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { RemoteNode } from '../../src/cli/remote-node.js'
 import { createNode } from '../../src/index.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 import type { Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../../src/index.js'
 import type { LookupOptions } from 'node:dns'
 

@@ -4,8 +4,7 @@ import { rm } from 'node:fs/promises'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { programPath } from '../../test/support/program.js'
-import { parseCommand } from '../../src/cli/args.js'
-import { runClientCommand } from '../../src/cli/commands/status.js'
+import { execute, parseCommand } from '../../src/cli/args.js'
 import { serveHttp } from '../../src/gateway/index.js'
 import { createNode, GroupFailedError, openNodeStore, StorePoisonedError } from '../../src/index.js'
 import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
@@ -13,7 +12,7 @@ import { KvKeys } from '../../src/machine/kv/rows/kv-rows.js'
 import { deleteRange, prefixRange } from '../../src/storage/index.js'
 import { diskFaultsMissing, leaveRoom } from '../faults/disk.js'
 import type { ChildProcess } from 'node:child_process'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 import type { Engine } from '../../src/engine/index.js'
 
 const wait = { timeout: 60_000, interval: 100 }
@@ -39,7 +38,7 @@ const statusOf = async (url: string, ...paths: string[]): Promise<number[]> => {
 async function command (...argv: string[]): Promise<string> {
   const lines: string[] = []
   const output = { out: (line: string) => { lines.push(line) }, err: () => {} }
-  await runClientCommand(parseCommand([...argv, '--data', dataDir], {}) as Parsed, { signal: AbortSignal.timeout(wait.timeout), output })
+  await execute(parseCommand([...argv, '--data', dataDir], {}) as Parsed, { signal: AbortSignal.timeout(wait.timeout), output })
   return lines.join('\n')
 }
 

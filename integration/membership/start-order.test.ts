@@ -7,7 +7,7 @@ import { parseCommand } from '../../src/cli/args.js'
 import { runStart } from '../../src/cli/commands/start.js'
 import { generateEncryptionKey } from '../../src/index.js'
 import { DeadPorts } from '../support/dead-ports.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 import type { NodeProcess } from '../../test/support/node.js'
 import type { RemoteJoinOptions } from '../../test/support/node-api.js'
 

@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
-import { parseCommand } from '../../src/cli/args.js'
-import { runClientCommand } from '../../src/cli/commands/status.js'
+import { execute, parseCommand } from '../../src/cli/args.js'
 import { createNode } from '../../src/index.js'
 import type { NodeProcess } from '../../test/support/node.js'
 import type { RemoteJoinOptions } from '../../test/support/node-api.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 import type { Client, Cluster, ClusterStats, JoinOptions, RaftNode } from '../../src/index.js'
 
 const NS = '/raft/twice'
@@ -153,7 +152,7 @@ describe('a group that is lost before it merges', () => {
     await writeFile(tokenFile, operatorToken, { mode: 0o600 })
     const lines: string[] = []
     const parsed = parseCommand(['cancel-merge', namespace, clusterId, '--token-file', tokenFile, '--peer', String(node.addresses()[0])]) as Parsed
-    await runClientCommand(parsed, { ...soon(), output: { out: line => { lines.push(line) }, err: () => {} } })
+    await execute(parsed, { ...soon(), output: { out: line => { lines.push(line) }, err: () => {} } })
     return lines
   }
 

@@ -1,187 +1,62 @@
 import { parseArgs } from 'node:util'
 import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
-import { devCommand } from './commands/http-options.js'
-import { kvCommands } from './commands/kv-specs.js'
-import { operatorCommands } from './commands/operator-specs.js'
-import { change, cronOptions, DASHES, reach, rights } from './shared-options.js'
-import { startOptions } from './commands/start-options.js'
-import type { CommandSpec, OptionSpec } from './shared-options.js'
+import { backupCommands } from './commands/backup.js'
+import { completionCommand } from './commands/completion.js'
+import { cronCommands } from './commands/cron.js'
+import { devCommands } from './commands/dev.js'
+import { electionCommands } from './commands/election.js'
+import { exportCommands } from './commands/export.js'
+import { idCommands } from './commands/id.js'
+import { importCommands } from './commands/import.js'
+import { keygenCommands } from './commands/keygen.js'
+import { kvCommands } from './commands/kv.js'
+import { lockCommands } from './commands/lock.js'
+import { membershipCommands } from './commands/membership.js'
+import { migrateCommands } from './commands/migrate.js'
+import { offlineCommands } from './commands/offline.js'
+import { policyCommands } from './commands/policy.js'
+import { queueCommands } from './commands/queue.js'
+import { startCommands } from './commands/start.js'
+import { memberListCommands, statusCommands } from './commands/status.js'
+import { watchCommands } from './commands/watch.js'
+import { DASHES } from './shared-options.js'
+import { UsageError } from './usage-error.js'
+import type { Command, CommandSpec, OptionSpec, Parsed, RunContext } from './command.js'
 
-/** The command line is wrong: exit code 2, and a hint at the help of `command`. */
-export class UsageError extends Error {
-  static override readonly name = 'UsageError'
-  constructor (message: string, readonly command?: string) {
-    super(message)
-    this.name = 'UsageError'
-  }
-}
-
+/**
+ * All commands, in the order of the help. The help loads all their files, and libp2p takes half a second to load. So a command imports
+ * everything that needs libp2p only when it runs.
+ */
 export const commands = {
-  start: { positionals: [], summary: 'run a node that is a member of one or more namespaces', options: startOptions },
-  dev: devCommand,
+  ...startCommands,
+  ...devCommands,
   ...kvCommands,
-  lock: {
-    positionals: ['NS', 'NAME'],
-    rest: 'CMD',
-    summary: 'run a command while holding a lock, and exit with its exit code',
-    options: {
-      ...reach,
-      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get the lock after this many ms (default 10000)' },
-      try: { type: 'boolean', help: 'do not wait: exit with 75 if others hold the lock' },
-      timeout: { type: 'string', value: 'MS', help: 'wait at most this many ms, then exit with 75 (default: no limit)' },
-      grace: {
-        type: 'string', value: 'MS',
-        help: 'if the lock is lost (exit code 76): ms between SIGTERM and SIGKILL for the command (default 5000)'
-      }
-    }
-  },
-  'cron add': {
-    positionals: ['NS', 'NAME'],
-    summary: 'add a job, to be run by "cron run"',
-    options: { ...cronOptions, paused: { type: 'boolean', help: 'add the job paused' }, ...reach }
-  },
-  'cron ls': { positionals: ['NS'], summary: 'list jobs', options: reach },
-  'cron update': {
-    positionals: ['NS', 'NAME'],
-    summary: 'change the given options of a job',
-    options: { ...cronOptions, ...reach }
-  },
-  'cron rm': { positionals: ['NS', 'NAME'], summary: 'remove a job', options: reach },
-  'cron pause': { positionals: ['NS', 'NAME'], summary: 'start no more runs of a job', options: reach },
-  'cron resume': { positionals: ['NS', 'NAME'], summary: 'end the pause of a job', options: reach },
-  'cron history': {
-    positionals: ['NS', 'NAME'],
-    summary: 'list the runs of a job with their results',
-    options: { limit: { type: 'string', value: 'N', least: 1, help: 'at most N runs (default 100)' }, ...reach }
-  },
-  'cron run': {
-    positionals: ['NS', 'NAME'],
-    rest: 'CMD',
-    summary: 'run a command each time that a job is due; exit code 0 means success',
-    options: {
-      concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
-      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others take over after this many ms (default 10000)' },
-      ...reach
-    }
-  },
-  'queue push': {
-    positionals: ['NS', 'NAME', 'VALUE'],
-    summary: 'add an item to a queue (VALUE - reads standard input)',
-    options: { id: { type: 'string', value: 'ID', help: 'id of the item: pushing the same id again adds nothing' }, ...reach }
-  },
-  'queue work': {
-    positionals: ['NS', 'NAME'],
-    rest: 'CMD',
-    summary: 'run a command for each item, with the value as its standard input; exit code 0 acknowledges the item',
-    options: {
-      concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
-      visibility: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get its items after this many ms (default 30000)' },
-      backoff: { type: 'string', value: 'MS', help: 'pause before a failed item is tried again, doubled for each attempt (default 1000)' },
-      ...reach
-    }
-  },
-  'queue redrive': {
-    positionals: ['NS', 'NAME'],
-    summary: 'return dead letters to their places in the queue and reset their attempts',
-    options: { limit: { type: 'string', value: 'N', help: 'only the first N (default: all)' }, ...reach }
-  },
-  'queue discard': { positionals: ['NS', 'NAME', 'ITEM'], summary: 'remove a dead letter, by its number', options: reach },
-  'queue peek': {
-    positionals: ['NS', 'NAME'],
-    summary: 'list the next items of a queue without taking them',
-    options: {
-      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
-      dead: { type: 'boolean', help: 'list dead letters instead' },
-      ...reach
-    }
-  },
-  'queue length': { positionals: ['NS', 'NAME'], summary: 'print how many items of a queue are ready, taken and dead', options: reach },
-  watch: {
-    positionals: ['NS'],
-    summary: 'print changes as they happen',
-    options: {
-      prefix: { type: 'string', value: 'PREFIX', help: 'only keys that start with this' },
-      from: { type: 'string', value: 'REVISION', help: 'start at this revision (default: now)' },
-      ...reach
-    }
-  },
-  members: { positionals: ['NS'], summary: 'list the members of a namespace', options: reach },
-  'member ls': { positionals: ['NS'], summary: 'same as members', options: reach },
-  'member add': {
-    positionals: ['NS', 'PEER'],
-    summary: 'make a node a voter, even if it was removed; says so if it joins but gets no vote',
-    options: {
-      learner: { type: 'boolean', help: 'keep it a learner until it is promoted' },
-      incarnation: { type: 'string', value: 'ID', help: 'add the node with this incarnation now, without waiting for its request' },
-      ...change
-    }
-  },
-  'member promote': { positionals: ['NS', 'PEER'], summary: 'give a learner a lasting vote, also a fourth one', options: change },
-  'member demote': { positionals: ['NS', 'PEER'], summary: 'make a voter a learner until it is promoted', options: change },
-  'member replace': { positionals: ['NS', 'OLD', 'NEW'], summary: 'give the vote of one member to another', options: change },
-  'member remove': { positionals: ['NS', 'PEER'], summary: 'remove a member; it can only return after "member add"', options: change },
-  leave: {
-    positionals: ['NS'],
-    summary: 'make the node of --data leave the group for good; afterwards its data may be deleted',
-    options: {
-      ...rights,
-      ...reach,
-      force: { type: 'boolean', help: 'leave even if the group refuses or cannot be reached' },
-      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000)' }
-    }
-  },
-  transfer: {
-    positionals: ['NS'],
-    summary: 'transfer leadership to another voter',
-    options: {
-      to: { type: 'string', value: 'PEER', help: 'the new leader (default: the voter with the most complete log)' }, ...rights, ...reach
-    }
-  },
-  ready: {
-    positionals: ['NS'],
-    summary: 'wait until the node of --data has caught up and the group can lose a voter, so that the next node may be redeployed',
-    options: { ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000)' } }
-  },
-  verify: {
-    positionals: ['NS'],
-    summary: 'have all members check their data and compare their states now; ends with 1 unless all agree',
-    options: {
-      ...rights, ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 600000)' }
-    }
-  },
-  'cancel-merge': {
-    positionals: ['NS', 'CLUSTER'],
-    summary: 'stop waiting for another group of the same name to give way, once all of its nodes are lost',
-    options: { ...rights, ...reach }
-  },
-  keygen: {
-    positionals: [],
-    summary: 'generate an encryption key for a namespace',
-    options: {
-      out: {
-        type: 'string', short: 'o', value: 'FILE',
-        help: 'write the key to a new file that only its owner can read (default: print it)'
-      }
-    }
-  },
-  ...operatorCommands,
-  status: { positionals: ['NS'], summary: 'print the state of one member of a namespace', options: reach }
-} as const satisfies Record<string, CommandSpec>
+  ...electionCommands,
+  ...lockCommands,
+  ...cronCommands,
+  ...queueCommands,
+  ...watchCommands,
+  ...memberListCommands,
+  ...membershipCommands,
+  ...keygenCommands,
+  ...backupCommands,
+  ...importCommands,
+  ...exportCommands,
+  ...offlineCommands,
+  ...migrateCommands,
+  ...idCommands,
+  ...policyCommands,
+  completion: completionCommand((): Record<string, CommandSpec> => commands),
+  ...statusCommands
+} as const satisfies Record<string, Command>
 
 export type CommandName = keyof typeof commands
 
-/** A parsed command line. The functions return the values of options by name. */
-export interface Parsed {
-  readonly command: CommandName
-  readonly positionals: readonly string[]
-  /** Arguments after `--`. */
-  readonly rest: readonly string[]
-  readonly text: (name: string) => string | undefined
-  readonly list: (name: string) => string[]
-  readonly flag: (name: string) => boolean
-  /** Returns a number, or a duration in ms. Undefined if the option is absent. Throws UsageError if it is malformed or too small. */
-  readonly number: (name: string) => number | undefined
-}
+/** Returns the command that a command line names. */
+export function commandOf ({ command }: Parsed): Command { return commands[command as CommandName] }
+
+/** Runs a parsed command line. Returns the exit code. */
+export async function execute (parsed: Parsed, context: RunContext): Promise<number> { return await commandOf(parsed).run(parsed, context) }
 
 /**
  * Parses the command line. Options that it lacks are taken from the environment. `help` is the command or group of commands (such as

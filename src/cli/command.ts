@@ -1,11 +1,53 @@
 import type { Output } from './output.js'
-import type { Parsed } from './args.js'
 import type { Client } from '../api/api.js'
 
-/** Input of a command, besides its arguments. */
-export interface Context {
-  readonly signal: AbortSignal
-  readonly output: Output
+/** An option of a command. `value` names its value in the help: `MS` makes it a duration. `least` is the minimum of a number. */
+export interface OptionSpec {
+  type: 'string' | 'boolean'
+  multiple?: boolean
+  short?: string
+  value?: string
+  least?: number
+  /** Environment variable to use if the option is absent. A list is separated by commas. */
+  env?: string
+  /** The variable is ignored if this option was given. */
+  unless?: string
+  help: string
+}
+
+export interface CommandSpec {
+  /** Names of the arguments, such as `NS KEY VALUE`. */
+  readonly positionals: readonly string[]
+  /** Name of what follows `--`, such as `CMD`. It is passed on unread. */
+  readonly rest?: string
+  readonly summary: string
+  readonly options: Readonly<Record<string, OptionSpec>>
+}
+
+/** A command with its implementation. */
+export interface Command extends CommandSpec {
+  /** Runs the command. Returns the exit code. */
+  readonly run: (parsed: Parsed, context: RunContext) => Promise<number>
+}
+
+/** A parsed command line. The functions return the values of options by name. */
+export interface Parsed {
+  readonly command: string
+  readonly positionals: readonly string[]
+  /** Arguments after `--`. */
+  readonly rest: readonly string[]
+  readonly text: (name: string) => string | undefined
+  readonly list: (name: string) => string[]
+  readonly flag: (name: string) => boolean
+  /** Returns a number, or a duration in ms. Undefined if the option is absent. Throws UsageError if it is malformed or too small. */
+  readonly number: (name: string) => number | undefined
+}
+
+/** Input of every command, besides its arguments. */
+export interface RunContext { readonly signal: AbortSignal, readonly output: Output }
+
+/** Input of a command that uses a running node. */
+export interface Context extends RunContext {
   readonly json: boolean
   /** Peer id of the node that serves the command. */
   readonly node: string

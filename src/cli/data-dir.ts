@@ -1,7 +1,7 @@
 import { lstat, stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
 import { dataPath } from '../storage/directory/data-path.js'
-import type { Parsed } from './args.js'
+import type { Parsed } from './command.js'
 
 const DEFAULT_DATA_DIR = './raftmesh-data'
 

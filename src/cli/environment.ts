@@ -1,6 +1,5 @@
-import { commands } from './args.js'
-import type { Parsed } from './args.js'
-import type { CommandSpec } from './shared-options.js'
+import { commandOf, commands } from './args.js'
+import type { CommandSpec, Parsed } from './command.js'
 
 const PREFIX = 'RAFTMESH_'
 
@@ -27,7 +26,7 @@ export function unknownVariables (env: NodeJS.ProcessEnv): string[] {
 
 /** Returns a warning for each empty variable that leaves a command without a key, a token, a secret or TLS. */
 export function emptyCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): string[] {
-  const { options }: CommandSpec = commands[parsed.command]
+  const { options } = commandOf(parsed)
   const lacks = (option: string): boolean => option in options && parsed.text(option) === undefined
   const hasHttp = parsed.text('http') !== undefined
   const hasSecret = !lacks('secret-file') || (env['RAFTMESH_SECRET'] ?? '') !== ''

@@ -2,7 +2,7 @@ import { commands, isCommand, subcommands } from './args.js'
 import { DASHES } from './shared-options.js'
 import { FORMS } from '../base/values.js'
 import type { CommandName } from './args.js'
-import type { CommandSpec } from './shared-options.js'
+import type { CommandSpec } from './command.js'
 
 const VALUE_NOTES = {
   MS: FORMS.duration,

@@ -2,13 +2,12 @@
 import '../base/polyfill.js'
 import { readFile } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
-import { parseCommand } from './args.js'
+import { execute, parseCommand } from './args.js'
 import { helpText } from './help.js'
-import { errorLines, exitCode, printLines } from './output.js'
+import { errorLines, exitCode, printLines, warningLine } from './output.js'
 import { stopSignal } from './stop-signal.js'
 import { streamOutput } from './stream-output.js'
 import { emptyCredentials, unknownVariables } from './environment.js'
-import { warningLine } from './warning-line.js'
 
 const output = streamOutput(process, cause => {
   printError(new Error('Cannot write to standard output, so the data there is incomplete', { cause }))
@@ -29,20 +28,8 @@ async function main (argv: readonly string[]): Promise<number> {
   }
   const warnings = [...unknownVariables(process.env), ...emptyCredentials(parsed, process.env)]
   for (const message of warnings) output.err(warningLine(message, parsed.flag('json')))
-  if (parsed.command === 'keygen') return await (await import('./commands/keys.js')).runKeygen(parsed, { output })
-  if (parsed.command === 'completion') {
-    return (await import('./commands/completion.js')).printCompletion(parsed.positionals[0] ?? '', output)
-  }
-  const signal = stopSignal(process, systemClock)
-  if (parsed.command === 'start') (await import('./tune-heap.js')).tuneHeap()
-  // Loaded late, because libp2p takes half a second that the help does not need.
-  if (parsed.command === 'start') return await (await import('./commands/start.js')).runStart(parsed, { signal, output })
-  if (isOffline(parsed.command)) return await (await import('./commands/offline.js')).runOffline(parsed, { signal, output })
-  if (parsed.command === 'dev') return await (await import('./commands/dev.js')).runDev(parsed, { signal, output })
-  return await (await import('./commands/status.js')).runClientCommand(parsed, { signal, output })
+  return await execute(parsed, { signal: stopSignal(process, systemClock), output })
 }
-
-function isOffline (command: string): boolean { return ['id', 'inspect', 'migrate', 'recover', 'restore'].includes(command) }
 
 async function version (): Promise<string> {
   // The package's root is at a different distance from dist/src/cli/main.js and src/cli/main.ts.

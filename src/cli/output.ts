@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
 import { escapeLine } from '../base/escape-line.js'
-import { UsageError } from './args.js'
+import { UsageError } from './usage-error.js'
 
 /** Where a command prints: results to `out`, progress and errors to `err`. Each call prints one line, and escapes line breaks in it. */
 export interface Output {
@@ -64,4 +64,9 @@ export function errorText (error: unknown): string {
   const more = cause instanceof Error && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
   // The message of a JSON error quotes the text, which may have several lines.
   return `${error.message}${more}`.replaceAll('\n', ' ')
+}
+
+/** Returns a warning about the input of a command, as a line for standard error. */
+export function warningLine (message: string, json: boolean): string {
+  return json ? toJson({ level: 'warn', message }) : `raftmesh: warning: ${message}`
 }

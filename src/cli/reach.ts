@@ -4,7 +4,7 @@ import { UnavailableError } from '../errors.js'
 import { dataDirOf } from './data-dir.js'
 import type { Client } from '../api/api.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { Parsed } from './args.js'
+import type { Parsed } from './command.js'
 import type { Output } from './output.js'
 import type { PeerId } from '@libp2p/interface'
 

@@ -3,7 +3,7 @@ import { openToOthers } from '../base/owner-only.js'
 import { tryDecodeText } from '../base/text-file.js'
 import { warnOnce } from '../base/warn.js'
 import { readBytes } from './input-file.js'
-import type { Parsed } from './args.js'
+import type { Parsed } from './command.js'
 
 /** Reads the operator token of --token-file. Returns undefined without the option. */
 export async function readToken (parsed: Parsed): Promise<string | undefined> {

@@ -2,11 +2,13 @@ import { access } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { commands, parseCommand, UsageError } from '../../src/cli/args.js'
+import { commands, parseCommand } from '../../src/cli/args.js'
+import { UsageError } from '../../src/cli/usage-error.js'
 import { helpText } from '../../src/cli/help.js'
 import { joinOptions, runStart } from '../../src/cli/commands/start.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
-import type { CommandName, Parsed } from '../../src/cli/args.js'
+import type { CommandName } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const parse = (...argv: string[]): Parsed => {
   const parsed = parseCommand(argv)

@@ -7,13 +7,13 @@ import { readSettings } from '../../examples/shared/settings.js'
 import { parseCommand } from '../../src/cli/args.js'
 import { emptyCredentials } from '../../src/cli/environment.js'
 import { httpServerOptions } from '../../src/cli/commands/http.js'
-import { keyRing } from '../../src/cli/commands/keys.js'
+import { keyRing } from '../../src/cli/key-file.js'
 import { readToken } from '../../src/cli/token.js'
 import { RaftMeshError } from '../../src/errors.js'
 import { resolveGatewayOptions } from '../../src/gateway/options.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const FLAGS = ['key-file', 'token-file', 'secret-file', 'http-cert', 'http-key']
 const HTTP = ['start', '--http', '127.0.0.1:0']

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { parseCommand } from '../../src/cli/args.js'
 import { unknownVariables } from '../../src/cli/environment.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const start = (flags: string[], env: NodeJS.ProcessEnv = {}): Parsed => parseCommand(['start', ...flags], env) as Parsed
 

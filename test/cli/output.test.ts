@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { UsageError } from '../../src/cli/args.js'
+import { UsageError } from '../../src/cli/usage-error.js'
 import { errorLines, exitCode } from '../../src/cli/output.js'
 import { InvalidArgumentError, InvalidNamespaceError, TooLargeError, UnavailableError, UnknownOutcomeError } from '../../src/errors.js'
 

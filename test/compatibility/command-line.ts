@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { compareEntries } from './compare-http.js'
 import { importBuilt } from './old-version.js'
-import type { CommandSpec, OptionSpec } from '../../src/cli/shared-options.js'
+import type { CommandSpec, OptionSpec } from '../../src/cli/command.js'
 
 type Flag = Omit<OptionSpec, 'help' | 'value' | 'unless'>
 

@@ -4,7 +4,7 @@ import { commands, parseCommand } from '../../src/cli/args.js'
 import { joinOptions } from '../../src/cli/commands/start.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
 import { root } from './program.js'
-import type { Parsed } from '../../src/cli/args.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const known = new Set<string>(Object.values(commands.start.options).map(option => 'env' in option ? option.env : ''))
 

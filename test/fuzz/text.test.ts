@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { UsageError, commands, parseCommand } from '../../src/cli/args.js'
+import { commands, parseCommand } from '../../src/cli/args.js'
+import { UsageError } from '../../src/cli/usage-error.js'
 import { BootstrapError, InvalidArgumentError, InvalidNamespaceError, MalformedFrameError } from '../../src/errors.js'
 import { parseAddresses } from '../../src/node/peers/addresses.js'
 import { parseBootstrap } from '../../src/node/service/bootstrap-dialer.js'

@@ -1,33 +1,36 @@
-import { commands, subcommands, UsageError } from '../args.js'
 import { printLines } from '../output.js'
-import type { CommandSpec } from '../shared-options.js'
+import { UsageError } from '../usage-error.js'
+import type { Command, CommandSpec } from '../command.js'
 import type { Output } from '../output.js'
 
+type Commands = Readonly<Record<string, CommandSpec>>
+type Script = (commands: Commands) => string
+
 /** Prints a script that completes commands and options. Returns the exit code. */
-export function printCompletion (shell: string, output: Output): number {
+export function printCompletion (shell: string, commands: Commands, output: Output): number {
   const script = scripts[shell]
   if (script === undefined) {
     throw new UsageError(`There is no completion for "${shell}", only for ${Object.keys(scripts).join(', ')}`, 'completion')
   }
-  printLines(output, script().split('\n'))
+  printLines(output, script(commands).split('\n'))
   return 0
 }
 
-const scripts: Readonly<Record<string, () => string>> = {
+const scripts: Readonly<Record<string, Script>> = {
   // `complete` looks for the longest command that the line begins with, and offers its options or the next word of commands.
-  bash: () => [
+  bash: commands => [
     '_raftmesh () {',
     '  local current="${COMP_WORDS[COMP_CWORD]}" line="${COMP_WORDS[*]:1:COMP_CWORD-1}" words=""',
     '  case "$line" in',
-    ...cases().map(([line, words]) => `    ${line}) words="${words}" ;;`),
+    ...cases(commands).map(([line, words]) => `    ${line}) words="${words}" ;;`),
     '  esac',
     '  COMPREPLY=($(compgen -W "$words" -- "$current"))',
     '  [ ${#COMPREPLY[@]} -gt 0 ] || COMPREPLY=($(compgen -f -- "$current"))',
     '}',
     'complete -F _raftmesh raftmesh'
   ].join('\n'),
-  zsh: () => ['autoload -U +X bashcompinit && bashcompinit', (scripts['bash'] as () => string)()].join('\n'),
-  fish: () => Object.entries(commands as Record<string, CommandSpec>).flatMap(([name, { summary, options }]) => {
+  zsh: commands => ['autoload -U +X bashcompinit && bashcompinit', (scripts['bash'] as Script)(commands)].join('\n'),
+  fish: commands => Object.entries(commands).flatMap(([name, { summary, options }]) => {
     const words = name.split(' ')
     const seen = words.map(word => `__fish_seen_subcommand_from ${word}`)
     const before = seen.length === 1 ? '__fish_use_subcommand' : `'${seen[0]}'`
@@ -41,16 +44,28 @@ const scripts: Readonly<Record<string, () => string>> = {
 }
 
 /** Returns patterns for the beginning of a line, the longest first, with the words that may follow. */
-function cases (): Array<[string, string]> {
+function cases (commands: Commands): Array<[string, string]> {
   const names = Object.keys(commands)
   const groups = [...new Set(names.filter(name => name.includes(' ')).map(name => name.split(' ')[0] as string))]
   return [
     ['""', [...new Set(names.map(name => name.split(' ')[0]))].join(' ')],
-    ...groups.map((group): [string, string] => [`"${group}"`, subcommands(group).map(name => name.slice(group.length + 1)).join(' ')]),
-    ...Object.entries(commands as Record<string, CommandSpec>).map(([name, { options }]): [string, string] => {
+    ...groups.map((group): [string, string] => {
+      return [`"${group}"`, names.filter(name => name.startsWith(`${group} `)).map(name => name.slice(group.length + 1)).join(' ')]
+    }),
+    ...Object.entries(commands).map(([name, { options }]): [string, string] => {
       return [`"${name}"*`, Object.keys(options).map(option => `--${option}`).join(' ')]
     })
   ]
 }
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "\\'")}'`
+
+/** Makes the command `completion`. `all` returns all commands, including this one. */
+export function completionCommand (all: () => Commands): Command {
+  return {
+    positionals: ['SHELL'],
+    summary: 'print a script that completes commands in bash, zsh or fish',
+    options: {},
+    run: async ({ positionals: [shell = ''] }, { output }) => printCompletion(shell, all(), output)
+  }
+}

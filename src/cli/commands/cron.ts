@@ -1,13 +1,15 @@
 import { NotFoundError } from '../../errors.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { runCommand } from '../child.js'
 import { printLines, table, textField, toJson } from '../output.js'
 import { MAX_WAITING } from '../../recipes/cron/types.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { FORMS, parseTime } from '../../base/values.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
 import type { Delivery, Job, Missed, Overlap, Run, RunContext, Schedule, Skip, SkipReason } from '../../recipes/cron/types.js'
 import type { Recipes } from '../../recipes/recipes.js'
-import type { Parsed } from '../args.js'
+import type { Command, OptionSpec, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
@@ -38,7 +40,7 @@ export async function addJob (client: Recipes, parsed: Parsed, { signal, output,
 }
 
 /** Changes only the options that were given. */
-export async function updateJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+async function updateJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const [, name = ''] = parsed.positionals
   const [max, backoff] = [parsed.number('retries'), parsed.number('backoff')]
   const isScheduled = ['schedule', 'every', 'at'].some(option => parsed.text(option) !== undefined)
@@ -58,7 +60,7 @@ export async function updateJob (client: Recipes, parsed: Parsed, { signal, outp
   return 0
 }
 
-export async function removeJob (
+async function removeJob (
   client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   await client.cron.remove(name, { signal })
@@ -93,7 +95,7 @@ export async function jobHistory (client: Recipes, parsed: Parsed, { signal, out
   return 0
 }
 
-export async function pauseJob (
+async function pauseJob (
   client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const job = await client.cron.pause(name, { signal })
@@ -101,7 +103,7 @@ export async function pauseJob (
   return 0
 }
 
-export async function resumeJob (
+async function resumeJob (
   client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const job = await client.cron.resume(name, { signal })
@@ -113,7 +115,7 @@ export async function resumeJob (
  * Subscribes to a job and runs a command for each run. The run succeeds if the command ends with 0. After a stop signal, no more runs are
  * taken, and the current ones continue to their end.
  */
-export async function runJob (client: Recipes, parsed: Parsed, { signal, output }: Context): Promise<number> {
+async function runJob (client: Recipes, parsed: Parsed, { signal, output }: Context): Promise<number> {
   const [, name = ''] = parsed.positionals
   // `signal` only aborts the start of the subscription. Later it must not abort current runs.
   using beginning = new LinkedSignal([signal])
@@ -190,3 +192,58 @@ function plain ({ data, ...job }: Job): object { return { ...job, ...textField('
 
 /** Formats a time. Another program may have written one that no Date can represent. */
 function time (date: Date | undefined): string { return date === undefined || Number.isNaN(date.getTime()) ? '-' : date.toISOString() }
+
+/** Options of a cron job. */
+const cronOptions = {
+  schedule: { type: 'string', short: 's', value: 'CRON', help: 'a cron expression of five fields, or six with seconds in front' },
+  every: { type: 'string', value: 'MS', help: 'or an interval' },
+  at: { type: 'string', value: 'TIME', help: 'or a single time, such as 2030-01-01T00:00:00Z or 2030-01-01T09:30:00+02:00' },
+  'time-zone': { type: 'string', value: 'ZONE', help: 'time zone of the expression, such as Europe/Berlin (default UTC)' },
+  delivery: { type: 'string', value: 'HOW', help: 'at-most-once or at-least-once (cron add needs it)' },
+  missed: { type: 'string', value: 'HOW', help: 'what to do with ticks while nothing could run them: skip (default), once or all' },
+  overlap: {
+    type: 'string', value: 'HOW',
+    help: 'what to do with a tick while an earlier run is unfinished: skip (default), queue or allow'
+  },
+  retries: { type: 'string', value: 'N', help: 'number of retries of an at-least-once job (default 5)' },
+  backoff: { type: 'string', value: 'MS', help: 'pause before the first retry, doubled for each further one (default 1000)' },
+  'timeout-run': { type: 'string', value: 'MS', help: 'abort a run that takes longer; it has then failed' },
+  history: { type: 'string', value: 'N', help: 'number of finished runs to keep (default 20)' },
+  input: { type: 'string', value: 'TEXT', help: 'standard input for the command' }
+} as const satisfies Record<string, OptionSpec>
+
+export const cronCommands = {
+  'cron add': {
+    positionals: ['NS', 'NAME'],
+    summary: 'add a job, to be run by "cron run"',
+    options: { ...cronOptions, paused: { type: 'boolean', help: 'add the job paused' }, ...reach },
+    run: withClient(addJob)
+  },
+  'cron ls': { positionals: ['NS'], summary: 'list jobs', options: reach, run: withClient(listJobs) },
+  'cron update': {
+    positionals: ['NS', 'NAME'],
+    summary: 'change the given options of a job',
+    options: { ...cronOptions, ...reach },
+    run: withClient(updateJob)
+  },
+  'cron rm': { positionals: ['NS', 'NAME'], summary: 'remove a job', options: reach, run: withClient(removeJob) },
+  'cron pause': { positionals: ['NS', 'NAME'], summary: 'start no more runs of a job', options: reach, run: withClient(pauseJob) },
+  'cron resume': { positionals: ['NS', 'NAME'], summary: 'end the pause of a job', options: reach, run: withClient(resumeJob) },
+  'cron history': {
+    positionals: ['NS', 'NAME'],
+    summary: 'list the runs of a job with their results',
+    options: { limit: { type: 'string', value: 'N', least: 1, help: 'at most N runs (default 100)' }, ...reach },
+    run: withClient(jobHistory)
+  },
+  'cron run': {
+    positionals: ['NS', 'NAME'],
+    rest: 'CMD',
+    summary: 'run a command each time that a job is due; exit code 0 means success',
+    options: {
+      concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
+      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others take over after this many ms (default 10000)' },
+      ...reach
+    },
+    run: withClient(runJob)
+  }
+} as const satisfies Record<string, Command>

@@ -2,23 +2,20 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createNode } from '../../node/service/create-node.js'
-import { serveHttp } from '../../gateway/index.js'
 import { onClusterFailure } from '../failure.js'
 import { commandLogger } from '../logger.js'
 import { errorText } from '../output.js'
 import type { HttpServer } from '../../gateway/index.js'
 import type { Cluster, RaftNode } from '../../api/api.js'
-import type { Parsed } from '../args.js'
+import type { Command, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
 
 const NAMESPACE = '/raft/dev'
 const DEFAULT_PORT = 8080
 
-interface Context { readonly signal: AbortSignal, readonly output: Output }
-
 /** Runs three nodes with sample data and the dashboard until `signal` aborts or a node fails, and then deletes their data. */
-export async function runDev (parsed: Parsed, { signal: stop, output }: Context): Promise<number> {
+async function runDev (parsed: Parsed, { signal: stop, output }: RunContext): Promise<number> {
+  const { createNode } = await import('../../node/service/create-node.js')
   const failing = new AbortController()
   const signal = AbortSignal.any([stop, failing.signal])
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-dev-'))
@@ -60,6 +57,7 @@ export async function runDev (parsed: Parsed, { signal: stop, output }: Context)
 
 /** Everything runs on this machine and is thrown away, so the dashboard may also change members. */
 async function serve (node: RaftNode, port: number | undefined): Promise<HttpServer> {
+  const { serveHttp } = await import('../../gateway/index.js')
   if (port !== undefined) return await serveHttp(node, { port, admin: true })
   return await serveHttp(node, { port: DEFAULT_PORT, admin: true }).catch(async () => await serveHttp(node, { admin: true }))
 }
@@ -129,3 +127,14 @@ const samples: readonly Sample[] = [
     }))
   }
 ]
+
+export const devCommands = {
+  dev: {
+    positionals: [],
+    summary: 'try raftmesh: three nodes with sample data and the dashboard, until Ctrl-C',
+    options: {
+      port: { type: 'string', value: 'PORT', help: 'port of the dashboard (default 8080, or any free one if that is taken)' }
+    },
+    run: runDev
+  }
+} as const satisfies Record<string, Command>

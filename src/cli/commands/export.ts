@@ -1,7 +1,9 @@
 import { STANDARD_STREAM } from '../input-file.js'
 import { writeNewFile } from '../new-file.js'
 import { printData, textField, toJson } from '../output.js'
-import type { Handler } from '../command.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { Command, Handler } from '../command.js'
 import type { Row } from '../../recipes/key-value.js'
 
 /** The largest page that a scan allows. Each page is read at one revision. */
@@ -39,3 +41,12 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
 }
 
 function lineOf ({ key, value }: Row): string { return `${toJson({ ...textField('key', key), ...textField('value', value) })}\n` }
+
+export const exportCommands = {
+  export: {
+    positionals: ['NS', 'FILE'],
+    summary: 'write keys and values to a new file, as the lines of JSON that import reads (FILE - is standard output)',
+    options: { prefix: { type: 'string', value: 'PREFIX', help: 'only keys that start with this' }, ...reach },
+    run: withClient(exportData)
+  }
+} as const satisfies Record<string, Command>

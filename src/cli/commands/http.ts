@@ -2,9 +2,9 @@ import { InvalidArgumentError } from '../../errors.js'
 import { openToOthers } from '../../base/owner-only.js'
 import { tryDecodeText } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { readBytes, readText } from '../input-file.js'
-import type { Parsed } from '../args.js'
+import type { OptionSpec, Parsed } from '../command.js'
 import type { HttpServerOptions } from '../../gateway/index.js'
 
 /** Returns the options of the HTTP server that the command line asks for. Undefined if it asks for none. */
@@ -75,3 +75,23 @@ async function warnIfOpen (path: string, what: string): Promise<void> {
   if (problem === undefined) return
   warnOnce('RAFTMESH_OPEN_FILE', `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`)
 }
+
+/** Options of `start` for the HTTP gateway. */
+export const httpOptions = {
+  http: {
+    type: 'string', value: 'ADDRESS:PORT',
+    help: 'serve the HTTP API and the dashboard there, such as 127.0.0.1:8080 (other addresses need a secret and TLS)'
+  },
+  'secret-file': { type: 'string', value: 'FILE', help: 'file with the secret that HTTP clients need (or set RAFTMESH_SECRET)' },
+  'http-cert': { type: 'string', value: 'FILE', help: 'serve HTTPS with this certificate (PEM)' },
+  'http-key': { type: 'string', value: 'FILE', help: 'private key of the certificate (PEM)' },
+  'http-proxy': {
+    type: 'string', multiple: true, value: 'ADDRESS',
+    help: 'address or subnet of a reverse proxy that speaks TLS with the clients (repeatable)'
+  },
+  'http-namespace': {
+    type: 'string', multiple: true, value: 'NS',
+    help: 'with --key-file: serve this namespace to HTTP clients, which do not need the key (repeatable)'
+  },
+  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens even without a secret' }
+} as const satisfies Record<string, OptionSpec>

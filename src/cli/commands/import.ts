@@ -7,11 +7,12 @@ import { systemClock } from '../../base/async/clock.js'
 import { importEntries } from '../../recipes/import/import-entries.js'
 import { parseEntries } from '../../recipes/import/parse-entries.js'
 import { MAX_VALUE_BYTES } from '../../base/size-limits.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { checkFileSize, readBytes, STANDARD_STREAM, unreadable } from '../input-file.js'
 import { toJson } from '../output.js'
-import type { Parsed } from '../args.js'
-import type { Context, Handler } from '../command.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { Command, Context, Handler, Parsed } from '../command.js'
 import type { ImportedEntry } from '../../recipes/import/import-entries.js'
 import type { EntryFormat } from '../../recipes/import/parse-entries.js'
 
@@ -99,3 +100,18 @@ async function * filesIn (directory: string, { output, json }: Context): AsyncGe
     yield { key: relative(directory, path).split(sep).join('/'), value: await readBytes(path, 'the file', MAX_VALUE_BYTES) }
   }
 }
+
+export const importCommands = {
+  import: {
+    positionals: ['NS', 'FILE'],
+    summary: 'write existing data: JSON lines or array, an export of etcd or Consul, or a directory (FILE - reads standard input)',
+    options: {
+      prefix: { type: 'string', value: 'PREFIX', help: 'put this before each key' },
+      format: { type: 'string', value: 'FORMAT', help: 'plain, such as {"key":"k","value":"v"}, etcd or consul (default: recognized)' },
+      encoding: { type: 'string', value: 'NAME', help: 'encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252' },
+      'ignore-field': { type: 'string', multiple: true, value: 'NAME', help: 'leave out this field of the entries (repeatable)' },
+      ...reach
+    },
+    run: withClient(importData)
+  }
+} as const satisfies Record<string, Command>

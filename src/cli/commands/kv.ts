@@ -2,21 +2,22 @@ import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { printData, printLines, table, textField, toJson } from '../output.js'
-import type { Handler } from '../command.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { Command, Handler, OptionSpec, Parsed } from '../command.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
-import type { Parsed } from '../args.js'
 
-export const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
+const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
   const bytes = await valueOrInput(value)
   const { revision } = await client.set(key, bytes, { signal, version: parsed.number('version'), lease: parsed.number('lease') })
   output.out(json ? toJson({ key, revision }) : `set ${key} at revision ${revision}`)
   return 0
 }
 
-export const getKey: Handler = async (client, parsed, { signal, output, json }) => {
+const getKey: Handler = async (client, parsed, { signal, output, json }) => {
   const key = parsed.positionals[1] ?? ''
   const { row } = await client.read(key, { signal, consistency: parsed.text('consistency') as Consistency | undefined })
   if (row === undefined) {
@@ -37,7 +38,7 @@ function metaOf ({ value, version, createRevision, modRevision, lease }: Row): P
   return { value, version, createRevision, modRevision, ...(lease === 0 ? {} : { lease }) }
 }
 
-export const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
+const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
   const version = parsed.number('version')
   const isPrefix = parsed.flag('prefix')
   if (isPrefix && version !== undefined) throw new UsageError('--version works only for a single key, without --prefix', 'del')
@@ -49,7 +50,7 @@ export const deleteKeys: Handler = async (client, { positionals: [, key = ''], .
   return 0
 }
 
-export const listKeys: Handler = async (client, parsed, { signal, output, json }) => {
+const listKeys: Handler = async (client, parsed, { signal, output, json }) => {
   const keys = await client.keys({
     signal,
     prefix: parsed.text('prefix'),
@@ -94,27 +95,27 @@ function plainResult (result: TxnOperationResult): object {
   return { type: 'get', ...meta, ...textField('key', row.key), ...textField('value', value) }
 }
 
-export const grantLease: Handler = async (client, parsed, { signal, output, json }) => {
+const grantLease: Handler = async (client, parsed, { signal, output, json }) => {
   const { id, ttl } = await client.leases.grant({ ttl: parsed.number('ttl'), signal })
   output.out(json ? toJson({ id, ttl }) : String(id))
   return 0
 }
 
-export const renewLease: Handler = async (client, parsed, { signal, output, json }) => {
+const renewLease: Handler = async (client, parsed, { signal, output, json }) => {
   const id = leaseId(parsed)
   const { ttl } = await client.leases.keepAlive(id, { signal })
   output.out(json ? toJson({ id, ttl }) : `lease ${id} lasts for another ${ttl} ms`)
   return 0
 }
 
-export const revokeLease: Handler = async (client, parsed, { signal, output, json }) => {
+const revokeLease: Handler = async (client, parsed, { signal, output, json }) => {
   const id = leaseId(parsed)
   await client.leases.revoke(id, { signal })
   output.out(json ? toJson({ revoked: id }) : `lease ${id} has ended`)
   return 0
 }
 
-export const showLease: Handler = async (client, parsed, { signal, output, json }) => {
+const showLease: Handler = async (client, parsed, { signal, output, json }) => {
   const { keys, ...lease } = await client.leases.timeToLive(leaseId(parsed), { signal })
   const names = keys.map(key => Buffer.from(key).toString())
   output.out(json ? toJson({ ...lease, keys: names }) : `lease ${lease.id} lasts for another ${lease.remaining} of ${lease.ttl} ms`)
@@ -122,7 +123,7 @@ export const showLease: Handler = async (client, parsed, { signal, output, json 
   return 0
 }
 
-export const listLeases: Handler = async (client, _parsed, { signal, output, json }) => {
+const listLeases: Handler = async (client, _parsed, { signal, output, json }) => {
   const leases = await client.leases.list({ signal })
   if (json) output.out(toJson(leases))
   else if (leases.length > 0) printLines(output, table([['LEASE', 'TTL'], ...leases.map(({ id, ttl }) => [String(id), `${ttl} ms`])]))
@@ -133,3 +134,65 @@ function leaseId ({ positionals: [, id = ''], command }: Parsed): number {
   if (/^\d+$/.test(id)) return Number(id)
   throw new UsageError(`A lease has a number, as "lease grant" prints it, got "${id}"`, command)
 }
+
+const onVersion = {
+  version: { type: 'string', value: 'N', help: 'only if the key is at this version; 0: only if there is no such key' }
+} as const satisfies Record<string, OptionSpec>
+
+const consistency = {
+  consistency: { type: 'string', value: 'HOW', help: 'linearizable (default), lease, bounded or stale' }
+} as const satisfies Record<string, OptionSpec>
+
+export const kvCommands = {
+  set: {
+    positionals: ['NS', 'KEY', 'VALUE'],
+    summary: 'set a key (VALUE - reads standard input)',
+    options: { ...onVersion, lease: { type: 'string', value: 'ID', help: 'delete the key when this lease ends' }, ...reach },
+    run: withClient(setKey)
+  },
+  get: {
+    positionals: ['NS', 'KEY'],
+    summary: 'print the value of a key (exit code 1 if there is none)',
+    options: { meta: { type: 'boolean', help: 'print the version, revisions and lease of the key, too' }, ...consistency, ...reach },
+    run: withClient(getKey)
+  },
+  del: {
+    positionals: ['NS', 'KEY'],
+    summary: 'delete a key',
+    options: { prefix: { type: 'boolean', help: 'delete all keys that start with KEY' }, ...onVersion, ...reach },
+    run: withClient(deleteKeys)
+  },
+  keys: {
+    positionals: ['NS'],
+    summary: 'list keys in order',
+    options: {
+      prefix: { type: 'string', value: 'PREFIX', help: 'only keys that start with this' },
+      after: { type: 'string', value: 'KEY', help: 'only keys after this one' },
+      limit: { type: 'string', value: 'N', least: 1, help: 'at most N keys' },
+      ...consistency,
+      ...reach
+    },
+    run: withClient(listKeys)
+  },
+  txn: {
+    positionals: ['NS', 'FILE'],
+    summary: 'run a transaction: JSON with compare, then and else, as for the method txn (FILE - reads standard input)',
+    options: reach,
+    run: withClient(runTxn)
+  },
+  'lease grant': {
+    positionals: ['NS'],
+    summary: 'create a lease and print its id. It ends unless it is renewed',
+    options: { ttl: { type: 'string', value: 'MS', help: 'how long it lasts without a renewal (default 10000)' }, ...reach },
+    run: withClient(grantLease)
+  },
+  'lease renew': { positionals: ['NS', 'ID'], summary: 'renew a lease once', options: reach, run: withClient(renewLease) },
+  'lease revoke': { positionals: ['NS', 'ID'], summary: 'end a lease and delete its keys', options: reach, run: withClient(revokeLease) },
+  'lease show': {
+    positionals: ['NS', 'ID'],
+    summary: 'print how long a lease still lasts, and its keys',
+    options: reach,
+    run: withClient(showLease)
+  },
+  'lease ls': { positionals: ['NS'], summary: 'list leases', options: reach, run: withClient(listLeases) }
+} as const satisfies Record<string, Command>

@@ -1,7 +1,9 @@
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { runCommand } from '../child.js'
 import { toJson } from '../output.js'
-import type { Parsed } from '../args.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 import type { Lock } from '../../recipes/lock/lock.js'
 import type { Recipes } from '../../recipes/recipes.js'
@@ -44,3 +46,22 @@ async function acquire (client: Recipes, name: string, parsed: Parsed, signal: A
     throw error
   }
 }
+
+export const lockCommands = {
+  lock: {
+    positionals: ['NS', 'NAME'],
+    rest: 'CMD',
+    summary: 'run a command while holding a lock, and exit with its exit code',
+    options: {
+      ...reach,
+      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get the lock after this many ms (default 10000)' },
+      try: { type: 'boolean', help: 'do not wait: exit with 75 if others hold the lock' },
+      timeout: { type: 'string', value: 'MS', help: 'wait at most this many ms, then exit with 75 (default: no limit)' },
+      grace: {
+        type: 'string', value: 'MS',
+        help: 'if the lock is lost (exit code 76): ms between SIGTERM and SIGKILL for the command (default 5000)'
+      }
+    },
+    run: withClient(runLock, { isPatient: true })
+  }
+} as const satisfies Record<string, Command>

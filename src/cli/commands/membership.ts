@@ -2,9 +2,10 @@ import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { printLines, table, toJson } from '../output.js'
 import { READY_MS } from '../reach.js'
+import { reach, rights } from '../shared-options.js'
+import { withClient } from '../with-client.js'
 import type { Client, MemberChangeOptions, VoteResult } from '../../api/api.js'
-import type { Parsed } from '../args.js'
-import type { Context } from '../command.js'
+import type { Command, Context, OptionSpec, Parsed } from '../command.js'
 
 type Change = (client: Client, peers: readonly string[], options: MemberChangeOptions, parsed: Parsed) => Promise<VoteResult | void>
 
@@ -37,14 +38,14 @@ export async function changeMembers (client: Client, parsed: Parsed, { signal, o
   return 0
 }
 
-export async function transferLeadership (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+async function transferLeadership (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   await client.transferLeadership(parsed.text('to'), { signal })
   const { leader } = await client.members({ signal })
   output.out(json ? toJson({ leader: leader?.toString() ?? null }) : `leader ${leader?.toString() ?? 'not known yet'}`)
   return 0
 }
 
-export async function cancelMerge (
+async function cancelMerge (
   client: Client, { positionals: [, clusterId = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   await client.cancelMerge(clusterId, { signal })
@@ -53,7 +54,7 @@ export async function cancelMerge (
 }
 
 /** Makes the node that gets the request leave the group. */
-export async function leaveGroup (client: Client, parsed: Parsed, { signal, output, json, node }: Context): Promise<number> {
+async function leaveGroup (client: Client, parsed: Parsed, { signal, output, json, node }: Context): Promise<number> {
   await client.leave(node, { signal, force: parsed.flag('force'), timeout: parsed.number('timeout') })
   output.out(json
     ? toJson({ left: client.namespace, node })
@@ -61,7 +62,7 @@ export async function leaveGroup (client: Client, parsed: Parsed, { signal, outp
   return 0
 }
 
-export async function verifyMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+async function verifyMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   if (!json) output.err(`raftmesh: all members of ${client.namespace} read their data now, at up to 16 MiB a second`)
   const verification = await client.verify({ signal, timeout: parsed.number('timeout') })
   const { index, ok, members } = verification
@@ -71,7 +72,7 @@ export async function verifyMembers (client: Client, parsed: Parsed, { signal, o
   return ok ? 0 : 1
 }
 
-export async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {
+async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {
   const endsAt = startedAt + (parsed.number('timeout') ?? READY_MS)
   let shown: string | undefined
   const onProgress = (missing: string): void => {
@@ -82,3 +83,85 @@ export async function waitUntilReady (client: Client, parsed: Parsed, { signal, 
   output.out(json ? toJson({ ready: true, node }) : `${client.namespace} is ready on ${node}`)
   return 0
 }
+
+const change = {
+  force: { type: 'boolean', help: 'accept that no voter may fail afterwards; a change that cannot commit is still refused' },
+  ...rights,
+  ...reach
+} as const satisfies Record<string, OptionSpec>
+
+export const membershipCommands = {
+  'member add': {
+    positionals: ['NS', 'PEER'],
+    summary: 'make a node a voter, even if it was removed; says so if it joins but gets no vote',
+    options: {
+      learner: { type: 'boolean', help: 'keep it a learner until it is promoted' },
+      incarnation: { type: 'string', value: 'ID', help: 'add the node with this incarnation now, without waiting for its request' },
+      ...change
+    },
+    run: withClient(changeMembers)
+  },
+  'member promote': {
+    positionals: ['NS', 'PEER'],
+    summary: 'give a learner a lasting vote, also a fourth one',
+    options: change,
+    run: withClient(changeMembers)
+  },
+  'member demote': {
+    positionals: ['NS', 'PEER'],
+    summary: 'make a voter a learner until it is promoted',
+    options: change,
+    run: withClient(changeMembers)
+  },
+  'member replace': {
+    positionals: ['NS', 'OLD', 'NEW'],
+    summary: 'give the vote of one member to another',
+    options: change,
+    run: withClient(changeMembers)
+  },
+  'member remove': {
+    positionals: ['NS', 'PEER'],
+    summary: 'remove a member; it can only return after "member add"',
+    options: change,
+    run: withClient(changeMembers)
+  },
+  leave: {
+    positionals: ['NS'],
+    summary: 'make the node of --data leave the group for good; afterwards its data may be deleted',
+    options: {
+      ...rights,
+      ...reach,
+      force: { type: 'boolean', help: 'leave even if the group refuses or cannot be reached' },
+      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000)' }
+    },
+    run: withClient(leaveGroup, { isPatient: true })
+  },
+  transfer: {
+    positionals: ['NS'],
+    summary: 'transfer leadership to another voter',
+    options: {
+      to: { type: 'string', value: 'PEER', help: 'the new leader (default: the voter with the most complete log)' }, ...rights, ...reach
+    },
+    run: withClient(transferLeadership)
+  },
+  ready: {
+    positionals: ['NS'],
+    summary: 'wait until the node of --data has caught up and the group can lose a voter, so that the next node may be redeployed',
+    options: { ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000)' } },
+    run: withClient(waitUntilReady, { isPatient: true, waitsForStart: true })
+  },
+  verify: {
+    positionals: ['NS'],
+    summary: 'have all members check their data and compare their states now; ends with 1 unless all agree',
+    options: {
+      ...rights, ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 600000)' }
+    },
+    run: withClient(verifyMembers, { isPatient: true })
+  },
+  'cancel-merge': {
+    positionals: ['NS', 'CLUSTER'],
+    summary: 'stop waiting for another group of the same name to give way, once all of its nodes are lost',
+    options: { ...rights, ...reach },
+    run: withClient(cancelMerge)
+  }
+} as const satisfies Record<string, Command>

@@ -1,14 +1,13 @@
 import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkJsonShape } from '../../base/json-limits.js'
-import { migrateNode, migrationReport } from '../../offline/migrate.js'
-import { checkReport } from '../../offline/migration/report.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readText } from '../input-file.js'
-import { keyRing } from './keys.js'
+import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
-import type { Parsed } from '../args.js'
-import type { Context } from '../command.js'
+import { dataDirOf } from '../data-dir.js'
+import { stopped } from '../shared-options.js'
+import type { Command, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
 import type { MachineKind, Migrated, MigrationProgress, MigrationReport, NamespaceMigration } from '../../offline/migrate.js'
 
@@ -16,9 +15,9 @@ import type { MachineKind, Migrated, MigrationProgress, MigrationReport, Namespa
 const PROGRESS_MS = 2_000
 
 /** Prints the report of a data directory, or migrates the namespaces of --keep and --follow. Returns the exit code. */
-export async function runMigrate (
-  dataDir: string, parsed: Parsed, { signal, output }: Pick<Context, 'signal' | 'output'>
-): Promise<number> {
+async function runMigrate (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
+  const dataDir = await dataDirOf(parsed)
+  const { migrateNode, migrationReport } = await import('../../offline/migrate.js')
   const keep = parsed.list('keep')
   const follow = followed(parsed)
   const json = parsed.flag('json')
@@ -63,6 +62,7 @@ async function readReport (path: string): Promise<MigrationReport> {
     if (text.startsWith('peer ')) throw new InvalidArgumentError(`The report ${path} was made without --json: ${advice}`)
     throw new InvalidArgumentError(`The report ${path} is not JSON: ${advice}, and add nothing to it`, { cause })
   }
+  const { checkReport } = await import('../../offline/migration/report.js')
   return checkReport(value, `The file ${path}`)
 }
 
@@ -125,3 +125,31 @@ function progressPrinter (output: Output): (progress: MigrationProgress) => void
     output.err(done === 0 ? title : `${title}, ${amount} ${unit}`)
   }
 }
+
+export const migrateCommands = {
+  migrate: {
+    positionals: [],
+    summary: 'report on a data directory of format 1, or migrate its namespaces, on a node that is not running',
+    options: {
+      keep: {
+        type: 'string', multiple: true, value: 'NS',
+        help: 'make a new group from the data of this node, on one voter only (repeatable)'
+      },
+      report: {
+        type: 'string', multiple: true, value: 'FILE',
+        help: 'with --keep: output of "migrate --json" on another voter (repeatable)'
+      },
+      machine: {
+        type: 'string', value: 'KIND',
+        help: 'with --keep: built-in or own, if the data does not show which state machine it has'
+      },
+      follow: {
+        type: 'string', multiple: true, value: 'NS',
+        help: 'set the data aside, and join the group that another node kept (repeatable)'
+      },
+      cluster: { type: 'string', multiple: true, value: 'ID', help: 'for each --follow: the cluster id that --keep printed' },
+      ...stopped
+    },
+    run: runMigrate
+  }
+} as const satisfies Record<string, Command>

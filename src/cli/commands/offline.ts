@@ -3,82 +3,65 @@ import { access } from 'node:fs/promises'
 import { createInterface } from 'node:readline/promises'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkNamespace } from '../../api/validate.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { dataDirOf } from '../data-dir.js'
-import { keyRing } from './keys.js'
+import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
-import type { Parsed } from '../args.js'
-import type { Output } from '../output.js'
+import { stopped } from '../shared-options.js'
+import type { Command, Parsed, RunContext } from '../command.js'
 import type { NamespaceReport } from '../../offline/inspect.js'
 import type { RecoveryFacts } from '../../offline/recover.js'
 
-interface Context { readonly signal: AbortSignal, readonly output: Output }
-export type OfflineCommand = 'id' | 'inspect' | 'migrate' | 'recover' | 'restore'
-
-/** Runs a command on the data of a node that is not running. Returns the exit code. */
-export async function runOffline (parsed: Parsed, context: Context): Promise<number> {
+async function runRestore (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const dataDir = await dataDirOf(parsed)
-  return await commands[parsed.command as OfflineCommand](dataDir, parsed, context)
+  const [path = ''] = parsed.positionals
+  const namespace = parsed.text('namespace')
+  if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
+  checkNamespace(namespace)
+  const { restoreGroup } = await import('../../offline/restore.js')
+  await access(path).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${path}`, { cause }) })
+  const encryptionKey = await keyRing(parsed)
+  const { clusterId, header } = await restoreGroup(createReadStream(path), { dataDir, namespace, encryptionKey, signal })
+  printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
+    `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
+    `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}. Other nodes can then join`
+  ])
+  return 0
 }
 
-const commands: Readonly<Record<OfflineCommand, (dataDir: string, parsed: Parsed, context: Context) => Promise<number>>> = {
-  id: async (dataDir, parsed, { output }) => {
-    const { peerIdOf } = await import('./id.js')
-    const peer = await peerIdOf(dataDir)
-    output.out(parsed.flag('json') ? toJson({ peer }) : peer)
-    return 0
-  },
-
-  inspect: async (dataDir, parsed, { signal, output }) => {
-    const { inspectNode } = await import('../../offline/inspect.js')
-    const report = await inspectNode({ dataDir, keys: await keyRing(parsed), signal })
-    const isDamaged = report.groups.some(group => 'problem' in group)
-    if (parsed.flag('json')) output.out(toJson(report))
-    else {
-      output.out(`peer ${report.peer}${report.groups.length === 0 ? ', which has no namespaces' : ''}`)
-      for (const group of report.groups) printLines(output, ['', group.namespace, ...groupLines(group)])
-    }
-    return isDamaged ? 1 : 0
-  },
-
-  migrate: async (dataDir, parsed, context) => await (await import('./migrate.js')).runMigrate(dataDir, parsed, context),
-
-  restore: async (dataDir, parsed, { signal, output }) => {
-    const [path = ''] = parsed.positionals
-    const namespace = parsed.text('namespace')
-    if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
-    checkNamespace(namespace)
-    const { restoreGroup } = await import('../../offline/restore.js')
-    await access(path).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${path}`, { cause }) })
-    const encryptionKey = await keyRing(parsed)
-    const { clusterId, header } = await restoreGroup(createReadStream(path), { dataDir, namespace, encryptionKey, signal })
-    printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
-      `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
-      `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}. Other nodes can then join`
-    ])
-    return 0
-  },
-
-  recover: async (dataDir, parsed, { signal, output }) => {
-    const [namespace] = parsed.positionals
-    checkNamespace(namespace)
-    const { recoverGroup } = await import('../../offline/recover.js')
-    const confirm = async (facts: RecoveryFacts): Promise<boolean> => {
-      for (const line of warning(namespace, facts)) output.err(line)
-      return await isTyped(facts.clusterId, signal)
-    }
-    const recovered = await recoverGroup({ dataDir, namespace, keys: await keyRing(parsed), confirm, signal })
-    if (recovered === undefined) {
-      output.err('That is not the cluster id. Nothing was changed')
-      return 1
-    }
-    printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
-      `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
-      `The data as it was before is in ${recovered.copy}.`,
-      'Start this node, and then the others one at a time, with their old data or without. They join this group'
-    ])
-    return 0
+async function runInspect (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
+  const dataDir = await dataDirOf(parsed)
+  const { inspectNode } = await import('../../offline/inspect.js')
+  const report = await inspectNode({ dataDir, keys: await keyRing(parsed), signal })
+  const isDamaged = report.groups.some(group => 'problem' in group)
+  if (parsed.flag('json')) output.out(toJson(report))
+  else {
+    output.out(`peer ${report.peer}${report.groups.length === 0 ? ', which has no namespaces' : ''}`)
+    for (const group of report.groups) printLines(output, ['', group.namespace, ...groupLines(group)])
   }
+  return isDamaged ? 1 : 0
+}
+
+async function runRecover (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
+  const dataDir = await dataDirOf(parsed)
+  const [namespace] = parsed.positionals
+  checkNamespace(namespace)
+  const { recoverGroup } = await import('../../offline/recover.js')
+  const confirm = async (facts: RecoveryFacts): Promise<boolean> => {
+    for (const line of warning(namespace, facts)) output.err(line)
+    return await isTyped(facts.clusterId, signal)
+  }
+  const recovered = await recoverGroup({ dataDir, namespace, keys: await keyRing(parsed), confirm, signal })
+  if (recovered === undefined) {
+    output.err('That is not the cluster id. Nothing was changed')
+    return 1
+  }
+  printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
+    `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
+    `The data as it was before is in ${recovered.copy}.`,
+    'Start this node, and then the others one at a time, with their old data or without. They join this group'
+  ])
+  return 0
 }
 
 function warning (namespace: string, { clusterId, voters, reached, lastIndex, lastWrite }: RecoveryFacts): string[] {
@@ -122,3 +105,19 @@ function groupLines (group: NamespaceReport): string[] {
   if (kv !== undefined) rows.push(['state', `revision ${kv.revision}, ${kv.rows} keys, ${kv.leases} leases, ${kv.sessions} sessions`])
   return table([...rows, ...setAside])
 }
+
+export const offlineCommands = {
+  restore: {
+    positionals: ['FILE'],
+    summary: 'make a new group from a backup, on a node that is not running',
+    options: { namespace: { type: 'string', short: 'n', value: 'NS', help: 'name of the new namespace (required)' }, ...stopped },
+    run: runRestore
+  },
+  inspect: { positionals: [], summary: 'show and check what a node holds that is not running', options: stopped, run: runInspect },
+  recover: {
+    positionals: ['NS'],
+    summary: 'replace a group that has lost its majority for good, from the data of one node that is not running',
+    options: stopped,
+    run: runRecover
+  }
+} as const satisfies Record<string, Command>

@@ -1,8 +1,10 @@
 import { printLines, table, toJson } from '../output.js'
-import type { Handler } from '../command.js'
+import { reach, rights } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { Command, Handler } from '../command.js'
 import type { Role } from '../../api/api.js'
 
-export const showPolicy: Handler = async (client, _parsed, { signal, output, json }) => {
+const showPolicy: Handler = async (client, _parsed, { signal, output, json }) => {
   const { admission, authorized, roles, removed = [] } = await client.policy({ signal })
   const plain = roles.map(({ peer, prefix, role }) => ({ peer, prefix: Buffer.from(prefix).toString(), role }))
   if (json) {
@@ -17,13 +19,13 @@ export const showPolicy: Handler = async (client, _parsed, { signal, output, jso
   return 0
 }
 
-export const authorizePeer: Handler = async (client, { positionals: [, peer = ''] }, { signal, output, json }) => {
+const authorizePeer: Handler = async (client, { positionals: [, peer = ''] }, { signal, output, json }) => {
   await client.authorize(peer, { signal })
   output.out(json ? toJson({ authorized: peer }) : `${peer} may join`)
   return 0
 }
 
-export const deauthorizePeer: Handler = async (client, { positionals: [, peer = ''] }, { signal, output, json }) => {
+const deauthorizePeer: Handler = async (client, { positionals: [, peer = ''] }, { signal, output, json }) => {
   await client.deauthorize(peer, { signal })
   output.out(json ? toJson({ deauthorized: peer }) : `${peer} may neither join nor use a role of its own`)
   return 0
@@ -36,3 +38,30 @@ export const setRole: Handler = async (client, { positionals: [, peer = '', role
   output.out(json ? toJson({ peer, role, prefix: prefix ?? '' }) : `${peer} has the role ${role}${keys}`)
   return 0
 }
+
+export const policyCommands = {
+  policy: {
+    positionals: ['NS'],
+    summary: 'show who may join, read and write',
+    options: { ...rights, ...reach },
+    run: withClient(showPolicy)
+  },
+  authorize: {
+    positionals: ['NS', 'PEER'],
+    summary: 'put a peer on the allow-list',
+    options: { ...rights, ...reach },
+    run: withClient(authorizePeer)
+  },
+  deauthorize: {
+    positionals: ['NS', 'PEER'],
+    summary: 'take a peer off the allow-list, delete its roles and remove it from the group',
+    options: { ...rights, ...reach },
+    run: withClient(deauthorizePeer)
+  },
+  role: {
+    positionals: ['NS', 'PEER', 'ROLE'],
+    summary: 'set what a peer may do as a client: none, read, write, admin, or default. The peer "*" stands for all others',
+    options: { prefix: { type: 'string', value: 'PREFIX', help: 'only for keys that start with this' }, ...rights, ...reach },
+    run: withClient(setRole)
+  }
+} as const satisfies Record<string, Command>

@@ -3,14 +3,16 @@ import { valueOrInput } from '../input-file.js'
 import { printLines, table, textField, toJson } from '../output.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { parseNumber } from '../../base/values.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
 import type { QueueItem } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
-import type { Parsed } from '../args.js'
+import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
 
-export async function pushItem (
+async function pushItem (
   client: Recipes, { positionals: [, name = '', value = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const pushed = await client.queue(name).push(await valueOrInput(value), { id: parsed.text('id'), signal })
@@ -32,7 +34,7 @@ export async function peekItems (
   return 0
 }
 
-export async function queueLength (
+async function queueLength (
   client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const length = await client.queue(name).length({ signal })
@@ -100,3 +102,52 @@ async function runFor (queue: string, item: QueueItem, { command, output, onMiss
   }
   return await runCommand(command, { env, input: item.value, until: [item.signal], output, onMissing })
 }
+
+export const queueCommands = {
+  'queue push': {
+    positionals: ['NS', 'NAME', 'VALUE'],
+    summary: 'add an item to a queue (VALUE - reads standard input)',
+    options: { id: { type: 'string', value: 'ID', help: 'id of the item: pushing the same id again adds nothing' }, ...reach },
+    run: withClient(pushItem)
+  },
+  'queue work': {
+    positionals: ['NS', 'NAME'],
+    rest: 'CMD',
+    summary: 'run a command for each item, with the value as its standard input; exit code 0 acknowledges the item',
+    options: {
+      concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
+      visibility: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get its items after this many ms (default 30000)' },
+      backoff: { type: 'string', value: 'MS', help: 'pause before a failed item is tried again, doubled for each attempt (default 1000)' },
+      ...reach
+    },
+    run: withClient(runWorker)
+  },
+  'queue redrive': {
+    positionals: ['NS', 'NAME'],
+    summary: 'return dead letters to their places in the queue and reset their attempts',
+    options: { limit: { type: 'string', value: 'N', help: 'only the first N (default: all)' }, ...reach },
+    run: withClient(redriveItems)
+  },
+  'queue discard': {
+    positionals: ['NS', 'NAME', 'ITEM'],
+    summary: 'remove a dead letter, by its number',
+    options: reach,
+    run: withClient(discardItem)
+  },
+  'queue peek': {
+    positionals: ['NS', 'NAME'],
+    summary: 'list the next items of a queue without taking them',
+    options: {
+      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
+      dead: { type: 'boolean', help: 'list dead letters instead' },
+      ...reach
+    },
+    run: withClient(peekItems)
+  },
+  'queue length': {
+    positionals: ['NS', 'NAME'],
+    summary: 'print how many items of a queue are ready, taken and dead',
+    options: reach,
+    run: withClient(queueLength)
+  }
+} as const satisfies Record<string, Command>

@@ -1,31 +1,30 @@
-import { KEEP_FAILED, resolveJoinOptions } from '../../api/options.js'
-import { isLoopback } from '../../node/peers/addresses.js'
-import { describeNode, mainAddress } from '../../node/peers/describe-node.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
-import { UsageError } from '../args.js'
+import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
-import { httpServerOptions } from './http.js'
+import { httpOptions, httpServerOptions } from './http.js'
 import { commandLogger } from '../logger.js'
-import { keyRing } from './keys.js'
+import { keyRing } from '../key-file.js'
 import { dataDirOf } from '../data-dir.js'
-import { errorText, toJson } from '../output.js'
+import { errorText, toJson, warningLine } from '../output.js'
 import { readToken } from '../token.js'
-import { parseBootstrap } from '../../node/service/bootstrap-dialer.js'
-import { warningLine } from '../warning-line.js'
+import { tuneHeap } from '../tune-heap.js'
+import { keyFile } from '../shared-options.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
-import type { Parsed } from '../args.js'
+import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
+import type * as NodeDescriptions from '../../node/peers/describe-node.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
-export async function runStart (parsed: Parsed, { signal, output }: { signal: AbortSignal, output: Output }): Promise<number> {
+export async function runStart (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const namespaces = [...new Set(parsed.list('namespace'))]
   if (namespaces.length > 1 && parsed.text('cluster') !== undefined) {
     throw new UsageError('--cluster needs exactly one --namespace', 'start')
   }
   if (namespaces.length === 0) throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo', 'start')
   const options = { ...joinOptions(parsed), encryptionKey: await keyRing(parsed) }
+  const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
   // Check all options before the node starts.
   for (const namespace of namespaces) checkNamespace(namespace)
   resolveJoinOptions(options)
@@ -36,8 +35,10 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   const connections = parsed.number('max-connections')
   const listen = parsed.list('listen')
   const announce = parsed.list('announce')
+  const { parseBootstrap } = await import('../../node/service/bootstrap-dialer.js')
   const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
-  checkListen(bootstrap, listen)
+  await checkListen(bootstrap, listen)
+  const names = await import('../../node/peers/describe-node.js')
   const { createNode } = await import('../../node/service/create-node.js')
   await using node = await createNode({
     logger: commandLogger(),
@@ -59,7 +60,7 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
   node.addEventListener('name', ({ detail }) => {
     tell('name', { peer: detail.peer.toString(), name: detail.name, addresses: detail.addresses.map(String) },
-      () => [`member ${describeNode(detail)}`])
+      () => [`member ${names.describeNode(detail)}`])
   })
   node.addEventListener('bootstrap', ({ detail: { address, connected, failures, error } }) => {
     if (connected || failures === 1) {
@@ -76,7 +77,7 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
   // At the same time, because a new node may wait some seconds for the peers of each.
   await Promise.all(namespaces.map(async namespace => {
     const cluster = await node.join(namespace, namespaces.length > 1 ? { ...options, [KEEP_FAILED as symbol]: true } : options)
-    report(cluster, tell)
+    report(cluster, tell, names)
     onClusterFailure(cluster, error => {
       failed = true
       tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
@@ -96,7 +97,8 @@ export async function runStart (parsed: Parsed, { signal, output }: { signal: Ab
 }
 
 /** createNode checks this too, but names its own options. */
-function checkListen (join: readonly Multiaddr[], listen: readonly string[]): void {
+async function checkListen (join: readonly Multiaddr[], listen: readonly string[]): Promise<void> {
+  const { isLoopback } = await import('../../node/peers/addresses.js')
   const elsewhere = listen.length > 0 ? undefined : join.find(address => !isLoopback(address))
   if (elsewhere === undefined) return
   throw new UsageError(`${elsewhere.toString()} is on another machine, whose nodes cannot reach this one, ` +
@@ -149,7 +151,7 @@ function levelOf (event: string, { error, otherGroups }: Record<string, unknown>
 }
 
 /** Prints the events of a namespace as they happen. */
-function report (cluster: Cluster, tell: Tell): void {
+function report (cluster: Cluster, tell: Tell, { describeNode, mainAddress }: typeof NodeDescriptions): void {
   const { namespace } = cluster
   cluster.addEventListener('formation', ({ detail: { phase, detail, elapsedMs } }) => {
     tell('formation', { namespace, phase, detail, elapsedMs }, () => [`${namespace}: ${detail} (${Math.round(elapsedMs)} ms)`])
@@ -173,3 +175,86 @@ function report (cluster: Cluster, tell: Tell): void {
       : `${namespace}: no other group of this name is in sight any more`])
   })
 }
+
+/** Options of `raftmesh start`. Each can also be set by an environment variable: `--listen` by `RAFTMESH_LISTEN`. */
+const startOptions = withEnvironment({
+  namespace: { type: 'string', multiple: true, short: 'n', value: 'NS', help: 'join this namespace, such as /raft/demo (repeatable)' },
+  listen: {
+    type: 'string', multiple: true, short: 'l', value: 'MULTIADDR',
+    help: 'listen on this address, such as 0.0.0.0:4001 (repeatable; default 127.0.0.1:0, this machine only)'
+  },
+  announce: {
+    type: 'string', multiple: true, value: 'MULTIADDR',
+    help: 'address under which other nodes reach this one, for example behind NAT (repeatable; default: those of --listen)'
+  },
+  join: {
+    type: 'string',
+    multiple: true,
+    short: 'j',
+    value: 'MULTIADDR',
+    help: 'connect to this node of the mesh (repeatable; the first node of a mesh needs none)'
+  },
+  data: { type: 'string', short: 'd', value: 'DIR', help: 'data directory (default ./raftmesh-data)' },
+  name: { type: 'string', value: 'NAME', help: 'name of this node in lists of members, logs and the dashboard (default: the host name)' },
+  preset: { type: 'string', value: 'NAME', help: 'timeouts: local, regional (default) or global' },
+  heartbeat: { type: 'string', value: 'MS', help: 'time between two heartbeats of a leader (default: from the preset)' },
+  election: { type: 'string', value: 'MS', help: 'silence of a leader after which others may replace it (default: from the preset)' },
+  'request-timeout': { type: 'string', value: 'MS', help: 'how long an operation may take (default: from the preset)' },
+  'bootstrap-mode': { type: 'string', value: 'MODE', help: 'auto (default), expect, join, force or founders' },
+  expect: { type: 'string', value: 'N', help: 'form the group with exactly N founders, at most 9 (implies --bootstrap-mode expect)' },
+  founder: {
+    type: 'string', multiple: true, value: 'PEER',
+    help: 'peer id of a founder (repeatable; implies --bootstrap-mode founders)'
+  },
+  'bootstrap-timeout': { type: 'string', value: 'MS', help: 'duration of the formation phase (default 10000)' },
+  'bootstrap-threshold': {
+    type: 'string', value: '0..1',
+    help: 'part of that duration after which nodes form a group together (default 0.8)'
+  },
+  cluster: { type: 'string', value: 'ID', help: 'join only the group with this cluster id, and set data of another group aside' },
+  learner: { type: 'boolean', help: 'stay a learner, which follows and reads but never votes' },
+  'max-voters': { type: 'string', value: 'N', help: 'maximum number of voters, from 1 to 9; further members are learners (default 5)' },
+  'replace-after': {
+    type: 'string', value: 'MS',
+    help: 'give the vote of a voter to a learner when it has been unreachable for this long (default 10000)'
+  },
+  'remove-after': {
+    type: 'string', value: 'MS',
+    help: 'remove a member when it has been unreachable for this long (default 86400000)'
+  },
+  'max-connections': { type: 'string', value: 'N', help: 'number of connections at which only members are accepted (default 4096)' },
+  admission: { type: 'string', value: 'HOW', help: 'who may join: open, key or allow-list (default: key with --key-file, otherwise open)' },
+  'snapshot-interval': { type: 'string', value: 'MS', help: 'time between two snapshots (default 120000)' },
+  'snapshot-threshold': { type: 'string', value: 'N', help: 'new log entries that make a snapshot worthwhile (default 8192)' },
+  'snapshot-trailing': { type: 'string', value: 'N', help: 'log entries to keep behind a snapshot (default 10240)' },
+  'snapshot-retain': { type: 'string', value: 'N', help: 'number of snapshots to keep (default 3)' },
+  'no-repair': { type: 'boolean', help: 'let a namespace fail if its data is damaged, and do not get it again from the other members' },
+  leave: { type: 'boolean', help: 'leave the groups for good when stopped: for machines whose disk does not come back' },
+  ...keyFile,
+  'token-file': {
+    type: 'string', value: 'FILE',
+    help: 'file with a secret of at least 32 characters, with which others may change the members of this node from elsewhere'
+  },
+  ...httpOptions,
+  mdns: { type: 'boolean', help: 'also find other nodes on the local network' },
+  json: { type: 'boolean', help: 'print events as JSON lines' }
+})
+
+function withEnvironment<T extends Record<string, OptionSpec>> (options: T): T {
+  const named = Object.entries(options).map(([name, spec]) => {
+    return [name, { ...spec, env: `RAFTMESH_${name.toUpperCase().replaceAll('-', '_')}` }]
+  })
+  return Object.fromEntries(named) as T
+}
+
+export const startCommands = {
+  start: {
+    positionals: [],
+    summary: 'run a node that is a member of one or more namespaces',
+    options: startOptions,
+    run: async (parsed, context) => {
+      tuneHeap()
+      return await runStart(parsed, context)
+    }
+  }
+} as const satisfies Record<string, Command>

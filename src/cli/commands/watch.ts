@@ -1,6 +1,8 @@
 import { escapeLine } from '../../base/escape-line.js'
 import { textField, toJson } from '../output.js'
-import type { Parsed } from '../args.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 import type { KeyValue, WatchEvent } from '../../recipes/key-value.js'
 
@@ -27,3 +29,16 @@ function plain (event: WatchEvent): Record<string, unknown> {
   const fields = { revision: event.revision, type: event.type, ...textField('key', event.key) }
   return event.type === 'set' ? { ...fields, ...textField('value', event.row.value), version: event.row.version } : fields
 }
+
+export const watchCommands = {
+  watch: {
+    positionals: ['NS'],
+    summary: 'print changes as they happen',
+    options: {
+      prefix: { type: 'string', value: 'PREFIX', help: 'only keys that start with this' },
+      from: { type: 'string', value: 'REVISION', help: 'start at this revision (default: now)' },
+      ...reach
+    },
+    run: withClient(runWatch)
+  }
+} as const satisfies Record<string, Command>

@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { UsageError } from '../../../src/cli/args.js'
+import { UsageError } from '../../../src/cli/usage-error.js'
 import { printCompletion } from '../../../src/cli/commands/completion.js'
+import { commands } from '../../../src/cli/args.js'
 
 function script (shell: string): string {
   const lines: string[] = []
-  printCompletion(shell, { out: line => { lines.push(line) }, err: () => {} })
+  printCompletion(shell, commands, { out: line => { lines.push(line) }, err: () => {} })
   return lines.join('\n')
 }
 

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { parseCommand, UsageError } from '../../../src/cli/args.js'
+import { parseCommand } from '../../../src/cli/args.js'
+import { UsageError } from '../../../src/cli/usage-error.js'
 import { addJob, jobHistory, listJobs } from '../../../src/cli/commands/cron.js'
 import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { changeMembers } from '../../../src/cli/commands/membership.js'
-import type { Parsed } from '../../../src/cli/args.js'
-import type { Context } from '../../../src/cli/command.js'
+import type { Context, Parsed } from '../../../src/cli/command.js'
 import type { Client, VoteResult } from '../../../src/api/api.js'
 
 async function add (result: VoteResult, json: boolean): Promise<string> {

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
-import { parseCommand, UsageError } from '../../../src/cli/args.js'
-import { runOffline } from '../../../src/cli/commands/offline.js'
+import { execute, parseCommand } from '../../../src/cli/args.js'
+import { UsageError } from '../../../src/cli/usage-error.js'
 import { APP, expected, LIST, SECRET, useFixtures } from '../../offline/format-1.js'
-import type { Parsed } from '../../../src/cli/args.js'
+import type { Parsed } from '../../../src/cli/command.js'
 
 const fixtures = useFixtures()
 
@@ -11,7 +11,7 @@ async function migrate (dataDir: string, ...argv: string[]): Promise<{ code: num
   const printed = { out: '', err: '' }
   const output = { out: (line: string) => { printed.out += `${line}\n` }, err: (line: string) => { printed.err += `${line}\n` } }
   const parsed = parseCommand(['migrate', '--data', dataDir, ...argv], {}) as Parsed
-  return { code: await runOffline(parsed, { signal: new AbortController().signal, output }), ...printed }
+  return { code: await execute(parsed, { signal: new AbortController().signal, output }), ...printed }
 }
 
 async function file (name: string, content: string | Buffer): Promise<string> {

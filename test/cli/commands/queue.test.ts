@@ -3,7 +3,7 @@ import { parseCommand } from '../../../src/cli/args.js'
 import { NOT_FOUND } from '../../../src/cli/child.js'
 import { discardItem, peekItems, redriveItems, runWorker } from '../../../src/cli/commands/queue.js'
 import { World } from '../../recipes/support/world.js'
-import type { Parsed } from '../../../src/cli/args.js'
+import type { Parsed } from '../../../src/cli/command.js'
 import type { Recipes } from '../../../src/recipes/recipes.js'
 import type { SimClient } from '../../recipes/support/client.js'
 

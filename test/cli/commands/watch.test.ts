@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
 import { runWatch } from '../../../src/cli/commands/watch.js'
 import { CompactedError } from '../../../src/errors.js'
-import type { Parsed } from '../../../src/cli/args.js'
+import type { Parsed } from '../../../src/cli/command.js'
 import type { Watch, WatchEvent, WatchOptions } from '../../../src/recipes/key-value.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -2,11 +2,12 @@ import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { parseCommand } from '../../../src/cli/args.js'
-import { keyRing, runKeygen } from '../../../src/cli/commands/keys.js'
-import { EncryptionKeyError, InvalidArgumentError } from '../../../src/errors.js'
-import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
-import type { Parsed } from '../../../src/cli/args.js'
+import { parseCommand } from '../../src/cli/args.js'
+import { keyRing } from '../../src/cli/key-file.js'
+import { runKeygen } from '../../src/cli/commands/keygen.js'
+import { EncryptionKeyError, InvalidArgumentError } from '../../src/errors.js'
+import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
+import type { Parsed } from '../../src/cli/command.js'
 
 const parse = (...argv: string[]): Parsed => {
   const parsed = parseCommand(argv)

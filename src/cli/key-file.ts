@@ -1,38 +1,9 @@
-import { open } from 'node:fs/promises'
-import { EncryptionKeyError, InvalidArgumentError } from '../../errors.js'
-import { generateEncryptionKey, KeyRing } from '../../crypto/index.js'
-import { openToOthers } from '../../base/owner-only.js'
-import { tryDecodeText } from '../../base/text-file.js'
-import { readBytes } from '../input-file.js'
-import type { Parsed } from '../args.js'
-import type { Output } from '../output.js'
-
-/** Generates a key, and prints it or writes it to a file that only its owner can read. Returns the exit code. */
-export async function runKeygen (parsed: Parsed, { output }: { output: Output }): Promise<number> {
-  const key = generateEncryptionKey()
-  const path = parsed.text('out')
-  if (path === undefined) {
-    output.out(key)
-    return 0
-  }
-  await writeKeyFile(path, key)
-  output.err(`wrote a key with id ${new KeyRing(key).current.id} to ${path}: give it only to members and clients of the namespace`)
-  return 0
-}
-
-async function writeKeyFile (path: string, key: string): Promise<void> {
-  try {
-    // Never overwrite a key. Everything that was encrypted with it would be lost.
-    await using file = await open(path, 'wx', 0o600)
-    await file.writeFile(`${key}\n`)
-    await file.sync()
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'EEXIST') {
-      throw new InvalidArgumentError(`${path} already exists, and keygen does not overwrite files: choose another name`)
-    }
-    throw new InvalidArgumentError(`Cannot write the key to ${path}`, { cause })
-  }
-}
+import { EncryptionKeyError, InvalidArgumentError } from '../errors.js'
+import { KeyRing } from '../crypto/index.js'
+import { openToOthers } from '../base/owner-only.js'
+import { tryDecodeText } from '../base/text-file.js'
+import { readBytes } from './input-file.js'
+import type { Parsed } from './command.js'
 
 /** Reads the keys of --key-file, one per line. The first one is current. Returns undefined without the option. */
 export async function keyRing (parsed: Parsed): Promise<KeyRing | undefined> {

@@ -1,0 +1,36 @@
+import { systemClock } from '../base/async/clock.js'
+import { NotAuthorizedError } from '../errors.js'
+import { checkNamespace } from '../api/validate.js'
+import { keyRing } from './key-file.js'
+import { reachNode, reachStartingNode, READY_MS } from './reach.js'
+import type { Command, Handler } from './command.js'
+
+interface ClientUse {
+  /** The command takes --timeout as the time to wait for others, not as that of a request. */
+  readonly isPatient?: boolean
+  /** The command also waits for the node to start. */
+  readonly waitsForStart?: boolean
+}
+
+/** Makes a command that connects to a running node, and gives `handler` a client for the namespace in its first argument. */
+export function withClient (handler: Handler, { isPatient = false, waitsForStart = false }: ClientUse = {}): Command['run'] {
+  return async (parsed, { signal, output }) => {
+    const startedAt = systemClock.now()
+    const [namespace] = parsed.positionals
+    checkNamespace(namespace)
+    const timeoutMs = (isPatient ? undefined : parsed.number('timeout')) ?? 10_000
+    const encryptionKey = await keyRing(parsed)
+    await using node = waitsForStart
+      ? await reachStartingNode(parsed, { ms: parsed.number('timeout') ?? READY_MS, signal, output })
+      : await reachNode(parsed, { signal })
+    await using client = await node.client(namespace, { encryptionKey, timeoutMs, signal })
+    const context = { signal, output, node: node.peerId.toString(), json: parsed.flag('json'), startedAt }
+    try {
+      return await handler(client, parsed, context)
+    } catch (error) {
+      if (!(error instanceof NotAuthorizedError) || parsed.list('peer').length === 0 || parsed.text('token-file') !== undefined) throw error
+      throw new NotAuthorizedError(`${error.message}. To act with the rights of a node, run this on its machine with --data DIR, ` +
+        'or pass its operator token with --token-file', { cause: error })
+    }
+  }
+}
