@@ -11,7 +11,7 @@ interface Profile { readonly nodes: readonly ProfileNode[], readonly samples: re
 
 const IDLE = '(idle)'
 
-/** Returns the source file of a script, such as `src/engine/group/group.ts` for `dist/src/engine/group/group.js`, or the name of its library. */
+/** Returns the source file of a script, such as `src/engine/group/active-group.ts` for `dist/src/engine/group/active-group.js`, or the name of its library. */
 function source (url: string): string {
   const library = /node_modules\/((?:@[^/]+\/)?[^/]+)(?!.*node_modules\/)/.exec(url)?.[1]
   if (library !== undefined) return library

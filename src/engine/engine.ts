@@ -4,8 +4,8 @@ import { checkCommandSet, commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../base/async/fifo.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
-import { Cooling } from './loop/cooling.js'
-import { OpenGroup } from './group/open-group.js'
+import { RestTimer } from './loop/rest-timer.js'
+import { HostedGroup } from './group/hosted-group.js'
 import { defaultEngineOptions } from './loop/options.js'
 import { Peers } from './loop/peers.js'
 import { SnapshotBuilder } from './snapshots/snapshot-builder.js'
@@ -16,7 +16,7 @@ import { silentLog } from '../base/log.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { OrderedStore, SnapshotStaging } from '../storage/types.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
-import type { Group } from './group/group.js'
+import type { ActiveGroup } from './group/active-group.js'
 import type { GroupHost } from './group/group-host.js'
 import type { GroupSnapshots } from './group/group-snapshots.js'
 import type { EngineInit, EngineOptions, GroupInit } from './loop/options.js'
@@ -31,7 +31,7 @@ export interface EngineStats {
   readonly framesRefused: number
   /** Number of groups that tick. The others are quiet. */
   readonly ticking: number
-  /** Number of groups that have been quiet for so long that they rest. See {@link OpenGroup}. */
+  /** Number of groups that have been quiet for so long that they rest. See {@link HostedGroup}. */
   readonly resting: number
 }
 
@@ -51,18 +51,18 @@ export class Engine implements GroupHost {
   readonly log: Log
   readonly options: EngineOptions
   readonly writes: WriteQueue
-  readonly ticker: Ticker<Group>
-  readonly cooling: Cooling<OpenGroup>
-  readonly peers: Peers<OpenGroup>
+  readonly ticker: Ticker<ActiveGroup>
+  readonly restTimer: RestTimer<HostedGroup>
+  readonly peers: Peers<HostedGroup>
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
-  readonly logBudget: SharedBudget<OpenGroup>
+  readonly logBudget: SharedBudget<HostedGroup>
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
-  readonly #groups = new Map<string, OpenGroup>()
+  readonly #groups = new Map<string, HostedGroup>()
   /** Cluster ids of the groups that are being opened. */
   readonly #opening = new Set<string>()
-  readonly #groupsWithWork = new Fifo<Group>()
+  readonly #groupsWithWork = new Fifo<ActiveGroup>()
   #turnTimer: Timer | undefined
   #started = false
   #stopped = false
@@ -79,7 +79,7 @@ export class Engine implements GroupHost {
     this.log = logger ?? silentLog
     this.options = { ...defaultEngineOptions, ...options }
     this.ticker = new Ticker(this.clock, this.options.tickGrainMs)
-    this.cooling = new Cooling(this.clock)
+    this.restTimer = new RestTimer(this.clock)
     this.peers = new Peers(network, this.clock, this.options)
     this.builder = new SnapshotBuilder(this.clock, this.options.snapshotBuilds, this.log)
     this.sender = new SnapshotSendQueue(network, this.clock, this.options.snapshotSends, this.log)
@@ -114,7 +114,7 @@ export class Engine implements GroupHost {
     await Promise.all(this.groups().map(async handle => { await handle.close() }))
     this.#stopped = true
     this.ticker.stop()
-    this.cooling.stop()
+    this.restTimer.stop()
     this.peers.stop()
     this.builder.stop()
     this.#turnTimer?.cancel()
@@ -154,26 +154,26 @@ export class Engine implements GroupHost {
     }
     this.#opening.add(key)
     try {
-      const open = new OpenGroup(this, init, identity.clusterId, identity.incarnation)
-      await this.#load(open)
-      this.#groups.set(key, open)
-      open.group.run(core => { core.callLeader() })
-      return open.handle
+      const hosted = new HostedGroup(this, init, identity.clusterId, identity.incarnation)
+      await this.#load(hosted)
+      this.#groups.set(key, hosted)
+      hosted.group.run(core => { core.callLeader() })
+      return hosted.handle
     } finally {
       this.#opening.delete(key)
     }
   }
 
-  requestTurn (group: Group): void {
+  requestTurn (group: ActiveGroup): void {
     if (group.turnRequested) return
     group.turnRequested = true
     this.#groupsWithWork.push(group)
     this.#schedule()
   }
 
-  groupClosed (group: OpenGroup): void { this.#groups.delete(byteString(group.clusterId)) }
+  groupClosed (group: HostedGroup): void { this.#groups.delete(byteString(group.clusterId)) }
 
-  async #load (group: OpenGroup): Promise<void> {
+  async #load (group: HostedGroup): Promise<void> {
     const { namespace, storage, machine } = group.init
     const newest = storage.snapshots()[0]
     if (machine.isInStore !== true && storage.base?.index !== newest?.meta.index) {
@@ -203,10 +203,10 @@ export class Engine implements GroupHost {
     const now = this.clock.now()
     const ends = now + this.options.turnMs
     const isOver = (): boolean => this.clock.now() >= ends
-    const worked: Group[] = []
+    const worked: ActiveGroup[] = []
     // Only the groups that are queued now. A group that still has work after its share is queued again, behind all others.
     for (let left = this.#groupsWithWork.length; left > 0; left--) {
-      const group = this.#groupsWithWork.shift() as Group
+      const group = this.#groupsWithWork.shift() as ActiveGroup
       group.turnRequested = false
       group.work(now)
       worked.push(group)
@@ -242,7 +242,7 @@ export class Engine implements GroupHost {
     }
   }
 
-  #groupFor (clusterId: Uint8Array): OpenGroup | undefined {
+  #groupFor (clusterId: Uint8Array): HostedGroup | undefined {
     const group = this.#stopped ? undefined : this.#groups.get(byteString(clusterId))
     return group?.ended === false ? group : undefined
   }
@@ -281,7 +281,7 @@ export class Engine implements GroupHost {
   }
 
   /** The group that a snapshot is offered to, if its member is on this node. */
-  #groupOffered (offer: SnapshotOffer): Group | undefined {
+  #groupOffered (offer: SnapshotOffer): ActiveGroup | undefined {
     const group = this.#groupFor(offer.clusterId)
     return group?.self === offer.to && offer.from !== offer.to ? group.group : undefined
   }

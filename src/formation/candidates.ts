@@ -1,4 +1,4 @@
-import { RareSet } from '../base/memory/rare-collections.js'
+import { LazySet } from '../base/memory/lazy-collections.js'
 import type { CandidateSource } from './types.js'
 
 /** Maximum number of candidates kept. Beyond that, most of them are dead peers. */
@@ -7,7 +7,7 @@ const MAX_CANDIDATES = 256
 /** The peers that may serve one namespace, whoever named them. They are only hints: some are dead, and some never served it. */
 export class Candidates implements CandidateSource {
   readonly #found = new Set<string>()
-  readonly #listeners = new RareSet<(peer: string) => void>()
+  readonly #listeners = new LazySet<(peer: string) => void>()
 
   /** `self`: this node, which is never a candidate. */
   constructor (private readonly self: string) {}

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { defer } from '../base/async/deferred.js'
-import { Stopping } from '../base/async/stopping.js'
+import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import {
   asError, BusyError, ClosedError, EncryptionKeyError, FormationError, InvalidArgumentError, ProtocolVersionError, UnknownNamespaceError
@@ -11,7 +11,7 @@ import { FormationCore } from './pure/core.js'
 import { timingsOf } from './pure/timings.js'
 import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
 import { elapsed, names } from './pure/wording.js'
-import { RareMap } from '../base/memory/rare-collections.js'
+import { LazyMap } from '../base/memory/lazy-collections.js'
 import type { CoreOutcome, Effects } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
 import type { FormationTimings } from './pure/timings.js'
@@ -46,11 +46,11 @@ export class Formation implements AsyncDisposable {
   #unanswered = 0
   /** Set once a save has failed. After that, nothing that depends on the record may be sent. */
   #broken: Error | undefined
-  readonly #inflight = new RareMap<string, { again: boolean }>()
-  readonly #closing = new Stopping()
+  readonly #inflight = new LazyMap<string, { again: boolean }>()
+  readonly #closing = new LazyAbortController()
   readonly #timings: FormationTimings
   /** The last error of each peer that refused this node, by peer id. */
-  readonly #refusals = new RareMap<string, Error>()
+  readonly #refusals = new LazyMap<string, Error>()
   readonly #greeting = defer()
   #onOutcome: ((outcome: CoreOutcome) => void) | undefined
   #onBroken: ((error: Error) => void) | undefined

@@ -5,7 +5,7 @@ import { RemovalInquiry } from './removal-inquiry.js'
 import { Repeater } from '../base/async/repeater.js'
 import { limited, pause } from '../base/async/signals.js'
 import type { JoinerGroup, SignedJoin } from './types.js'
-import type { Stopping } from '../base/async/stopping.js'
+import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { TaskLimit } from '../base/async/task-limit.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Configuration, MemberId } from '../raft/types.js'
@@ -163,7 +163,7 @@ export class Joiner {
   }
 
   /** Does what is due now. Resolves with the ms until the next check. */
-  async #check (stopping: Stopping): Promise<number> {
+  async #check (stopping: LazyAbortController): Promise<number> {
     const { configuration, configurationPending, leader } = this.ports.group.status()
     const { self } = this.ports.group
     const voter = configuration.voters.includes(self) || configuration.outgoing.includes(self)

@@ -7,12 +7,12 @@ import { readinessOf } from './pure/readiness.js'
 import { formerMembers, hopefulLearners, planStewardship, untilDue } from './pure/steward-plan.js'
 import { faultTolerance, unsafeReason, votersAfter } from './pure/voters.js'
 import { Repeater } from '../base/async/repeater.js'
-import { RareMap } from '../base/memory/rare-collections.js'
+import { LazyMap } from '../base/memory/lazy-collections.js'
 import type { GroupRecord } from './pure/group-record.js'
 import type { Readiness } from './pure/readiness.js'
 import type { Applicant, Plan, StewardOptions, StewardView } from './pure/steward-plan.js'
 import type { JoinClaim, StewardGroup } from './types.js'
-import type { Stopping } from '../base/async/stopping.js'
+import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Configuration, MemberId, RaftStatus } from '../raft/types.js'
 
@@ -75,8 +75,8 @@ interface Application extends Applicant { readonly waiting: Set<Waiting> }
  */
 export class Steward implements AsyncDisposable {
   readonly #options: StewardOptions
-  readonly #applications = new RareMap<MemberId, Application>()
-  readonly #candidates = new RareMap<MemberId, number>()
+  readonly #applications = new LazyMap<MemberId, Application>()
+  readonly #candidates = new LazyMap<MemberId, number>()
   #term: Term | undefined
   #stopped: Promise<void> = Promise.resolve()
   #closed = false
@@ -248,7 +248,7 @@ export class Steward implements AsyncDisposable {
     return view
   }
 
-  async #change ({ signal }: Stopping): Promise<void> {
+  async #change ({ signal }: LazyAbortController): Promise<void> {
     // Check again who responds: a member may have died since the last heartbeat, and a change that cannot commit would stop the group. Then
     // plan again, because a member that was silent may have responded.
     const liveMembers = await this.ports.group.liveMembers({ signal })

@@ -176,7 +176,7 @@ describe('strangers', () => {
     const before = terms(world)
     const [follower] = world.followers()
     const met: string[] = []
-    follower.handle.addEventListener('stranger', ({ detail }) => { met.push(detail) })
+    follower.handle.addEventListener('unknown-sender', ({ detail }) => { met.push(detail) })
     for (let term = 10; term < 60; term++) {
       for (const node of world.nodes.values()) {
         say('x.1', node.member(), { type: 'vote', term, lastIndex: 99, lastTerm: term - 1, transfer: true })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Engine } from '../../src/engine/engine.js'
-import { Group } from '../../src/engine/group/group.js'
-import { OpenGroup } from '../../src/engine/group/open-group.js'
+import { ActiveGroup } from '../../src/engine/group/active-group.js'
+import { HostedGroup } from '../../src/engine/group/hosted-group.js'
 import { defaultGroupLimits, tickPlan } from '../../src/engine/loop/options.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { Journal } from './support/machine.js'
@@ -44,7 +44,7 @@ class FakeCore {
   status (): RaftStatus { return { configuration: { voters: ['a.1', 'b.1'], outgoing: [], learners: [], learnersNext: [] } } as unknown as RaftStatus }
 }
 
-function made (messagesPerTurn = 256): { core: FakeCore, group: Group, engine: Engine, clock: SimClock, wire: SimWire, store: MemoryOrderedStore, release: () => void } {
+function made (messagesPerTurn = 256): { core: FakeCore, group: ActiveGroup, engine: Engine, clock: SimClock, wire: SimWire, store: MemoryOrderedStore, release: () => void } {
   let release = (): void => {}
   const held = new Promise<void>(resolve => { release = resolve })
   const clock = new SimClock()
@@ -55,11 +55,11 @@ function made (messagesPerTurn = 256): { core: FakeCore, group: Group, engine: E
   const core = new FakeCore()
   const storage = { snapshots: () => [], logBytes: 0, append: (ops: unknown[]) => { ops.push({ type: 'put', key: Uint8Array.of(1), value: Uint8Array.of(1) }) } } as unknown as GroupStorage
   const init = { namespace: '/raft/a', storage, machine: new Journal().hosted(), peerId: 'a', timings, snapshots: noSnapshots }
-  const owner = new OpenGroup(engine, init, new Uint8Array(32), '1')
-  const group = new Group(engine, { owner, core: core as unknown as Core, plan: tickPlan(timings), limits: defaultGroupLimits })
+  const owner = new HostedGroup(engine, init, new Uint8Array(32), '1')
+  const group = new ActiveGroup(engine, { owner, core: core as unknown as Core, plan: tickPlan(timings), limits: defaultGroupLimits })
   return { core, group, engine, clock, wire, store, release }
 }
-const frame = (...messages: Message[]): Parameters<Group['accept']>[0] => ({ clusterId: new Uint8Array(32), from: 'b.1', to: 'a.1', messages })
+const frame = (...messages: Message[]): Parameters<ActiveGroup['accept']>[0] => ({ clusterId: new Uint8Array(32), from: 'b.1', to: 'a.1', messages })
 
 describe('a turn of a group', () => {
   it('handles messages, then proposals and reads, then the tick', () => {

@@ -18,7 +18,7 @@ export const damage: readonly Mutant[] = [
       caughtBy: 'test/simulation/nodes/damage.test.ts'
     }
   ]),
-  ...inFile('src/engine/group/group.ts', [
+  ...inFile('src/engine/group/active-group.ts', [
     {
       name: 'older-copy-not-repaired',
       bug: 'A member that starts from an older copy of its disk fails, and is not repaired',

@@ -1,4 +1,4 @@
-import { Stopping } from './stopping.js'
+import { LazyAbortController } from './lazy-abort-controller.js'
 import type { Clock, Timer } from './clock.js'
 
 /**
@@ -7,7 +7,7 @@ import type { Clock, Timer } from './clock.js'
  * miss what has changed.
  */
 export class Repeater {
-  readonly #stopping = new Stopping()
+  readonly #stopping = new LazyAbortController()
   #running: Promise<void> | undefined
   #again = false
   #timer: Timer | undefined
@@ -18,7 +18,7 @@ export class Repeater {
    */
   constructor (
     private readonly clock: Clock,
-    private readonly task: (stopping: Stopping) => Promise<number>,
+    private readonly task: (stopping: LazyAbortController) => Promise<number>,
     private readonly onError: (error: unknown) => void,
     private readonly retryMs = 1_000,
     private readonly onIdle?: () => void

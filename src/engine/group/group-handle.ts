@@ -5,19 +5,19 @@ import { refusalError } from './refusals.js'
 import { successor } from './successor.js'
 import type { StoreCorruptError } from '../../errors.js'
 import type { Core, MemberChange, MemberId, Proposed, RaftStatus } from '../../raft/types.js'
-import type { Group } from './group.js'
+import type { ActiveGroup } from './active-group.js'
 import type { GroupHost } from './group-host.js'
-import type { OpenGroup } from './open-group.js'
+import type { HostedGroup } from './hosted-group.js'
 import type { ProposalResult } from './proposals.js'
 import type { ConfigurationOptions, GroupEvents, GroupHandle, GroupStats, WaitOptions } from '../loop/types.js'
 
 /** Implements {@link GroupHandle} for the service and formation layers. */
 export class Handle implements GroupHandle {
-  readonly #open: OpenGroup
+  readonly #open: HostedGroup
   readonly #host: GroupHost
   #closing: Promise<void> | undefined
 
-  constructor (group: OpenGroup, host: GroupHost) {
+  constructor (group: HostedGroup, host: GroupHost) {
     this.#open = group
     this.#host = host
   }
@@ -164,7 +164,7 @@ export class Handle implements GroupHandle {
   }
 
   /** The working group. */
-  get #group (): Group { return this.#open.group }
+  get #group (): ActiveGroup { return this.#open.group }
 
   get #isOver (): boolean { return this.#open.ended || this.#closing !== undefined }
 

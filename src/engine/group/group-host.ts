@@ -1,11 +1,11 @@
 import type { Clock } from '../../base/async/clock.js'
-import type { Cooling } from '../loop/cooling.js'
+import type { RestTimer } from '../loop/rest-timer.js'
 import type { Core } from '../../raft/types.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { Network } from '../../wire/link/types.js'
-import type { Group } from './group.js'
+import type { ActiveGroup } from './active-group.js'
 import type { GroupSnapshots } from './group-snapshots.js'
-import type { OpenGroup } from './open-group.js'
+import type { HostedGroup } from './hosted-group.js'
 import type { EngineOptions, GroupLimits, TickPlan } from '../loop/options.js'
 import type { Peers } from '../loop/peers.js'
 import type { SnapshotBuilder } from '../snapshots/snapshot-builder.js'
@@ -22,21 +22,21 @@ export interface GroupHost {
   readonly log: Log
   readonly options: EngineOptions
   readonly writes: WriteQueue
-  readonly ticker: Ticker<Group>
-  readonly cooling: Cooling<OpenGroup>
-  readonly peers: Peers<OpenGroup>
+  readonly ticker: Ticker<ActiveGroup>
+  readonly restTimer: RestTimer<HostedGroup>
+  readonly peers: Peers<HostedGroup>
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
   /** Limits the logs of all groups together; see {@link EngineOptions.spareEntries}. */
-  readonly logBudget: SharedBudget<OpenGroup>
+  readonly logBudget: SharedBudget<HostedGroup>
   /** Gives the group a turn soon, because it has work to do. */
-  requestTurn: (group: Group) => void
+  requestTurn: (group: ActiveGroup) => void
   /** The group's handle was closed. Its cluster id can be opened again. */
-  groupClosed: (group: OpenGroup) => void
+  groupClosed: (group: HostedGroup) => void
 }
 
 export interface GroupParts {
-  readonly owner: OpenGroup
+  readonly owner: HostedGroup
   readonly core: Core
   readonly plan: TickPlan
   readonly limits: GroupLimits

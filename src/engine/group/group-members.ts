@@ -1,11 +1,11 @@
 import { peerOf } from '../../wire/link/member-id.js'
-import { RareMap, RareSet } from '../../base/memory/rare-collections.js'
+import { LazyMap, LazySet } from '../../base/memory/lazy-collections.js'
 import type { Configuration, MemberId } from '../../raft/types.js'
 
 /** Maximum number of unknown members whose messages are accepted because a member vouched for them. */
 const MAX_VOUCHED = 1_024
 /** Maximum number of unknown senders that are reported in one turn. */
-const MAX_STRANGERS = 16
+const MAX_UNKNOWN_SENDERS = 16
 
 /**
  * All members of the committed configuration, which is at `index`, and of the later configurations in the log. See
@@ -27,8 +27,8 @@ export class GroupMembers {
    * member, or by the peer that admitted this node. A new member's log is empty, and a member that was away may not know the present
    * leader. Both must accept messages from the leader to learn the configuration that names it.
    */
-  readonly #vouched = new RareMap<MemberId, number>()
-  readonly #strangers = new RareSet<MemberId>()
+  readonly #vouched = new LazyMap<MemberId, number>()
+  readonly #unknownSenders = new LazySet<MemberId>()
 
   constructor (self: MemberId, configuration: Configuration, possible: PossibleMembers) {
     this.#ownPeer = peerOf(self)
@@ -57,13 +57,13 @@ export class GroupMembers {
    * Returns true if the sender should be reported: once in a turn, and for a few senders only, so that a flood of messages
    * causes no flood of events.
    */
-  recordStranger (member: MemberId): boolean {
-    if (this.#strangers.size >= MAX_STRANGERS || this.#strangers.has(member)) return false
-    this.#strangers.add(member)
+  recordUnknownSender (member: MemberId): boolean {
+    if (this.#unknownSenders.size >= MAX_UNKNOWN_SENDERS || this.#unknownSenders.has(member)) return false
+    this.#unknownSenders.add(member)
     return true
   }
 
-  forgetStrangers (): void { this.#strangers.clear() }
+  clearUnknownSenders (): void { this.#unknownSenders.clear() }
 
   update (configuration: Configuration, possible: PossibleMembers): void {
     this.#configuration = configuration

@@ -2,7 +2,7 @@ import { StoreCorruptError, UnavailableError } from '../../errors.js'
 import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import type { MemberId, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
-import type { Group } from './group.js'
+import type { ActiveGroup } from './active-group.js'
 import type { GroupHost } from './group-host.js'
 import type { Buildable, Purpose } from '../snapshots/snapshot-builder.js'
 import type { SendingGroup } from '../snapshots/snapshot-send-queue.js'
@@ -32,7 +32,7 @@ interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uin
 export class GroupSnapshots implements Buildable, SendingGroup {
   readonly installs: SnapshotInstalls
   readonly snapshotPhase: number
-  readonly #group: Group
+  readonly #group: ActiveGroup
   readonly #host: GroupHost
   /** Index of the newest snapshot or checkpoint. */
   #newest = 0
@@ -42,7 +42,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   /** Lowest index of the snapshots that are being sent. */
   #sending = Infinity
 
-  constructor (group: Group, host: GroupHost) {
+  constructor (group: ActiveGroup, host: GroupHost) {
     this.#group = group
     this.#host = host
     this.snapshotPhase = host.random()

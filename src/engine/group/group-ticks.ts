@@ -1,6 +1,6 @@
 import { peerOf } from '../../wire/link/member-id.js'
 import type { MemberId } from '../../raft/types.js'
-import type { Group } from './group.js'
+import type { ActiveGroup } from './active-group.js'
 import type { GroupHost } from './group-host.js'
 import type { TickPlan } from '../loop/options.js'
 
@@ -36,7 +36,7 @@ export class GroupTicks {
   #isRunning = false
   #isStopped = false
 
-  constructor (private readonly group: Group, private readonly host: GroupHost, private readonly plan: TickPlan) {
+  constructor (private readonly group: ActiveGroup, private readonly host: GroupHost, private readonly plan: TickPlan) {
     this.#phase = host.random()
   }
 
@@ -83,11 +83,11 @@ export class GroupTicks {
     this.#isRunning = active
     if (!active) {
       this.host.ticker.remove(this.group)
-      if (core.quiesced && !ended) this.host.cooling.begin(this.group.owner)
+      if (core.quiesced && !ended) this.host.restTimer.begin(this.group.owner)
       this.#quietSince = this.host.clock.now()
       return
     }
-    this.host.cooling.end(this.group.owner)
+    this.host.restTimer.end(this.group.owner)
     this.#awakeTicks = 0
     this.#hasRested = this.host.clock.now() - this.#quietSince >= this.group.commitDelayMs
     // After a single write, a group is mostly quiet again before a whole tick has passed. Without a leader, it must elect one soon.

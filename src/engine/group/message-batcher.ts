@@ -1,4 +1,4 @@
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Commit, MemberId, Message } from '../../raft/types.js'
 import type { Network } from '../../wire/link/types.js'
@@ -32,8 +32,8 @@ const QUIET_TRIES = 4
  */
 export class MessageBatcher {
   readonly #init: MessageBatcherInit
-  readonly #byMember = new RareMap<MemberId, Message[]>()
-  readonly #heldCommits = new RareMap<MemberId, Commit>()
+  readonly #byMember = new LazyMap<MemberId, Message[]>()
+  readonly #heldCommits = new LazyMap<MemberId, Commit>()
   /** The newest commit index that was held back, and since when. */
   #commit = 0
   #commitAt = 0

@@ -1,6 +1,6 @@
 import { UnavailableError } from '../../errors.js'
 import { abortReason } from '../../base/async/signals.js'
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { Core, ReadResult } from '../../raft/types.js'
 
 /** Maximum number of rounds in progress. Later reads wait, and share the next round. */
@@ -52,7 +52,7 @@ export class Reads {
   /** How long a read waits for a leader before it fails. */
   readonly #leaderWaitMs: number
   #waiting: Read[] = []
-  readonly #rounds = new RareMap<number, readonly Read[]>()
+  readonly #rounds = new LazyMap<number, readonly Read[]>()
   /** Reads that the core refused because there is no leader. They are retried at the next tick, or as soon as there is a leader. */
   #refused: Read[] = []
   /** Reads whose index is confirmed, and that wait until this node has applied that index. */

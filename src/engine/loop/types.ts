@@ -39,7 +39,7 @@ export interface GroupEvents {
    * Raft messages were dropped because this node does not know their sender as a member. At most 16 senders are
    * reported in a turn, each once.
    */
-  'stranger': GroupEvent<MemberId>
+  'unknown-sender': GroupEvent<MemberId>
   /**
    * The group stopped for good on this node: the store failed, an invariant broke, or the state machine threw. If its data is damaged, the
    * `cause` of the error is a StoreCorruptError.

@@ -1,6 +1,6 @@
 import { pipe } from 'it-pipe'
 import { systemClock } from '../../base/async/clock.js'
-import { Stopping } from '../../base/async/stopping.js'
+import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { plainVault, prefixRange } from '../../storage/index.js'
 import { ApplyRun } from './apply-run.js'
@@ -84,7 +84,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   readonly #cacheBudget: KvBudgets['caches'] | undefined
   readonly #historyBatchBytes: number
   readonly clock: MachineClock
-  readonly #closing = new Stopping()
+  readonly #closing = new LazyAbortController()
   readonly #history: History
   readonly #logReferences: LogReferences
   #madeReads: KvReads | undefined

@@ -1,5 +1,5 @@
 import { peerIdOrNone } from '../peers/addresses.js'
-import { RareSet } from '../../base/memory/rare-collections.js'
+import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { CronScheduler, NodePresence } from '../../recipes/cron/scheduler.js'
 import type { Log } from '../../base/log.js'
 import type { ConnectionManager } from '@libp2p/interface-internal'
@@ -30,7 +30,7 @@ export interface CronWorkerPresenceInit {
  */
 export class CronWorkerPresence implements NodePresence {
   /** Peers whose writes or keep-alives this member has forwarded to the leader. */
-  readonly #served = new RareSet<string>()
+  readonly #served = new LazySet<string>()
 
   constructor (private readonly init: CronWorkerPresenceInit) {}
 

@@ -1,5 +1,5 @@
 import { BusyError, NotLeaderError } from '../../errors.js'
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { Answer, TopicMessage, TopicPosition } from '../protocol/queries.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 
@@ -48,7 +48,7 @@ interface Topic {
  * together have at most 32 MiB. A topic is forgotten 10 s after its last listener left.
  */
 export class LiveTopics {
-  readonly #topics = new RareMap<string, Topic>()
+  readonly #topics = new LazyMap<string, Topic>()
   /** The term in which this member leads. */
   #epoch: number | undefined
   #position = 0

@@ -32,7 +32,7 @@ export interface QuerySender {
 
 export interface MemberQueriesInit {
   readonly member: ReadingMember
-  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'polls' | 'readTurns' | 'scans'>
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'polls' | 'readSlice' | 'scans'>
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
   readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
@@ -194,13 +194,13 @@ export class MemberQueries {
    * `copies`: for this node's own program, which may write into the rows. They are made here, while the index is being confirmed.
    */
   async #rowsOf (keys: readonly Uint8Array[], kv: KvState, copies: boolean): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
-    const { readTurns: turns } = this.init.node
+    const { readSlice } = this.init.node
     // Read before the rows: they then include everything up to this revision.
     const { revision } = kv
     const rows: Array<KvRow | undefined> = []
     let bytes = 0
     for (const key of keys) {
-      if (rows.length % READ_STEP === 0) while (turns.isOver) await turns.next()
+      if (rows.length % READ_STEP === 0) while (readSlice.isOver) await readSlice.next()
       const row = kv.rowNow(key)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break

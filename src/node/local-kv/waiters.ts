@@ -2,7 +2,7 @@ import { lowerBound } from '../../base/binary-search.js'
 import { inSpan } from '../../machine/kv/history/history.js'
 import { keyOf } from '../../machine/kv/history/kv-change.js'
 import { byteString } from '../../storage/index.js'
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { KvChange } from '../../machine/kv/commands/kv-types.js'
 
@@ -27,8 +27,8 @@ const FEW = 4
  * late.
  */
 export class Waiters {
-  readonly #byKey = new RareMap<string, Set<Waiter>>()
-  readonly #ranged = new RareMap<Waiter, Range>()
+  readonly #byKey = new LazyMap<string, Set<Waiter>>()
+  readonly #ranged = new LazyMap<Waiter, Range>()
   #size = 0
 
   get size (): number { return this.#size }

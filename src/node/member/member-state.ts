@@ -4,11 +4,11 @@ import {
 } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
-import { Stopping } from '../../base/async/stopping.js'
+import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { isMember } from '../protocol/group-view.js'
 import { HandleClosedError } from '../protocol/retry.js'
 import { peerIdOf } from '../../wire/index.js'
-import { RareSet } from '../../base/memory/rare-collections.js'
+import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ClusterState } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../peers/node-context.js'
@@ -55,8 +55,8 @@ export class MemberState {
   #groupId: Uint8Array | undefined
   #state: ClusterState = 'forming'
   #failure: Error | undefined
-  readonly #stopping = new Stopping()
-  readonly #waiting = new RareSet<() => void>()
+  readonly #stopping = new LazyAbortController()
+  readonly #waiting = new LazySet<() => void>()
 
   constructor (private readonly init: MemberStateInit) {
     this.namespace = init.namespace

@@ -8,7 +8,7 @@ import { OtherGroupReader } from './other-group-reader.js'
 import { policyOf } from '../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../access/policy.js'
 import { peerPart } from '../protocol/group-view.js'
-import { RareSet } from '../../base/memory/rare-collections.js'
+import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
 import type { OtherGroupReaderInit } from './other-group-reader.js'
@@ -53,7 +53,7 @@ export class Merger {
   readonly #repeater: Repeater
   readonly #reader: OtherGroupReader
   #absorbed: ((clusterId: Uint8Array) => void) | undefined
-  readonly #reported = new RareSet<string>()
+  readonly #reported = new LazySet<string>()
 
   constructor (private readonly init: MergerInit) {
     const { clock, log, namespace } = init

@@ -13,10 +13,10 @@ import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Rounds, Visited } from '../../base/async/rounds.js'
-import type { Spacing } from '../../base/async/spacing.js'
+import type { PeriodicSweep, Visited } from '../../base/async/periodic-sweep.js'
+import type { Staggerer } from '../../base/async/staggerer.js'
 import type { TaskLimit } from '../../base/async/task-limit.js'
-import type { TurnShare } from '../../base/async/turn-share.js'
+import type { TimeSlice } from '../../base/async/time-slice.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
 import type { KvBudgets } from '../../machine/index.js'
@@ -81,7 +81,7 @@ export interface NodeContext {
   /** Limits how many groups without a leader ask at the same time whether this node was removed. */
   readonly inquiries: TaskLimit
   /** Has each membership check now and then whether this node was removed. */
-  readonly memberChecks: Rounds<Visited>
+  readonly memberChecks: PeriodicSweep<Visited>
   /** Decides when and how fast the namespaces look for damage. */
   readonly scrubs: Scrubs
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
@@ -106,11 +106,11 @@ export interface NodeContext {
   /** Limits the pages of rows and leases that this node reads for peers at the same time. */
   readonly scans: PollLimit
   /** Spreads the changes of policy that this node's groups make by themselves. */
-  readonly policyTurns: Spacing
+  readonly policyStaggerer: Staggerer
   /** Limits how long requests with many commands or keys are checked in one turn of the event loop. */
-  readonly turns: TurnShare
+  readonly checkSlice: TimeSlice
   /** The same for reading the keys. */
-  readonly readTurns: TurnShare
+  readonly readSlice: TimeSlice
   /** Creates a client for the group with this cluster id. It uses only other nodes, and only those that it trusts. */
   readonly makeGuest: (
     namespace: string, clusterId: Uint8Array, options: ClientOptions, trusts: (peer: string) => boolean

@@ -1,8 +1,8 @@
-import { Rounds } from '../../base/async/rounds.js'
+import { PeriodicSweep } from '../../base/async/periodic-sweep.js'
 import { pause } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Visited } from '../../base/async/rounds.js'
+import type { Visited } from '../../base/async/periodic-sweep.js'
 import type { ScrubAllowance } from '../../machine/index.js'
 
 export interface ScrubLimits {
@@ -22,7 +22,7 @@ const MIN_PAUSE_MS = 20
 /** Decides when and how fast the namespaces of a node are scrubbed. */
 export class Scrubs implements ScrubAllowance {
   /** Visits each open group once in an interval. */
-  readonly rounds: Rounds<Visited>
+  readonly sweep: PeriodicSweep<Visited>
   /** Runs the scrubs that nobody waits for one after the other, because each keeps a snapshot of the store. */
   readonly queue = new TaskLimit(1)
   readonly #clock: Clock
@@ -35,7 +35,7 @@ export class Scrubs implements ScrubAllowance {
 
   constructor (clock: Clock, limits: ScrubLimits = {}) {
     const { intervalMs = 6 * 60 * 60_000, openingBytes = 256 << 20, bytesPerSecond = 16 << 20 } = limits
-    this.rounds = new Rounds(clock, intervalMs)
+    this.sweep = new PeriodicSweep(clock, intervalMs)
     this.#clock = clock
     this.#openingBytes = this.#left = openingBytes
     this.#bytesPerMs = bytesPerSecond / 1_000

@@ -1,4 +1,4 @@
-import type { GroupHandle } from '../../engine/loop/types.js'
+import type { GroupHandle } from '../../engine/index.js'
 import type { RequestBody, Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 

@@ -1,6 +1,6 @@
 import { errorFromWire, InvalidArgumentError, NotAuthorizedError } from '../../errors.js'
 import { failureOf } from '../../wire/index.js'
-import type { TurnShare } from '../../base/async/turn-share.js'
+import type { TimeSlice } from '../../base/async/time-slice.js'
 import type { Refused } from '../../wire/index.js'
 
 /** An item of a request with many commands or keys that was refused. The others are served. */
@@ -31,19 +31,19 @@ const STEP = 64
  * write a single key could stop this node with them. Returns a promise only if it had to wait, so that most requests keep their order.
  */
 export function partitionInTurns<T> (
-  items: readonly T[], check: (item: T) => void, turns: TurnShare
+  items: readonly T[], check: (item: T) => void, slice: TimeSlice
 ): Partition<T> | Promise<Partition<T>> {
   const refused: RefusedItem[] = []
   let next = 0
   const isDone = (): boolean => {
     for (; next < items.length; next += STEP) {
-      if (turns.isOver) return false
+      if (slice.isOver) return false
       checkItems(items, next, Math.min(next + STEP, items.length), check, refused)
     }
     return true
   }
   const rest = async (): Promise<Partition<T>> => {
-    do await turns.next()
+    do await slice.next()
     while (!isDone())
     return without(items, refused)
   }

@@ -18,10 +18,10 @@ import { ControlSocket } from './control-socket.js'
 import { limitConnections } from './connection-limit.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
-import { Rounds } from '../../base/async/rounds.js'
-import { Spacing } from '../../base/async/spacing.js'
+import { PeriodicSweep } from '../../base/async/periodic-sweep.js'
+import { Staggerer } from '../../base/async/staggerer.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
-import { TurnShare } from '../../base/async/turn-share.js'
+import { TimeSlice } from '../../base/async/time-slice.js'
 import { LeaderBalancer } from '../leader/leader-balancer.js'
 import { FormingNotice } from '../peers/forming-notice.js'
 import { JoinLimit } from '../peers/join-limit.js'
@@ -200,7 +200,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         openings,
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),
-        memberChecks: new Rounds(clock, MEMBER_CHECK_MS),
+        memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
         scrubs: new Scrubs(clock),
         warn: logger.warn,
         names,
@@ -212,9 +212,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         isOperator: token => isSecret(token, this.#init.operatorToken),
         polls: new PollLimit(limits.watches),
         scans: new PollLimit(limits.scans, SCANS),
-        turns: new TurnShare(clock, CHECKS_MS),
-        readTurns: new TurnShare(clock, READS_MS),
-        policyTurns: new Spacing(clock, POLICY_SPACING_MS),
+        checkSlice: new TimeSlice(clock, CHECKS_MS),
+        readSlice: new TimeSlice(clock, READS_MS),
+        policyStaggerer: new Staggerer(clock, POLICY_SPACING_MS),
         makeGuest: (namespace, clusterId, options, trusts) => this.#makeClient(namespace, options, { clusterId, trusts })
       }
       const server = new CommandServer(components, handle, { ...requests, partial, keys, maxStreams: limits.streams })

@@ -1,10 +1,10 @@
-import { Stopping } from '../../base/async/stopping.js'
+import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { ClosedError } from '../../errors.js'
 import { deleteRange } from '../delete-range.js'
 import { KeyLayout } from '../keys.js'
 import { reseal } from '../at-rest/reseal.js'
 import { SealedVault } from '../at-rest/sealed-vault.js'
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { SealedVaultOptions } from '../at-rest/sealed-vault.js'
 import type { OldSlot, Slots } from './slots.js'
@@ -25,8 +25,8 @@ export interface SetAsideDataOptions extends Omit<SealedVaultOptions, 'keys' | '
  */
 export class SetAsideData {
   readonly #init: SetAsideDataOptions
-  readonly #vaults = new RareMap<number, SealedVault>()
-  readonly #closing = new Stopping()
+  readonly #vaults = new LazyMap<number, SealedVault>()
+  readonly #closing = new LazyAbortController()
   /** Memberships whose data is kept, or is still being deleted. */
   #old: readonly OldSlot[]
   #turn: Promise<void> = Promise.resolve()

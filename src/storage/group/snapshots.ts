@@ -7,7 +7,7 @@ import {
 import { corruptError, decodeStored } from '../damage.js'
 import { deleteRange, firstKey } from '../delete-range.js'
 import { decodeCheckpoint, decodeManifest, encodeCheckpoint, encodeManifest } from './records.js'
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { KeyLayout } from '../keys.js'
 import type { CompressedChunk } from './chunks.js'
 import type { OrderedStore, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp, Vault } from '../types.js'
@@ -41,7 +41,7 @@ export class Snapshots {
   #staged: Staged | undefined
   #saving = false
   /** Ids of snapshots that are being read, with the number of their readers. */
-  readonly #held = new RareMap<string, number>()
+  readonly #held = new LazyMap<string, number>()
   /** Snapshots that the batch of an installation deletes. Their chunks may be gone before that batch is reported as durable. */
   #replaced: readonly SnapshotManifest[] | undefined
 

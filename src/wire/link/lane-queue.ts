@@ -2,7 +2,7 @@ import { BATCH_OVERHEAD, BOX_OVERHEAD, MAX_BATCHES, encodeBatches } from './link
 import { encodeGroupMessages, MAX_GROUP_MESSAGES, messageBytesBound } from './messages.js'
 import { Arena } from '../../base/memory/arena.js'
 import { asError } from '../../errors.js'
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import { GATHERED_FRAME_BYTES, LARGE_FRAME_BYTES } from '../stream/frames.js'
 import type { GroupKeyRings, SealedGroup } from './group-key-rings.js'
 import type { Batch } from './link-frames.js'
@@ -33,7 +33,7 @@ export class LaneQueue {
    * The batch of each group that still accepts messages. The key is the array itself, because the engine uses one
    * array for each cluster id. A Map that lives long would keep sent batches in memory.
    */
-  readonly #open = new RareMap<Uint8Array, Pending>()
+  readonly #open = new LazyMap<Uint8Array, Pending>()
   #queued = 0
 
   constructor (

@@ -1,9 +1,9 @@
-import { RareMap } from '../../base/memory/rare-collections.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { Clock } from '../../base/async/clock.js'
 
 /** Limits repeated log lines to one for each key in `everyMs`, so that a hostile peer cannot fill the disk with logs. */
 export class LogLimit {
-  readonly #last = new RareMap<string, { at: number, held: number }>()
+  readonly #last = new LazyMap<string, { at: number, held: number }>()
   constructor (private readonly clock: Clock, private readonly everyMs = 10_000, private readonly maxKeys = 1_024) {}
 
   /** Returns undefined if this line must not be logged. Otherwise, returns how many were left out since the last one. */

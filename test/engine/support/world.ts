@@ -93,7 +93,7 @@ export class Node {
     const handle = await this.engine.openGroup({ namespace, storage, machine, peerId: this.peer, timings, snapshots: noSnapshots, ...overrides })
     const leaderEvents: LeaderChange[] = []
     handle.addEventListener('leader', ({ detail }) => { leaderEvents.push(detail) })
-    handle.addEventListener('stranger', ({ detail }) => { this.world.vouch(handle, detail) })
+    handle.addEventListener('unknown-sender', ({ detail }) => { this.world.vouch(handle, detail) })
     const member = { node: this, handle, journal, leaderEvents }
     this.members.set(namespace, member)
     return member

@@ -5,7 +5,7 @@ import { decodeBundle, encodeBundle, isBundle } from '../../../src/machine/index
 import { GatheredReads } from '../../../src/node/handle/gathered-reads.js'
 import { GatheredWrites } from '../../../src/node/handle/gathered-writes.js'
 import { bothRefused, partition, partitionInTurns, withRefused } from '../../../src/node/protocol/refused-items.js'
-import { TurnShare } from '../../../src/base/async/turn-share.js'
+import { TimeSlice } from '../../../src/base/async/time-slice.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { SendRead } from '../../../src/node/handle/gathered-reads.js'
 import type { Answer, Query } from '../../../src/node/protocol/queries.js'
@@ -30,11 +30,11 @@ describe('refused items', () => {
 
   it('are found in several turns if the checks take long', async () => {
     let [time, turns] = [0, 1]
-    const share = new TurnShare({ now: () => time, setImmediate: fire => { setImmediate(() => { turns++; fire() }); return { cancel: () => {} } } }, 5)
+    const slice = new TimeSlice({ now: () => time, setImmediate: fire => { setImmediate(() => { turns++; fire() }); return { cancel: () => {} } } }, 5)
     const items = Array.from({ length: 1_000 }, (_, i) => i)
     const slow = (item: number): void => { time += 0.05; even(item) }
-    expect(partitionInTurns(items.slice(0, 50), slow, share)).toEqual(partition(items.slice(0, 50), even))
-    const all = partitionInTurns(items, slow, share)
+    expect(partitionInTurns(items.slice(0, 50), slow, slice)).toEqual(partition(items.slice(0, 50), even))
+    const all = partitionInTurns(items, slow, slice)
     expect(all).toBeInstanceOf(Promise)
     expect(await all).toEqual(partition(items, even))
     // 50 ms of work, at most about 8 ms in a turn.

@@ -3,10 +3,10 @@ import { AddressBook } from '../../../src/node/peers/address-book.js'
 import { AddressNotes } from '../../../src/node/peers/address-notes.js'
 import { Client } from '../../../src/node/client/client.js'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
-import { Rounds } from '../../../src/base/async/rounds.js'
-import { Spacing } from '../../../src/base/async/spacing.js'
+import { PeriodicSweep } from '../../../src/base/async/periodic-sweep.js'
+import { Staggerer } from '../../../src/base/async/staggerer.js'
 import { TaskLimit } from '../../../src/base/async/task-limit.js'
-import { TurnShare } from '../../../src/base/async/turn-share.js'
+import { TimeSlice } from '../../../src/base/async/time-slice.js'
 import { JoinLimit } from '../../../src/node/peers/join-limit.js'
 import { PeerExchange } from '../../../src/node/peers/peer-exchange.js'
 import { PollLimit } from '../../../src/node/peers/poll-limit.js'
@@ -138,13 +138,13 @@ export class SimNode {
       joins: new JoinLimit(clock, 30),
       polls: new PollLimit(1_024),
       scans: new PollLimit(16),
-      turns: new TurnShare(clock, 5),
-      readTurns: new TurnShare(clock, 1),
-      policyTurns: new Spacing(clock, 250),
+      checkSlice: new TimeSlice(clock, 5),
+      readSlice: new TimeSlice(clock, 1),
+      policyStaggerer: new Staggerer(clock, 250),
       kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } : {}),
       openings: new TaskLimit(2),
       inquiries: new TaskLimit(2),
-      memberChecks: new Rounds(clock, 9 * 60 * 60_000),
+      memberChecks: new PeriodicSweep(clock, 9 * 60 * 60_000),
       scrubs: new Scrubs(clock, scrubLimits(world.plan, isTight)),
       makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId)
     }

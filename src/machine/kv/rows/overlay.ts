@@ -1,5 +1,5 @@
 import { byteString, copyOf, fromByteString } from '../../../base/bytes.js'
-import { RareMap } from '../../../base/memory/rare-collections.js'
+import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { Arena } from '../../../base/memory/arena.js'
 import { HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
@@ -37,7 +37,7 @@ export const isDeleted = (cell: Cell): boolean => cell.row === undefined && cell
 export class Overlay {
   readonly history = new HistoryChunkBuilder()
   /** Most cells are small rows. These are packed, and the map has their offset in `#rows`. */
-  readonly #cells = new RareMap<string, Cell | number>()
+  readonly #cells = new LazyMap<string, Cell | number>()
   readonly #rows = new Arena()
   /** The names of the cells in order. It exists only after a range was read. */
   #names: SortedNames | undefined

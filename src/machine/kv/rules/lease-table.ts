@@ -1,4 +1,4 @@
-import { RareMap } from '../../../base/memory/rare-collections.js'
+import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import type { LeaseRecord } from './leases.js'
 
 interface Owner { readonly name: string, leases: number }
@@ -8,8 +8,8 @@ const NONE: ReadonlyMap<number, number> = new Map()
 /** Keeps the time to live and the owner of all leases in memory. It is built from their records, so every member counts the same. */
 export class LeaseTable {
   #ttls: Map<number, number> | undefined
-  readonly #owners = new RareMap<string, Owner>()
-  readonly #ownerOf = new RareMap<number, Owner>()
+  readonly #owners = new LazyMap<string, Owner>()
+  readonly #ownerOf = new LazyMap<number, Owner>()
 
   /** Time to live in milliseconds by id, in the order of the ids. */
   get ttls (): ReadonlyMap<number, number> { return this.#ttls ?? NONE }

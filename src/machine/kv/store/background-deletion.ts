@@ -1,7 +1,7 @@
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { deleteRange, firstKey, prefixEnd } from '../../../storage/index.js'
 import type { KvKeys } from '../rows/kv-rows.js'
-import type { Stopping } from '../../../base/async/stopping.js'
+import type { LazyAbortController } from '../../../base/async/lazy-abort-controller.js'
 import type { ByteRange, OrderedStore } from '../../../storage/index.js'
 
 /** Deletes ranges of the store, one after the other, while the machine works. After a crash, the next start deletes what is left. */
@@ -10,7 +10,7 @@ export class BackgroundDeletion {
 
   /** @param onFailure - called if a range could not be deleted, unless the machine is stopping */
   constructor (
-    private readonly store: OrderedStore, private readonly stopping: Stopping, private readonly onFailure: (error: Error) => void
+    private readonly store: OrderedStore, private readonly stopping: LazyAbortController, private readonly onFailure: (error: Error) => void
   ) {}
 
   delete (ranges: readonly ByteRange[]): void {

@@ -6,7 +6,7 @@ import {
   CELL_TABLES, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys
 } from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
-import { RareMap } from '../../../base/memory/rare-collections.js'
+import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { ChangeList } from '../history/change-list.js'
 import { HISTORY_CHUNK_BYTES, HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
@@ -49,7 +49,7 @@ export class KvTables {
   readonly #vault: Vault
   /** Made when they are needed. */
   #keys: KvKeys | undefined
-  readonly #prefixes = new RareMap<Table, Uint8Array>()
+  readonly #prefixes = new LazyMap<Table, Uint8Array>()
 
   constructor (parts: KvTablesParts, readonly generation: number) {
     this.#parts = parts

@@ -1,4 +1,4 @@
-import { Stopping } from '../../../base/async/stopping.js'
+import { LazyAbortController } from '../../../base/async/lazy-abort-controller.js'
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { KvMachine } from '../../../machine/index.js'
@@ -10,7 +10,7 @@ import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { Verification } from '../../../api/api.js'
 import type { NodeContext } from '../../peers/node-context.js'
 import type { Log } from '../../../base/log.js'
-import type { Visited } from '../../../base/async/rounds.js'
+import type { Visited } from '../../../base/async/periodic-sweep.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { MachineAdapter } from '../../../machine/index.js'
 import type { GroupStorage } from '../../../storage/index.js'
@@ -28,7 +28,7 @@ export interface ScrubberInit {
 /** The check of the state at one mark of the log. */
 interface MarkCheck {
   readonly index: number
-  readonly stopping: Stopping
+  readonly stopping: LazyAbortController
   /** Undefined until it is computed. Empty if the state machine offers none. */
   digest?: string
   result?: Promise<Verification>
@@ -41,7 +41,7 @@ interface MarkCheck {
 export class Scrubber implements Visited {
   /** Set while the digests at the newest mark differ, and none of them has a majority. */
   dispute: string | undefined
-  readonly #closing = new Stopping()
+  readonly #closing = new LazyAbortController()
   /** Marks up to this index are only replayed, and the other members have dealt with them long ago. */
   readonly #openedAt: number
   #check: MarkCheck | undefined
@@ -53,7 +53,7 @@ export class Scrubber implements Visited {
   constructor (private readonly init: ScrubberInit) {
     const { group, machine, node: { scrubs } } = init
     this.#openedAt = group.status().lastIndex
-    scrubs.rounds.add(this)
+    scrubs.sweep.add(this)
     if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
   }
 
@@ -74,7 +74,7 @@ export class Scrubber implements Visited {
     if (index <= this.#openedAt || this.#closing.aborted) return undefined
     this.#hasMarkSinceVisit = true
     this.#check?.stopping.abort(new UnavailableError(`A later check of ${this.init.group.namespace} has replaced this one: try again`))
-    const check: MarkCheck = this.#check = { index, stopping: new Stopping() }
+    const check: MarkCheck = this.#check = { index, stopping: new LazyAbortController() }
     const { machine } = this.init
     // The built-in KV takes a view of its state at once. A program's machine must apply nothing until it has its digest.
     const digest = machine instanceof KvMachine ? this.#scrubRows(machine, check.stopping.signal) : this.#ownDigest(machine)
@@ -107,7 +107,7 @@ export class Scrubber implements Visited {
 
   async close (): Promise<void> {
     const reason = new ClosedError(`${this.init.group.namespace} has stopped on this node during the check: ask another member`)
-    this.init.node.scrubs.rounds.delete(this)
+    this.init.node.scrubs.sweep.delete(this)
     this.#closing.abort(reason)
     this.#check?.stopping.abort(reason)
     await this.#idle
@@ -176,7 +176,7 @@ export class Scrubber implements Visited {
   }
 
   /** Lets `close` wait for the work, and stops the group if it finds damage. */
-  #watch (work: Promise<unknown>, stopping: Stopping): void {
+  #watch (work: Promise<unknown>, stopping: LazyAbortController): void {
     const { group, log } = this.init
     const ended = work.then(() => {}, (error: unknown) => {
       if (error instanceof StoreCorruptError && !this.#closing.aborted) group.stopDamaged(error)

@@ -1,5 +1,5 @@
 import { Backoff } from '../../../base/async/backoff.js'
-import { RareMap } from '../../../base/memory/rare-collections.js'
+import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 
 export interface GroupHealthPorts {
@@ -25,7 +25,7 @@ export class GroupHealth {
   #leader: string | undefined
   #isLeading = false
   /** The number that each member got last. */
-  readonly #sent = new RareMap<string, number>()
+  readonly #sent = new LazyMap<string, number>()
   /** The next request of this member: of the leader to the others, or of another member to the leader. */
   #timer: Timer | undefined
   #isClosed = false

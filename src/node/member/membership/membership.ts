@@ -1,4 +1,4 @@
-import { changeByHand, Formation, Joiner, signJoin, Steward, Strangers } from '../../../formation/index.js'
+import { changeByHand, Formation, Joiner, signJoin, Steward, UnknownSenders } from '../../../formation/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { CommandSets } from './command-sets.js'
@@ -57,7 +57,7 @@ interface Incarnation {
   joiner?: Joiner | undefined
   /** Created when they are first needed. Most members never lead, and get no message from an unknown sender. */
   steward?: Steward
-  unknownSenders?: Strangers
+  unknownSenders?: UnknownSenders
   isEnforcing: boolean
   /** Whether this node asks to become a member whenever it is none. */
   isStarted: boolean
@@ -199,8 +199,8 @@ export class Membership {
   }
 
   opened (group: GroupHandle): void {
-    const { member, node: { clock, policyTurns, random }, options: { bootstrap }, log } = this.init
-    const takeTurn = (): number => policyTurns.take()
+    const { member, node: { clock, policyStaggerer, random }, options: { bootstrap }, log } = this.init
+    const takeTurn = (): number => policyStaggerer.take()
     const provisionalTimer = new ProvisionalTimer({
       clock, takeTurn,
       editPolicy: this.#editPolicy,
@@ -218,7 +218,7 @@ export class Membership {
       group, commandSets, provisionalTimer, departures: new Departures(), isEnforcing: false, isStarted: false, wasSettled: false
     }
     group.addEventListener('liveness', () => { own.steward?.changed() })
-    group.addEventListener('stranger', ({ detail }) => { this.#unknownSenders(own).met(detail) })
+    group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(detail) })
     this.onConfiguration()
   }
 
@@ -341,7 +341,7 @@ export class Membership {
   }
 
   #steward (own: Incarnation): Steward { return own.steward ??= this.#makeSteward(own.group) }
-  #unknownSenders (own: Incarnation): Strangers { return own.unknownSenders ??= this.#makeUnknownSenders(own.group) }
+  #unknownSenders (own: Incarnation): UnknownSenders { return own.unknownSenders ??= this.#makeUnknownSenders(own.group) }
 
   async #endIncarnation (): Promise<void> {
     const own = this.#current
@@ -416,9 +416,9 @@ export class Membership {
     return formation
   }
 
-  #makeUnknownSenders (group: GroupHandle): Strangers {
+  #makeUnknownSenders (group: GroupHandle): UnknownSenders {
     const { access, peers, init: { node: { clock } } } = this
-    return new Strangers({
+    return new UnknownSenders({
       clock,
       group,
       clusterId: group.clusterId,

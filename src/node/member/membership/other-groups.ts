@@ -1,5 +1,5 @@
 import { hex } from '../../../base/bytes.js'
-import { RareMap } from '../../../base/memory/rare-collections.js'
+import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import type { OtherGroup } from '../../../api/api.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 
@@ -37,7 +37,7 @@ export class OtherGroups {
    * Peers of other groups by peer id, in the order of their last response. A peer that no longer reports another group has no cluster id.
    * It is asked once more before it is forgotten, because an old response can arrive after a newer one.
    */
-  readonly #peers = new RareMap<string, { readonly clusterId?: string, readonly at: number }>()
+  readonly #peers = new LazyMap<string, { readonly clusterId?: string, readonly at: number }>()
   #announcedAt = -Infinity
   #timer: Timer | undefined
   #closed = false

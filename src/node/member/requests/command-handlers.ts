@@ -183,7 +183,7 @@ async function answerMany (
   const checked = partitionInTurns(query.keys, key => {
     checkKey(key, host.options.limits)
     if (!holdsAll) access.check(by, [{ role: 'read', key }])
-  }, host.node.turns)
+  }, host.node.checkSlice)
   const { accepted: keys, refused } = checked instanceof Promise ? await checked : checked
   if (keys.length === 0) return encodeResponse('rowsOf', { rows: [], refused, revision: 0, age: Infinity })
   const check = (): void => {

@@ -1,7 +1,7 @@
 import { hex } from '../../../base/bytes.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { BusyError, StoreCorruptError, UnavailableError } from '../../../errors.js'
-import { RareMap } from '../../../base/memory/rare-collections.js'
+import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import type { MemberOperations } from './member-operations.js'
 import type { MemberState } from '../member-state.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
@@ -27,7 +27,7 @@ const MAX_HELD = 4
 
 /** Takes snapshots of this member's state for backups, and keeps each one until it is read. */
 export class SnapshotReads {
-  readonly #held = new RareMap<string, Held>()
+  readonly #held = new LazyMap<string, Held>()
 
   constructor (private readonly init: SnapshotReadsInit) {}
 

@@ -39,7 +39,7 @@ export async function checkWrite (host: Parts, bytes: Uint8Array, options: Reque
     for (const refusal of (await checks.checkLeases(options)).values()) throw refusal
     return { command: checks.toPropose(bytes), refused: [], grantsLease: checks.grantsLease, onlyGivesUp: checks.givesUp(bytes) }
   }
-  const checked = partitionInTurns(commandsIn(bytes), check, host.node.turns)
+  const checked = partitionInTurns(commandsIn(bytes), check, host.node.checkSlice)
   const first = checked instanceof Promise ? await checked : checked
   const refusals = await checks.checkLeases(options)
   const second = partition(first.accepted, one => {

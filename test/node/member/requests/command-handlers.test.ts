@@ -11,7 +11,7 @@ import { PollLimit, SCANS } from '../../../../src/node/peers/poll-limit.js'
 import { resolveJoinOptions } from '../../../../src/api/options.js'
 import { Deadlines } from '../../../../src/base/async/deadlines.js'
 import { systemClock } from '../../../../src/base/async/clock.js'
-import { TurnShare } from '../../../../src/base/async/turn-share.js'
+import { TimeSlice } from '../../../../src/base/async/time-slice.js'
 import { decodeBundle, decodeKvResult, encodeBundle, MAX_BUNDLE_BYTES } from '../../../../src/machine/index.js'
 import { decodeLease, encodeLease, leaseKey } from '../../../../src/machine/kv/rules/leases.js'
 import { byteString } from '../../../../src/storage/index.js'
@@ -73,7 +73,7 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     options: resolveJoinOptions(),
     kv: { checkBuiltIn: () => {}, readable, ...fields.kv },
     workers: { serves: () => {}, kept: () => {}, lostElsewhere: () => {} },
-    node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), turns: new TurnShare(systemClock, 5), readTurns: new TurnShare(systemClock, 1), ...fields.node }
+    node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), checkSlice: new TimeSlice(systemClock, 5), readSlice: new TimeSlice(systemClock, 1), ...fields.node }
   }
   const queries = new MemberQueries({ ...parts, access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
   return { host: { ...parts, membership, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
@@ -175,14 +175,14 @@ describe('handleRequest', () => {
   })
 
   it('does not report keys as missing if the group was closed while it read them', async () => {
-    const turns = { isOver: false, next: async () => { turns.isOver = false } }
-    const { host, state } = fake({ node: { turns, readTurns: turns } })
-    state.rowNow.mockImplementation(() => { turns.isOver = true; return undefined })
+    const slice = { isOver: false, next: async () => { slice.isOver = false } }
+    const { host, state } = fake({ node: { checkSlice: slice, readSlice: slice } })
+    state.rowNow.mockImplementation(() => { slice.isOver = true; return undefined })
     const keys = Array.from({ length: 40 }, (_, i) => utf8(`k${i}`))
     const read = async (): Promise<unknown> => (await handleRequest(host, request({ getMany: { keys, consistency: Consistency.STALE } }), asker)).gotMany?.values.length
     expect(await read()).toBe(40)
-    turns.isOver = false
-    turns.next = async () => { turns.isOver = false; Object.assign(host.member, { group: undefined }) }
+    slice.isOver = false
+    slice.next = async () => { slice.isOver = false; Object.assign(host.member, { group: undefined }) }
     await expect(read()).rejects.toThrow(UnavailableError)
   })
 

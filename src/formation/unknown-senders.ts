@@ -1,23 +1,23 @@
-import { Stopping } from '../base/async/stopping.js'
+import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { listsMembersOf, requestMembers } from './request-members.js'
-import { RareMap, RareSet } from '../base/memory/rare-collections.js'
+import { LazyMap, LazySet } from '../base/memory/lazy-collections.js'
 import type { MembersReport } from './joiner.js'
 import type { MembersPorts } from './request-members.js'
 import type { Timer } from '../base/async/clock.js'
 import type { Configuration, MemberId } from '../raft/types.js'
 
-/** The part of the engine's GroupHandle that Strangers uses. */
-export interface StrangersGroup {
+/** The part of the engine's GroupHandle that UnknownSenders uses. */
+export interface UnknownSendersGroup {
   readonly self: MemberId
   status: () => { readonly configuration: Configuration }
   trustedPeers: () => ReadonlySet<string>
   vouch: (members: Iterable<MemberId>, index: number) => void
 }
 
-/** Everything that {@link Strangers} needs from outside. */
-export interface StrangersPorts extends MembersPorts {
-  readonly group: StrangersGroup
+/** Everything that {@link UnknownSenders} needs from outside. */
+export interface UnknownSendersPorts extends MembersPorts {
+  readonly group: UnknownSendersGroup
   /**
    * Returns other peers that may be trusted when no known member can be reached. All known members may have been replaced while this node
    * was offline.
@@ -27,45 +27,45 @@ export interface StrangersPorts extends MembersPorts {
   readonly onProgress: (detail: string) => void
 }
 
-interface Stranger { askAt: number, pauseMs: number }
+interface Sender { askAt: number, pauseMs: number }
 
 const MIN_MS = 100
 const MAX_MS = 10_000
-/** Shortest pause between two rounds of requests, for all strangers together. */
+/** Shortest pause between two rounds of requests, for all unknown senders together. */
 const SPACING_MS = 50
 /** Maximum number of peers that are sent a request in one round. */
 const MAX_ASKED = 16
-/** Maximum number of strangers remembered. Bounded, because an attacker can generate any number of peer ids. */
-const MAX_STRANGERS = 16
+/** Maximum number of unknown senders remembered. Bounded, because an attacker can generate any number of peer ids. */
+const MAX_SENDERS = 16
 
 /**
- * Decides whether to accept Raft messages from strangers: senders that are not in this node's configuration.
+ * Decides whether to accept Raft messages from senders that are not in this node's configuration.
  *
  * Raft itself cannot tell whether they are new members. So this class requests the list of members from the members that it knows, and
  * trusts their response. A fresh node knows no members and trusts the peer that admitted it.
  *
- * Each response covers all members. The pause between requests grows for each stranger, so no peer can make this node send requests without
+ * Each response covers all members. The pause between requests grows for each sender, so no peer can make this node send requests without
  * end.
  */
-export class Strangers {
-  readonly #met = new RareMap<string, Stranger>()
+export class UnknownSenders {
+  readonly #met = new LazyMap<string, Sender>()
   /** Peers that admitted this node while it knew no member. */
-  readonly #introducers = new RareSet<string>()
+  readonly #introducers = new LazySet<string>()
   #asking: Promise<void> | undefined
   #askedAt = -Infinity
   #timer: Timer | undefined
-  readonly #closing = new Stopping()
+  readonly #closing = new LazyAbortController()
 
-  constructor (private readonly ports: StrangersPorts) {}
+  constructor (private readonly ports: UnknownSendersPorts) {}
 
-  /** Call it when a message of a stranger was dropped. It may trigger a request for the list of members. */
+  /** Call it when a message of an unknown sender was dropped. It may trigger a request for the list of members. */
   met (member: MemberId): void {
     const { clock } = this.ports
     const peer = peerOf(member)
-    const stranger = this.#met.get(peer) ?? this.#remember(peer)
-    if (clock.now() < stranger.askAt || this.#asking !== undefined || this.#timer !== undefined || this.#closing.aborted) return
-    stranger.pauseMs = Math.min(MAX_MS, stranger.pauseMs * 2)
-    stranger.askAt = clock.now() + stranger.pauseMs
+    const sender = this.#met.get(peer) ?? this.#remember(peer)
+    if (clock.now() < sender.askAt || this.#asking !== undefined || this.#timer !== undefined || this.#closing.aborted) return
+    sender.pauseMs = Math.min(MAX_MS, sender.pauseMs * 2)
+    sender.askAt = clock.now() + sender.pauseMs
     const wait = this.#askedAt + SPACING_MS - clock.now()
     if (wait <= 0) void this.ask()
     else {
@@ -84,7 +84,7 @@ export class Strangers {
     this.#introducers.add(peer)
     if (report?.leader !== undefined) this.#introducers.add(report.leader)
     if (report !== undefined && listsMembersOf(this.ports.clusterId, report)) this.#believe(report)
-    // Earlier messages of the new members were dropped. Forget the pauses, because they may send again at any moment.
+    // Earlier messages of the new members were dropped. Reset the back-off, because they may send again at any moment.
     this.#met.clear()
   }
 
@@ -153,11 +153,11 @@ export class Strangers {
     return [...new Set([...group.trustedPeers(), ...(isFresh ? this.#introducers : [])])]
   }
 
-  #remember (peer: string): Stranger {
-    // Drop the stranger with the longest pause: a new one may well be the new leader.
-    if (this.#met.size >= MAX_STRANGERS) this.#met.delete([...this.#met].reduce((a, b) => b[1].pauseMs > a[1].pauseMs ? b : a)[0])
-    const stranger = { askAt: -Infinity, pauseMs: MIN_MS }
-    this.#met.set(peer, stranger)
-    return stranger
+  #remember (peer: string): Sender {
+    // Drop the sender with the longest pause: a new one may well be the new leader.
+    if (this.#met.size >= MAX_SENDERS) this.#met.delete([...this.#met].reduce((a, b) => b[1].pauseMs > a[1].pauseMs ? b : a)[0])
+    const sender = { askAt: -Infinity, pauseMs: MIN_MS }
+    this.#met.set(peer, sender)
+    return sender
   }
 }

@@ -5,7 +5,7 @@ import type { Clock } from './clock.js'
  * Spreads long synchronous work over several turns of the event loop, so that other work goes on between them. All callers share one limit,
  * because hundreds of them can begin in the same turn.
  */
-export class TurnShare {
+export class TimeSlice {
   /** Undefined until the first caller of this turn. */
   #endsAt: number | undefined
 

@@ -6,7 +6,7 @@ export interface Visited { visit: () => void }
 const STEPS = 360
 
 /** Visits each of many parts once in a round, evenly spread over time. One timer serves them all. */
-export class Rounds<T extends Visited> {
+export class PeriodicSweep<T extends Visited> {
   /** The next one to visit is first. */
   readonly #parts = new Set<T>()
   /** How many parts are due. Mostly a fraction. */

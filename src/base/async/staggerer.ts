@@ -1,7 +1,7 @@
 import type { Clock } from './clock.js'
 
 /** Spreads work that many parts begin at the same time. */
-export class Spacing {
+export class Staggerer {
   #next = -Infinity
 
   /** `ms`: time between two turns. */

@@ -7,13 +7,13 @@ export interface Resting {
 }
 
 /** How long a group is quiet before it rests, in ms. */
-const COOLING_MS = 5_000
+const REST_AFTER_MS = 5_000
 
 /**
  * Lets groups rest that stay quiet, with one timer for all of them. Not at once, because a group that is written now and then would read
  * everything from the store again each time.
  */
-export class Cooling<G extends Resting> {
+export class RestTimer<G extends Resting> {
   /** Quiet groups, and since when. The longest quiet is first. */
   readonly #quiet = new Map<G, number>()
   #timer: Timer | undefined
@@ -24,7 +24,7 @@ export class Cooling<G extends Resting> {
   begin (group: G): void {
     this.#quiet.delete(group)
     this.#quiet.set(group, this.clock.now())
-    this.#timer ??= this.clock.setTimer(COOLING_MS, () => { this.#rest() })
+    this.#timer ??= this.clock.setTimer(REST_AFTER_MS, () => { this.#rest() })
   }
 
   /** The group is awake again, or has ended. */
@@ -40,7 +40,7 @@ export class Cooling<G extends Resting> {
     this.#timer = undefined
     const now = this.clock.now()
     for (const [group, since] of this.#quiet) {
-      const left = since + COOLING_MS - now
+      const left = since + REST_AFTER_MS - now
       if (left > 0) {
         this.#timer ??= this.clock.setTimer(left, () => { this.#rest() })
         return

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { UnavailableError } from '../../src/errors.js'
-import { Strangers } from '../../src/formation/strangers.js'
+import { UnknownSenders } from '../../src/formation/unknown-senders.js'
 import { ManualClock, quiet } from './clock.js'
 import type { MembersReport } from '../../src/formation/joiner.js'
-import type { StrangersGroup } from '../../src/formation/strangers.js'
+import type { UnknownSendersGroup } from '../../src/formation/unknown-senders.js'
 
 const CLUSTER = new Uint8Array(32).fill(1)
 const report = (configurationIndex: number, ...members: string[]): MembersReport => ({
@@ -17,7 +17,7 @@ let others: string[]
 let asked: string[]
 let answers: Record<string, MembersReport>
 let vouched: Map<string, number>
-let strangers: Strangers
+let senders: UnknownSenders
 
 beforeEach(() => {
   clock = new ManualClock()
@@ -26,13 +26,13 @@ beforeEach(() => {
   asked = []
   answers = {}
   vouched = new Map()
-  const group: StrangersGroup = {
+  const group: UnknownSendersGroup = {
     self: 'X.1',
     status: () => ({ configuration: { voters, outgoing: [], learners: [], learnersNext: [] } }),
     trustedPeers: () => new Set([...voters, ...vouched.keys()].map(member => member.split('.')[0]).filter(peer => peer !== 'X')),
     vouch: (members, index) => { for (const member of members) vouched.set(member, index) }
   }
-  strangers = new Strangers({
+  senders = new UnknownSenders({
     clock, group, clusterId: CLUSTER, others: () => others, onProgress: () => {},
     members: async peer => {
       asked.push(peer)
@@ -41,12 +41,12 @@ beforeEach(() => {
     }
   })
 })
-afterEach(() => { strangers.close() })
+afterEach(() => { senders.close() })
 
 describe('an unknown peer', () => {
   it('is accepted as a member if a known member names it', async () => {
     answers = { B: report(7, 'A.1', 'B.1', 'D.1', 'X.1') }
-    strangers.met('D.1')
+    senders.met('D.1')
     await quiet()
     expect(asked).toEqual(['A', 'B'])
     expect([...vouched]).toEqual([['A.1', 7], ['B.1', 7], ['D.1', 7]])
@@ -55,7 +55,7 @@ describe('an unknown peer', () => {
   it('is not accepted by its own word or that of other peers while a known member responds', async () => {
     others = ['D', 'E']
     answers = { A: report(7, 'A.1', 'B.1'), D: report(99, 'D.1'), E: report(99, 'D.1') }
-    strangers.met('D.1')
+    senders.met('D.1')
     await clock.advance(10_000)
     expect(asked).toEqual(['A', 'B'])
     expect(vouched.has('D.1')).toBe(false)
@@ -64,7 +64,7 @@ describe('an unknown peer', () => {
   it('is accepted if another peer names it and no known member is reachable', async () => {
     others = ['D']
     answers = { D: report(99, 'D.1', 'E.1', 'X.1') }
-    strangers.met('D.1')
+    senders.met('D.1')
     await quiet()
     expect(asked).toEqual(['A', 'B', 'D'])
     expect(vouched.get('E.1')).toBe(99)
@@ -76,7 +76,7 @@ describe('an unknown peer', () => {
     ['with an invalid member', { members: [{ peer: 'D', incarnation: '1' }, { peer: '', incarnation: '..' }] }]
   ])('is not accepted because of a report %s', async (_what, wrong) => {
     answers = { A: { ...report(7, 'D.1'), ...wrong } }
-    strangers.met('D.1')
+    senders.met('D.1')
     await quiet()
     expect(vouched.size).toBe(0)
   })
@@ -86,7 +86,7 @@ describe('an unknown peer', () => {
     const meet = async (rounds: number, peer: (i: number) => string): Promise<number> => {
       const before = asked.length
       for (let i = 0; i < rounds; i++) {
-        strangers.met(`${peer(i)}.1`)
+        senders.met(`${peer(i)}.1`)
         await clock.advance(10)
       }
       return asked.length - before
@@ -102,15 +102,15 @@ describe('an unknown peer', () => {
   })
 
   it('is checked once at a time, and leaves no timer', async () => {
-    strangers.met('D.1')
-    strangers.met('E.1')
+    senders.met('D.1')
+    senders.met('E.1')
     expect(asked).toEqual(['A', 'B'])
     await quiet()
-    strangers.met('E.1')
+    senders.met('E.1')
     expect(clock.pending).toBe(1)
-    strangers.close()
+    senders.close()
     expect(clock.pending).toBe(0)
-    strangers.met('F.1')
+    senders.met('F.1')
     expect(asked).toEqual(['A', 'B'])
   })
 })
@@ -121,12 +121,12 @@ describe('a new node', () => {
   it('trusts no peer until it is added, and then the members that added it', async () => {
     others = ['D']
     answers = { D: report(99, 'D.1'), L: report(8, 'L.1', 'M.1') }
-    strangers.met('D.1')
+    senders.met('D.1')
     await clock.advance(1_000)
     expect(asked).toEqual([])
-    strangers.introduced('J', report(7, 'L.1', 'X.1'))
+    senders.introduced('J', report(7, 'L.1', 'X.1'))
     expect([...vouched]).toEqual([['L.1', 7]])
-    strangers.met('M.1')
+    senders.met('M.1')
     await quiet()
     expect(asked).toEqual(['L', 'J'])
     expect(vouched.get('M.1')).toBe(8)
@@ -135,7 +135,7 @@ describe('a new node', () => {
 
   it('ignores such introductions when it already knows members', () => {
     voters = ['A.1']
-    strangers.introduced('D', report(7, 'D.1'))
+    senders.introduced('D', report(7, 'D.1'))
     expect(vouched.size).toBe(0)
   })
 })
@@ -143,9 +143,9 @@ describe('a new node', () => {
 describe('trust', () => {
   it('includes members, and peers that members know', async () => {
     answers = { A: report(7, 'A.1', 'D.1') }
-    expect(await strangers.trusts('A')).toBe(true)
+    expect(await senders.trusts('A')).toBe(true)
     expect(asked).toEqual([])
-    expect(await strangers.trusts('D')).toBe(true)
-    expect(await strangers.trusts('E')).toBe(false)
+    expect(await senders.trusts('D')).toBe(true)
+    expect(await senders.trusts('E')).toBe(false)
   })
 })

@@ -23,7 +23,7 @@ import type { GroupStorage } from '../../storage/types.js'
 import type { GroupFrame } from '../../wire/link/types.js'
 import type { GroupHost, GroupParts } from './group-host.js'
 import type { GroupInit, GroupLimits } from '../loop/options.js'
-import type { OpenGroup } from './open-group.js'
+import type { HostedGroup } from './hosted-group.js'
 import type { DurableWrite } from '../loop/pending-writes.js'
 
 /** Number of election timeouts that a read or a leadership transfer may wait for a leader. */
@@ -41,8 +41,8 @@ const LEADER_WAIT_TIMEOUTS = 5
  *
  * If the core or the state machine throws, this group stops before it can answer anyone. The other groups continue.
  */
-export class Group {
-  readonly owner: OpenGroup
+export class ActiveGroup {
+  readonly owner: HostedGroup
   readonly namespace: string
   readonly clusterId: Uint8Array
   readonly self: MemberId
@@ -58,8 +58,8 @@ export class Group {
   readonly livenessChecks = new LivenessChecks()
   readonly applies: ApplyQueue
   readonly snapshots: GroupSnapshots
-  readonly events: OpenGroup['events']
-  readonly counters: OpenGroup['counters']
+  readonly events: HostedGroup['events']
+  readonly counters: HostedGroup['counters']
   /** How long a read or a leadership transfer waits for a leader before it fails. */
   readonly leaderWaitMs: number
   /** Longest time that a new commit index waits for another message to leave with, in ms. */
@@ -152,8 +152,8 @@ export class Group {
     this.counters.strangers++
     // A leader that a majority answers knows all members, so there is nothing to find out about this sender.
     if (this.core.role === 'leader' && !this.core.quiesced) return false
-    if (!this.#members.recordStranger(member)) return false
-    this.events.push('stranger', member)
+    if (!this.#members.recordUnknownSender(member)) return false
+    this.events.push('unknown-sender', member)
     this.#host.requestTurn(this)
     return false
   }
@@ -219,7 +219,7 @@ export class Group {
     } catch (thrown) {
       this.fail(asError(thrown))
     }
-    this.#members.forgetStrangers()
+    this.#members.clearUnknownSenders()
     if (!this.#ended && (this.#inbox.length > 0 || this.#ticks.isDue || this.reads.issuable)) this.#host.requestTurn(this)
     this.events.flush()
   }
@@ -477,7 +477,7 @@ export class Group {
     this.applies.stop()
     this.#host.writes.remove(this)
     this.#host.ticker.remove(this)
-    this.#host.cooling.end(this.owner)
+    this.#host.restTimer.end(this.owner)
     this.#host.peers.set(this.owner, new Set())
     this.#host.peers.flush()
     this.#host.sender.cancel(this.snapshots)

@@ -2,7 +2,7 @@
  * A Map that is nearly always empty. An empty Map takes 180 bytes, this takes 20, and a node may have dozens of them for each of thousands
  * of namespaces. Entries that are added while it is iterated over may be left out.
  */
-export class RareMap<K, V> {
+export class LazyMap<K, V> {
   #map: Map<K, V> | undefined
 
   get size (): number { return this.#map?.size ?? 0 }
@@ -30,8 +30,8 @@ export class RareMap<K, V> {
   [Symbol.iterator] (): IterableIterator<[K, V]> { return this.entries() }
 }
 
-/** A Set that is nearly always empty; see {@link RareMap}. */
-export class RareSet<T> {
+/** A Set that is nearly always empty; see {@link LazyMap}. */
+export class LazySet<T> {
   #set: Set<T> | undefined
 
   get size (): number { return this.#set?.size ?? 0 }

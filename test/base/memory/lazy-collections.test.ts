@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { RareMap, RareSet } from '../../../src/base/memory/rare-collections.js'
+import { LazyMap, LazySet } from '../../../src/base/memory/lazy-collections.js'
 
 /** Does the same to both, and returns what each says. */
 function same<T> (both: readonly T[], act: (each: T) => unknown): void {
@@ -9,7 +9,7 @@ function same<T> (both: readonly T[], act: (each: T) => unknown): void {
 
 describe('a collection that is nearly always empty', () => {
   it('works like a Map', () => {
-    const both: Array<Map<string, number> | RareMap<string, number>> = [new RareMap(), new Map()]
+    const both: Array<Map<string, number> | LazyMap<string, number>> = [new LazyMap(), new Map()]
     const look = (): void => {
       same(both, map => [map.size, map.get('a'), map.has('a'), [...map], [...map.keys()], [...map.values()], [...map.entries()]])
     }
@@ -27,7 +27,7 @@ describe('a collection that is nearly always empty', () => {
   })
 
   it('works like a Set', () => {
-    const both: Array<Set<string> | RareSet<string>> = [new RareSet(), new Set()]
+    const both: Array<Set<string> | LazySet<string>> = [new LazySet(), new Set()]
     const look = (): void => { same(both, set => [set.size, set.has('a'), [...set]]) }
     look()
     for (const value of ['a', 'b', 'a']) both.forEach((set, i) => { expect(set.add(value)).toBe(both[i]) })
@@ -43,7 +43,7 @@ describe('a collection that is nearly always empty', () => {
   })
 
   it('can lose its last entry while it is iterated over', () => {
-    const map = new RareMap<string, number>().set('a', 1).set('b', 2)
+    const map = new LazyMap<string, number>().set('a', 1).set('b', 2)
     for (const [key] of map) map.delete(key)
     expect([...map]).toEqual([])
   })

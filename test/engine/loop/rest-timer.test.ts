@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Cooling } from '../../../src/engine/loop/cooling.js'
+import { RestTimer } from '../../../src/engine/loop/rest-timer.js'
 import { SimClock } from '../support/sim-clock.js'
 
 describe('quiet groups', () => {
@@ -7,21 +7,21 @@ describe('quiet groups', () => {
     const clock = new SimClock()
     const until = (at: number): void => { while (clock.now() < at) clock.advanceTo(clock.now() + 500) }
     const rested: string[] = []
-    const cooling = new Cooling(clock)
+    const restTimer = new RestTimer(clock)
     const [a, b, c] = ['a', 'b', 'c'].map(name => ({
       rest: () => rested.push(`${name} ${Math.round(clock.now())}`) !== 2
     }))
-    cooling.begin(a)
-    cooling.begin(b)
+    restTimer.begin(a)
+    restTimer.begin(b)
     until(2_000)
-    cooling.begin(c)
-    cooling.end(b)
+    restTimer.begin(c)
+    restTimer.end(b)
     until(3_000)
-    cooling.begin(a)
+    restTimer.begin(a)
     until(60_000)
     expect(rested).toEqual(['c 7000', 'a 8000', 'a 13000'])
-    cooling.begin(b)
-    cooling.stop()
+    restTimer.begin(b)
+    restTimer.stop()
     until(90_000)
     expect(rested).toHaveLength(3)
   })

@@ -2,7 +2,7 @@
  * Like an AbortController, but creates its signal when it is first needed. Each open namespace has many parts that can be stopped, and few
  * of them ever need a signal. In Node 20, a signal takes 2 KB.
  */
-export class Stopping {
+export class LazyAbortController {
   #controller: AbortController | undefined
   #reason: Error | undefined
 

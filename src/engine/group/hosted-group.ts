@@ -2,12 +2,12 @@ import { membersOf } from '../../raft/configuration.js'
 import { Raft } from '../../raft/raft.js'
 import { memberId, peerOf } from '../../wire/link/member-id.js'
 import { ApplyLatency } from '../loop/apply-latency.js'
-import { Group } from './group.js'
+import { ActiveGroup } from './active-group.js'
 import { GroupEventQueue } from './group-events.js'
 import { Handle } from './group-handle.js'
 import { groupLimits, raftOptions, tickPlan } from '../loop/options.js'
 import type { Core, InitialState, MemberId, RestingMember } from '../../raft/types.js'
-import type { Resting } from '../loop/cooling.js'
+import type { Resting } from '../loop/rest-timer.js'
 import type { GroupHost } from './group-host.js'
 import type { GroupInit } from '../loop/options.js'
 import type { PeerGroup } from '../loop/peers.js'
@@ -15,10 +15,10 @@ import type { PeerGroup } from '../loop/peers.js'
 /**
  * One group on this node, from its opening to its end.
  *
- * The {@link Group} that does the work exists only while there is some. A group that has been quiet for a while rests: only its
- * {@link RestingMember} and its counters stay in memory. The next message, call or loss of a member makes a new `Group`, without any I/O.
+ * The {@link ActiveGroup} that does the work exists only while there is some. A group that has been quiet for a while rests: only its
+ * {@link RestingMember} and its counters stay in memory. The next message, call or loss of a member makes a new one, without any I/O.
  */
-export class OpenGroup implements PeerGroup, Resting {
+export class HostedGroup implements PeerGroup, Resting {
   readonly self: MemberId
   readonly handle: Handle
   readonly events = new GroupEventQueue()
@@ -27,7 +27,7 @@ export class OpenGroup implements PeerGroup, Resting {
     strangers: 0, proposals: 0, applied: 0, reads: 0, elections: 0, leaderChanges: 0, snapshotsTaken: 0, snapshotsInstalled: 0
   }
 
-  #group: Group | undefined
+  #group: ActiveGroup | undefined
   #resting: RestingMember | undefined
 
   constructor (private readonly host: GroupHost, readonly init: GroupInit, readonly clusterId: Uint8Array, incarnation: string) {
@@ -39,7 +39,7 @@ export class OpenGroup implements PeerGroup, Resting {
   start (initial: InitialState): void { this.#group = this.#makeGroup(this.#makeCore(initial)) }
 
   /** The working group. It is made if the group rests. */
-  get group (): Group { return this.#group ?? this.#wake() }
+  get group (): ActiveGroup { return this.#group ?? this.#wake() }
 
   get failure (): Error | undefined { return this.#group?.failure }
   get ended (): boolean { return this.#group?.ended === true }
@@ -71,11 +71,11 @@ export class OpenGroup implements PeerGroup, Resting {
     return true
   }
 
-  #wake (): Group {
+  #wake (): ActiveGroup {
     const group = this.#group = this.#makeGroup(this.#makeCore(this.#resting as RestingMember))
     this.#resting = undefined
     // The call that has woken the group may need no tick. Nothing else would let it rest again then.
-    this.host.cooling.begin(this)
+    this.host.restTimer.begin(this)
     return group
   }
 
@@ -84,7 +84,7 @@ export class OpenGroup implements PeerGroup, Resting {
     return new Raft(raftOptions(self, tickPlan(init.timings), init, groupLimits(init), random), state)
   }
 
-  #makeGroup (core: Core): Group {
-    return new Group(this.host, { owner: this, core, plan: tickPlan(this.init.timings), limits: groupLimits(this.init) })
+  #makeGroup (core: Core): ActiveGroup {
+    return new ActiveGroup(this.host, { owner: this, core, plan: tickPlan(this.init.timings), limits: groupLimits(this.init) })
   }
 }
