@@ -1,6 +1,5 @@
 import { systemClock } from '../base/async/clock.js'
 import { byteString } from '../base/bytes.js'
-import { checkCommandSet, commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../base/async/fifo.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
@@ -14,14 +13,15 @@ import { Ticker } from './loop/ticker.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
 import type { Clock, Timer } from '../base/async/clock.js'
-import type { OrderedStore, SnapshotStaging } from '../storage/types.js'
-import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
-import type { ActiveGroup } from './group/active-group.js'
-import type { GroupHost } from './group/group-host.js'
-import type { GroupSnapshots } from './group/group-snapshots.js'
-import type { EngineInit, EngineOptions, GroupInit } from './loop/options.js'
-import type { GroupHandle } from './loop/types.js'
 import type { Log } from '../base/log.js'
+import type { OrderedStore } from '../storage/types.js'
+import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
+import type { ActiveGroup, GroupHost } from './group/active-group.js'
+import type { GroupHandle } from './group/group-handle.js'
+import type { GroupSnapshots, Trimmable } from './group/group-snapshots.js'
+import type { EngineInit, EngineOptions, GroupInit } from './loop/options.js'
+import type { PeerGroup } from './loop/peers.js'
+import type { Resting } from './loop/rest-timer.js'
 
 export interface EngineStats {
   readonly turns: number
@@ -52,11 +52,11 @@ export class Engine implements GroupHost {
   readonly options: EngineOptions
   readonly writes: WriteQueue
   readonly ticker: Ticker<ActiveGroup>
-  readonly restTimer: RestTimer<HostedGroup>
-  readonly peers: Peers<HostedGroup>
+  readonly restTimer: RestTimer<Resting>
+  readonly peers: Peers<PeerGroup>
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
-  readonly logBudget: SharedBudget<HostedGroup>
+  readonly logBudget: SharedBudget<Trimmable>
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
   readonly #groups = new Map<string, HostedGroup>()
@@ -83,9 +83,7 @@ export class Engine implements GroupHost {
     this.peers = new Peers(network, this.clock, this.options)
     this.builder = new SnapshotBuilder(this.clock, this.options.snapshotBuilds, this.log)
     this.sender = new SnapshotSendQueue(network, this.clock, this.options.snapshotSends, this.log)
-    this.logBudget = new SharedBudget(this.options.spareEntries, ({ group }) => {
-      this.builder.requestInBackground(group.snapshots, 'trim')
-    })
+    this.logBudget = new SharedBudget(this.options.spareEntries, group => { group.trimLog() })
     this.writes = new WriteQueue(store, this.clock, {
       onBatchDurable: () => { this.#schedule() },
       onStoreFailure: error => { this.#onStoreFailure(error) }
@@ -123,15 +121,15 @@ export class Engine implements GroupHost {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
 
-  groups (): GroupHandle[] { return [...this.#groups.values()].map(({ handle }) => handle) }
+  groups (): GroupHandle[] { return [...this.#groups.values()] }
 
   /** Returns the groups that this node leads. */
   ledGroups (): GroupHandle[] {
-    return [...this.#groups.values()].filter(({ isLeading, ended }) => isLeading && !ended).map(({ handle }) => handle)
+    return [...this.#groups.values()].filter(({ isLeading, ended }) => isLeading && !ended)
   }
 
   /** Returns the open group with this cluster id. */
-  groupOf (clusterId: Uint8Array): GroupHandle | undefined { return this.#groupFor(clusterId)?.handle }
+  groupOf (clusterId: Uint8Array): GroupHandle | undefined { return this.#groupFor(clusterId) }
 
   /** Peer ids of all nodes that have members of this node's groups. */
   get neighbours (): ReadonlySet<string> { return this.peers.all }
@@ -155,10 +153,10 @@ export class Engine implements GroupHost {
     this.#opening.add(key)
     try {
       const hosted = new HostedGroup(this, init, identity.clusterId, identity.incarnation)
-      await this.#load(hosted)
+      await this.#load(hosted, init)
       this.#groups.set(key, hosted)
-      hosted.group.run(core => { core.callLeader() })
-      return hosted.handle
+      hosted.wake().run(core => { core.callLeader() })
+      return hosted
     } finally {
       this.#opening.delete(key)
     }
@@ -171,10 +169,9 @@ export class Engine implements GroupHost {
     this.#schedule()
   }
 
-  groupClosed (group: HostedGroup): void { this.#groups.delete(byteString(group.clusterId)) }
+  groupClosed (clusterId: Uint8Array): void { this.#groups.delete(byteString(clusterId)) }
 
-  async #load (group: HostedGroup): Promise<void> {
-    const { namespace, storage, machine } = group.init
+  async #load (group: HostedGroup, { namespace, storage, machine }: GroupInit): Promise<void> {
     const newest = storage.snapshots()[0]
     if (machine.isInStore !== true && storage.base?.index !== newest?.meta.index) {
       throw new InvalidArgumentError(`${namespace} has data of the built-in key-value store: join it without the option "machine"`)
@@ -231,7 +228,7 @@ export class Engine implements GroupHost {
         { cause: error })
     this.#failure = failure
     this.writes.fail()
-    for (const { group } of [...this.#groups.values()]) group.fail(failure)
+    for (const group of [...this.#groups.values()]) group.wake().fail(failure)
     this.#onFailure?.(failure)
   }
 
@@ -251,38 +248,17 @@ export class Engine implements GroupHost {
     onFrame: frame => { this.#onFrame(frame) },
     onPeerUp: peer => { this.peers.up(peer) },
     onPeerDown: peer => { this.peers.down(peer) },
-    onSnapshotOffer: async offer => await this.#onSnapshotOffer(offer),
-    onSnapshotReceived: async offer => {
-      const group = this.#groupOffered(offer)
-      // The sender may have been removed from the group during the transfer.
-      if (group?.checkSender(offer.from) === true) await group.snapshots.installs.received(offer)
-    }
+    onSnapshotOffer: async offer => await this.#groupOffered(offer)?.stageSnapshot(offer),
+    onSnapshotReceived: async offer => { await this.#groupOffered(offer)?.snapshotReceived(offer) }
   }
 
   #onFrame (frame: GroupFrame): void {
-    if (this.#groupFor(frame.clusterId)?.group.accept(frame) !== true) this.#framesRefused++
-  }
-
-  async #onSnapshotOffer (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
-    const group = this.#groupOffered(offer)
-    if (group?.checkSender(offer.from) === false) return undefined
-    const { meta } = offer.manifest
-    // A snapshot of an index that is committed here is not needed. The leader learns that from the response to its next append.
-    if (group === undefined || offer.term < group.core.term || meta.term > offer.term || meta.index <= group.core.commit) return undefined
-    // Before the state machine reads the snapshot, which a newer version may have made in another form.
-    group.run(() => { checkCommandSet(commandSetOf(meta.configuration)) })
-    if (group.ended) return undefined
-    try {
-      return await group.snapshots.installs.stage(offer)
-    } catch (thrown) {
-      this.log('cannot receive a snapshot of %s from %s: %s', group.namespace, offer.from, asError(thrown).message)
-      throw thrown
-    }
+    if (this.#groupFor(frame.clusterId)?.wake().accept(frame) !== true) this.#framesRefused++
   }
 
   /** The group that a snapshot is offered to, if its member is on this node. */
   #groupOffered (offer: SnapshotOffer): ActiveGroup | undefined {
     const group = this.#groupFor(offer.clusterId)
-    return group?.self === offer.to && offer.from !== offer.to ? group.group : undefined
+    return group?.self === offer.to && offer.from !== offer.to ? group.wake() : undefined
   }
 }

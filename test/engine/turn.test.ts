@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { Engine } from '../../src/engine/engine.js'
 import { ActiveGroup } from '../../src/engine/group/active-group.js'
+import { GroupEventQueue } from '../../src/engine/group/group-events.js'
 import { HostedGroup } from '../../src/engine/group/hosted-group.js'
+import { ApplyLatency } from '../../src/engine/loop/apply-latency.js'
 import { defaultGroupLimits, tickPlan } from '../../src/engine/loop/options.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { Journal } from './support/machine.js'
@@ -55,8 +57,13 @@ function made (messagesPerTurn = 256): { core: FakeCore, group: ActiveGroup, eng
   const core = new FakeCore()
   const storage = { snapshots: () => [], logBytes: 0, append: (ops: unknown[]) => { ops.push({ type: 'put', key: Uint8Array.of(1), value: Uint8Array.of(1) }) } } as unknown as GroupStorage
   const init = { namespace: '/raft/a', storage, machine: new Journal().hosted(), peerId: 'a', timings, snapshots: noSnapshots }
-  const owner = new HostedGroup(engine, init, new Uint8Array(32), '1')
-  const group = new ActiveGroup(engine, { owner, core: core as unknown as Core, plan: tickPlan(timings), limits: defaultGroupLimits })
+  const clusterId = new Uint8Array(32)
+  const owner = new HostedGroup(engine, init, clusterId, '1')
+  const counters = { strangers: 0, proposals: 0, applied: 0, reads: 0, elections: 0, leaderChanges: 0, snapshotsTaken: 0, snapshotsInstalled: 0 }
+  const group = new ActiveGroup(engine, {
+    owner, init, clusterId, core: core as unknown as Core, plan: tickPlan(timings), limits: defaultGroupLimits,
+    events: new GroupEventQueue(), counters, latency: new ApplyLatency()
+  })
   return { core, group, engine, clock, wire, store, release }
 }
 const frame = (...messages: Message[]): Parameters<ActiveGroup['accept']>[0] => ({ clusterId: new Uint8Array(32), from: 'b.1', to: 'a.1', messages })
@@ -65,8 +72,8 @@ describe('a turn of a group', () => {
   it('handles messages, then proposals and reads, then the tick', () => {
     const { core, group, clock } = made()
     group.tickDue()
-    void group.reads.add(clock.now(), false, undefined)
-    void group.proposals.enqueue([new Uint8Array(1)], undefined)
+    void group.readIndex(false)
+    void group.propose([new Uint8Array(1)])
     group.accept(frame(heartbeat, heartbeat))
     core.next = nothing
     group.work(clock.now())

@@ -56,7 +56,7 @@ export const engine = [
     {
       name: 'checkpoint-before-rows',
       bug: 'A checkpoint is stored before the rows that it stands for',
-      find: 'await this.#group.machine.flush()',
+      find: 'await this.#parts.init.machine.flush()',
       replace: '',
       caughtBy: 'test/engine/checkpoints.test.ts'
     },
@@ -70,7 +70,7 @@ export const engine = [
     {
       name: 'checkpoint-without-state',
       bug: 'A state machine that lives in memory gets a checkpoint in place of a snapshot',
-      find: "purpose === 'copy' || this.#group.machine.isInStore !== true",
+      find: "purpose === 'copy' || this.#parts.init.machine.isInStore !== true",
       replace: "purpose === 'copy'",
       caughtBy: 'test/engine/snapshots.test.ts'
     },

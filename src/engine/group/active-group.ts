@@ -1,160 +1,291 @@
+import { raceSignal } from 'race-signal'
 import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
-import { GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, asError } from '../../errors.js'
+import {
+  GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
+} from '../../errors.js'
 import { LostEntriesError } from '../../raft/assert.js'
 import { isMark } from '../../raft/mark.js'
 import { farewell } from '../../raft/quiesce.js'
 import { corruptError } from '../../storage/damage.js'
-import { LivenessChecks } from './liveness-checks.js'
+import { peerOf } from '../../wire/link/member-id.js'
+import { PendingWrites } from '../loop/pending-writes.js'
 import { ApplyQueue } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
 import { GroupSnapshots } from './group-snapshots.js'
-import { GroupTicks } from './group-ticks.js'
 import { Inbox } from './inbox.js'
-import { MessageBatcher } from './message-batcher.js'
-import { PendingWrites } from '../loop/pending-writes.js'
-import { endedError, Proposals } from './proposals.js'
-import { ReadHedge } from './read-hedge.js'
-import { Reads } from './reads.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
-import { firstCandidate } from './successor.js'
-import type { HostedMachine } from '../../machine/types.js'
-import type { Core, Entry, LogFetch, MemberId, Message, Ready, RestingMember, SoftState } from '../../raft/types.js'
-import type { GroupStorage } from '../../storage/types.js'
-import type { GroupFrame } from '../../wire/link/types.js'
-import type { GroupHost, GroupParts } from './group-host.js'
-import type { GroupInit, GroupLimits } from '../loop/options.js'
-import type { HostedGroup } from './hosted-group.js'
+import { LivenessChecks } from './liveness-checks.js'
+import { MessageBatcher } from './message-batcher.js'
+import { endedError, Proposals } from './proposals.js'
+import { Reads } from './reads.js'
+import { refusalError } from './refusals.js'
+import { firstCandidate, successor } from './successor.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { Log } from '../../base/log.js'
+import type { Core, Entry, LogFetch, MemberId, Message, Proposed, Ready, Refusal, RestingMember, SoftState } from '../../raft/types.js'
+import type { SnapshotStaging } from '../../storage/types.js'
+import type { GroupFrame, Network, SnapshotOffer } from '../../wire/link/types.js'
+import type { ApplyLatency } from '../loop/apply-latency.js'
+import type { EngineOptions, GroupInit, GroupLimits, TickPlan } from '../loop/options.js'
+import type { PeerGroup, Peers } from '../loop/peers.js'
 import type { DurableWrite } from '../loop/pending-writes.js'
+import type { Resting, RestTimer } from '../loop/rest-timer.js'
+import type { Ticker } from '../loop/ticker.js'
+import type { GroupCounters } from '../loop/types.js'
+import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
+import type { GroupEventQueue } from './group-events.js'
+import type { SnapshotHost, Trimmable } from './group-snapshots.js'
+import type { ProposalResult } from './proposals.js'
+
+/** The parts of the engine that its groups use. */
+export interface GroupHost extends SnapshotHost {
+  readonly network: Network
+  readonly log: Log
+  readonly options: EngineOptions
+  readonly ticker: Ticker<ActiveGroup>
+  readonly restTimer: RestTimer<Resting>
+  readonly peers: Peers<PeerGroup>
+  readonly sender: SnapshotSendQueue<GroupSnapshots>
+  /** Gives the group a turn soon, because it has work to do. */
+  requestTurn: (group: ActiveGroup) => void
+  /** The group was closed. Its cluster id can be opened again. */
+  groupClosed: (clusterId: Uint8Array) => void
+}
+
+export interface ActiveGroupInit {
+  /** Stands for the group wherever the engine must still reach it while it rests. */
+  readonly owner: PeerGroup & Resting & Trimmable
+  readonly init: GroupInit
+  readonly clusterId: Uint8Array
+  readonly core: Core
+  readonly plan: TickPlan
+  readonly limits: GroupLimits
+  // These three belong to the owner, so that they outlast a rest.
+  readonly events: GroupEventQueue
+  readonly counters: GroupCounters
+  readonly latency: ApplyLatency
+}
 
 /** Number of election timeouts that a read or a leadership transfer may wait for a leader. */
 const LEADER_WAIT_TIMEOUTS = 5
+/**
+ * Number of ticks without activity after which a group stops its heartbeats. With many groups that are each written now and then, the
+ * heartbeats after a write cost more than the write.
+ */
+const QUIESCE_AFTER = 1
+/** The same for groups with lease reads, in election timeouts. A quiet leader has no lease, so its next read is slower. */
+const QUIESCE_LEASES_AFTER = 2
+/**
+ * A group that has been awake for this number of ticks is busy, and stays awake for as many ticks without activity. Its callers may only be
+ * preparing their next writes.
+ */
+const BUSY_TICKS = 4
 
 /**
  * The working part of a group on this node: the Raft core, and everything that carries out what the core asks for.
  *
  * The path of a write:
  *
- * 1. `proposals` queues it and hands it to `core.propose()`.
+ * 1. `#proposals` queues it and hands it to `core.propose()`.
  * 2. `core.ready()` returns the messages to the followers, which leave in this turn, and the log entry, which goes to `writes`.
  * 3. When the entry is durable, `onDurable()` tells the core.
- * 4. When it is committed, `applies` hands it to the state machine, and `proposals` resolves the caller's promise.
+ * 4. When it is committed, `#applies` hands it to the state machine, and `#proposals` resolves the caller's promise.
  *
  * If the core or the state machine throws, this group stops before it can answer anyone. The other groups continue.
  */
 export class ActiveGroup {
-  readonly owner: HostedGroup
-  readonly namespace: string
-  readonly clusterId: Uint8Array
-  readonly self: MemberId
-  readonly core: Core
-  readonly storage: GroupStorage
-  readonly machine: HostedMachine
-  readonly init: GroupInit
-  readonly limits: GroupLimits
+  /** Writes that wait for the engine's next batch. */
   readonly writes: PendingWrites
-  readonly proposals: Proposals
-  readonly reads: Reads
-  readonly transfers: LeadershipTransfers
-  readonly livenessChecks = new LivenessChecks()
-  readonly applies: ApplyQueue
-  readonly snapshots: GroupSnapshots
-  readonly events: HostedGroup['events']
-  readonly counters: HostedGroup['counters']
-  /** How long a read or a leadership transfer waits for a leader before it fails. */
-  readonly leaderWaitMs: number
-  /** Longest time that a new commit index waits for another message to leave with, in ms. */
-  readonly commitDelayMs: number
-  failure: Error | undefined
-  /** Whether the group is in the engine's queue of groups with work. */
+  /** Whether the group is in the engine's queue of groups with work. The engine sets it. */
   turnRequested = false
+
   readonly #host: GroupHost
-  readonly #ticks: GroupTicks
+  readonly #owner: ActiveGroupInit['owner']
+  readonly #init: GroupInit
+  readonly #clusterId: Uint8Array
+  readonly #core: Core
+  readonly #plan: TickPlan
+  readonly #limits: GroupLimits
+  readonly #events: GroupEventQueue
+  readonly #counters: GroupCounters
+  readonly #latency: ApplyLatency
+
   readonly #inbox: Inbox
-  readonly #messageBatcher: MessageBatcher
-  readonly #readHedge: ReadHedge
   readonly #members: GroupMembers
+  readonly #messageBatcher: MessageBatcher
+  readonly #proposals: Proposals
+  readonly #reads: Reads
+  readonly #transfers: LeadershipTransfers
+  readonly #livenessChecks = new LivenessChecks()
+  readonly #applies: ApplyQueue
+  readonly #snapshots: GroupSnapshots
+
   #softState: SoftState
   /** Term of an election that this member won but has not reported, because it has applied no entry of that term yet. */
   #unannounced: number | undefined
-  #ended = false
+  #hedgeTimer: Timer | undefined
 
-  constructor (host: GroupHost, { owner, core, plan, limits }: GroupParts) {
-    const { init, clusterId } = owner
+  readonly #tickPhase: number
+  #isTicking = false
+  #isTickDue = false
+  #isTickDelayed = false
+  #idleTicks = 0
+  /** Number of writes and reads at the last tick. */
+  #callsAtTick = 0
+  /** Number of ticks since the group was quiet. */
+  #awakeTicks = 0
+  #quietSince = 0
+  /** Whether the group was quiet for a while before it woke. */
+  #hasPaused = false
+
+  /** The group ticks no more, but still finishes its writes. */
+  #isRetired = false
+  #ended = false
+  #failure: Error | undefined
+
+  constructor (host: GroupHost, { owner, init, clusterId, core, plan, limits, events, counters, latency }: ActiveGroupInit) {
     this.#host = host
-    this.owner = owner
-    this.events = owner.events
-    this.counters = owner.counters
-    this.#ticks = new GroupTicks(this, host, plan)
-    this.init = init
-    this.limits = limits
-    this.core = core
-    this.namespace = init.namespace
-    this.clusterId = clusterId
-    this.self = core.id
-    this.storage = init.storage
-    this.machine = init.machine
-    this.leaderWaitMs = LEADER_WAIT_TIMEOUTS * init.timings.electionMs
+    this.#owner = owner
+    this.#init = init
+    this.#clusterId = clusterId
+    this.#core = core
+    this.#plan = plan
+    this.#limits = limits
+    this.#events = events
+    this.#counters = counters
+    this.#latency = latency
+    this.#tickPhase = host.random()
     this.writes = new PendingWrites(init.storage)
-    this.proposals = new Proposals(init.namespace, limits.maxQueuedProposals, limits.maxUncommittedBytes)
-    this.reads = new Reads(init.namespace, this.leaderWaitMs)
-    this.transfers = new LeadershipTransfers(init.namespace)
-    this.applies = new ApplyQueue(init.machine, init.machine.appliedIndex, {
+    this.#proposals = new Proposals(init.namespace, limits.maxQueuedProposals, limits.maxUncommittedBytes)
+    this.#reads = new Reads(init.namespace, this.#leaderWaitMs)
+    this.#transfers = new LeadershipTransfers(init.namespace)
+    this.#applies = new ApplyQueue(init.machine, init.machine.appliedIndex, {
       applied: (entries, results) => { this.#applied(entries, results) },
       failed: error => { this.fail(error) },
-      more: () => { host.requestTurn(this) }
+      more: () => { this.requestTurn() }
     })
-    this.snapshots = new GroupSnapshots(this, host)
+    this.#snapshots = new GroupSnapshots(host, { group: this, owner, init, clusterId, core, limits, counters, applies: this.#applies })
     this.#inbox = new Inbox(limits.maxInbox)
-    this.commitDelayMs = init.timings.heartbeatMs / 10
     this.#messageBatcher = new MessageBatcher({
-      network: host.network, clock: host.clock, clusterId, self: core.id, commitDelayMs: this.commitDelayMs,
-      isSeldomUsed: () => this.#ticks.isSeldomUsed,
+      network: host.network, clock: host.clock, clusterId, self: core.id, commitDelayMs: this.#commitDelayMs,
+      isSeldomUsed: () => this.#isSeldomUsed,
       becomeQuiet: () => {
-        const { isIdle } = this.#ticks
+        const isIdle = this.#isIdle
         // Not always, because this also requests a turn.
-        if (isIdle) this.run(core => { core.quiesce(this.#ticks.isLinked) })
+        if (isIdle) this.run(core => { core.quiesce(this.#isLinked) })
         return isIdle
       }
     })
-    this.#readHedge = new ReadHedge(this, host.clock, this.commitDelayMs)
     this.#members = new GroupMembers(core.id, core.status().configuration, core.possibleMembers())
     this.#softState = { role: core.role, term: core.term, leader: core.leader }
     host.peers.set(owner, this.#members.peers)
-    this.#ticks.update()
+    this.#updateTicking()
   }
 
   /** The group has failed or was closed. It processes and sends nothing any more. */
   get ended (): boolean { return this.#ended }
-  get leader (): MemberId | undefined { return this.core.leader }
-  get dropped (): number { return this.#inbox.dropped }
+  get failure (): Error | undefined { return this.#failure }
+  get leader (): MemberId | undefined { return this.#core.leader }
+  get isLeading (): boolean { return this.#core.role === 'leader' }
+
+  /** Reads the state of the core. Use {@link run} to change it. */
+  peek<T> (read: (core: Core) => T): T { return read(this.#core) }
+
+  /** How long a read or a leadership transfer waits for a leader before it fails. */
+  get #leaderWaitMs (): number { return LEADER_WAIT_TIMEOUTS * this.#init.timings.electionMs }
+  /** Longest time that a new commit index waits for another message to leave with, in ms. */
+  get #commitDelayMs (): number { return this.#init.timings.heartbeatMs / 10 }
+
+  // Calls. GroupHandle describes them.
+
+  propose (commands: readonly Uint8Array[], signal?: AbortSignal): Promise<ProposalResult[]> {
+    const refusal = this.#writeRefusal()
+    if (refusal !== undefined) return Promise.reject(refusal)
+    if (commands.length === 0) return Promise.resolve([])
+    this.requestTurn()
+    return this.#proposals.enqueue(commands, signal)
+  }
+
+  readIndex (lease: boolean, signal?: AbortSignal): Promise<number> {
+    this.requestTurn()
+    return this.#reads.add(this.#host.clock.now(), lease, signal)
+  }
+
+  /** Has the core append an entry of its own, such as a configuration. Resolves with its index once it is applied. */
+  async append (request: (core: Core) => Proposed, signal?: AbortSignal): Promise<number> {
+    signal?.throwIfAborted()
+    const { index, term } = this.#runOrThrow(request)
+    await this.#proposals.track(index, term, signal)
+    return index
+  }
+
+  async transfer (to: MemberId | undefined, signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted()
+    this.#runOrThrow(core => core.transfer(to))
+    await raceSignal(this.#transfers.wait(this.#host.clock.now() + this.#leaderWaitMs), signal)
+  }
+
+  async liveMembers (signal?: AbortSignal): Promise<ReadonlySet<MemberId>> {
+    const check = this.run(core => {
+      // The members of a quiet group send nothing, so wake them up to get responses.
+      core.wake()
+      return this.#livenessChecks.start(core, this.#host.clock.now() + this.#init.timings.electionMs)
+    })
+    if (check === undefined) throw endedError(this.#init.namespace, this.#failure)
+    return await raceSignal(check, signal)
+  }
+
+  async snapshot (signal?: AbortSignal): Promise<void> { await raceSignal(this.#host.builder.request(this.#snapshots), signal) }
+
+  trimLog (): void { this.#host.builder.requestInBackground(this.#snapshots, 'trim') }
+
+  /** Makes a request to the core. Throws an error with the reason if the core refuses it. */
+  #runOrThrow (request: (core: Core) => Proposed): Proposed & { ok: true } {
+    const proposed = this.run(request)
+    if (proposed === undefined) throw endedError(this.#init.namespace, this.#failure)
+    if (!proposed.ok) throw this.#refusal(proposed.reason, proposed.detail)
+    return proposed
+  }
+
+  /** Returns an error if a write cannot even be queued. */
+  #writeRefusal (): Error | undefined {
+    if (this.#core.role !== 'leader') return this.#refusal('not-leader', '')
+    // Committed entries stay in memory until they are applied. A slow state machine must slow down its writers, not fill the memory.
+    const { applied, bytes } = this.#applies
+    const lag = this.#core.commit - applied
+    if (lag <= this.#limits.maxApplyLag && bytes <= this.#limits.maxApplyLagBytes) return undefined
+    return this.#refusal('busy', `${lag} committed log entries (${bytes} bytes) are not applied yet`)
+  }
+
+  #refusal (reason: Refusal, detail: string): Error { return refusalError(this.#init.namespace, reason, detail, this.#core.leader) }
 
   // Input. It is only queued here, and processed in the next turn.
 
   /** Queues the messages of a frame. Returns false if the frame is not for this member, or its sender is not a member. */
   accept (frame: GroupFrame): boolean {
-    if (this.#ended || frame.to !== this.self || frame.from === this.self) return false
-    if (!this.checkSender(frame.from)) return false
+    if (this.#ended || frame.to !== this.#core.id || frame.from === this.#core.id) return false
+    if (!this.#checkSender(frame.from)) return false
     // Entries stay in memory until they are applied. A log is received much faster than it is applied.
-    const { maxApplyLag, maxApplyLagBytes } = this.limits
-    const takesEntries = this.applies.bytes <= maxApplyLagBytes && this.core.commit - this.applies.applied <= maxApplyLag
+    const { maxApplyLag, maxApplyLagBytes } = this.#limits
+    const takesEntries = this.#applies.bytes <= maxApplyLagBytes && this.#core.commit - this.#applies.applied <= maxApplyLag
     for (const message of frame.messages) {
       // Only this node's own engine may report that a snapshot has been received completely.
-      const valid = message.type !== 'install-snapshot' && message.from === frame.from && message.to === this.self
+      const valid = message.type !== 'install-snapshot' && message.from === frame.from && message.to === this.#core.id
       if (valid) this.#inbox.push(message, takesEntries)
     }
-    this.#host.requestTurn(this)
+    this.requestTurn()
     return true
   }
 
   /** Returns whether messages from `member` are processed. If not, counts and reports the sender. */
-  checkSender (member: MemberId): boolean {
+  #checkSender (member: MemberId): boolean {
     if (this.#members.accepts(member)) return true
-    this.counters.strangers++
+    this.#counters.strangers++
     // A leader that a majority answers knows all members, so there is nothing to find out about this sender.
-    if (this.core.role === 'leader' && !this.core.quiesced) return false
+    if (this.#core.role === 'leader' && !this.#core.quiesced) return false
     if (!this.#members.recordUnknownSender(member)) return false
-    this.events.push('unknown-sender', member)
-    this.#host.requestTurn(this)
+    this.#events.push('unknown-sender', member)
+    this.requestTurn()
     return false
   }
 
@@ -164,13 +295,13 @@ export class ActiveGroup {
 
   vouch (members: Iterable<MemberId>, index: number): void {
     if (this.#ended || !this.#members.vouch(members, index)) return
-    this.#host.peers.set(this.owner, this.#members.peers)
-    this.#host.requestTurn(this)
+    this.#host.peers.set(this.#owner, this.#members.peers)
+    this.requestTurn()
   }
 
   tickDue (): void {
-    this.#ticks.due()
-    this.#host.requestTurn(this)
+    this.#isTickDue = true
+    this.requestTurn()
   }
 
   membersAt (peer: string): MemberId[] { return this.#members.at(peer) }
@@ -180,10 +311,34 @@ export class ActiveGroup {
 
   /** The link to a leader's member, or to the leader, has closed. */
   peerDown (member: MemberId): void {
-    const yields = member === this.core.leader && firstCandidate(this.clusterId, this.core.status(), member) !== this.self
+    const yields = member === this.#core.leader && firstCandidate(this.#clusterId, this.#core.status(), member) !== this.#core.id
     this.run(core => { core.unreachable(member, yields) })
-    if (this.core.role === 'leader') this.events.push('liveness', undefined)
+    if (this.#core.role === 'leader') this.#events.push('liveness', undefined)
   }
+
+  /** Returns where to receive an offered snapshot, or undefined if it is not wanted. */
+  async stageSnapshot (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
+    if (!this.#checkSender(offer.from)) return undefined
+    const { meta } = offer.manifest
+    // A snapshot of an index that is committed here is not needed. The leader learns that from the response to its next append.
+    if (offer.term < this.#core.term || meta.term > offer.term || meta.index <= this.#core.commit) return undefined
+    // Before the state machine reads the snapshot, which a newer version may have made in another form.
+    this.run(() => { checkCommandSet(commandSetOf(meta.configuration)) })
+    if (this.#ended) return undefined
+    try {
+      return await this.#snapshots.installs.stage(offer)
+    } catch (thrown) {
+      this.#host.log('cannot receive a snapshot of %s from %s: %s', this.#init.namespace, offer.from, asError(thrown).message)
+      throw thrown
+    }
+  }
+
+  async snapshotReceived (offer: SnapshotOffer): Promise<void> {
+    // The sender may have been removed from the group during the transfer.
+    if (this.#checkSender(offer.from)) await this.#snapshots.installs.received(offer)
+  }
+
+  requestTurn (): void { this.#host.requestTurn(this) }
 
   /**
    * Calls the core between two turns. Its output is carried out in the next turn. Returns undefined if the group has ended, or fails now.
@@ -191,12 +346,12 @@ export class ActiveGroup {
   run<T> (work: (core: Core) => T): T | undefined {
     if (this.#ended) return undefined
     try {
-      return work(this.core)
+      return work(this.#core)
     } catch (thrown) {
       this.fail(asError(thrown))
       return undefined
     } finally {
-      this.#host.requestTurn(this)
+      this.requestTurn()
     }
   }
 
@@ -206,42 +361,42 @@ export class ActiveGroup {
     if (this.#ended) return
     try {
       this.#step()
-      if (this.core.takeReturn()) this.events.push('liveness', undefined)
-      if (this.proposals.queued > 0) this.counters.proposals += this.proposals.submit(this.core, this.#host.clock.wall())
-      this.reads.issue(this.core, now)
-      this.#ticks.run(now, this.#inbox.length > 0)
+      if (this.#core.takeReturn()) this.#events.push('liveness', undefined)
+      if (this.#proposals.queued > 0) this.#counters.proposals += this.#proposals.submit(this.#core, this.#host.clock.wall())
+      this.#reads.issue(this.#core, now)
+      this.#tickIfDue(now)
       this.#collect()
       this.#installIfPrepared()
       this.#messageBatcher.flush()
-      this.#readHedge.watch()
+      this.#hedgeReads()
       this.#checkQuietLeader()
-      this.#ticks.update()
+      this.#updateTicking()
     } catch (thrown) {
       this.fail(asError(thrown))
     }
     this.#members.clearUnknownSenders()
-    if (!this.#ended && (this.#inbox.length > 0 || this.#ticks.isDue || this.reads.issuable)) this.#host.requestTurn(this)
-    this.events.flush()
+    if (!this.#ended && (this.#inbox.length > 0 || this.#hasTick || this.#reads.issuable)) this.requestTurn()
+    this.#events.flush()
   }
 
   apply (done: () => boolean): void {
     if (this.#ended) return
     try {
-      this.applies.run(done)
-      if (this.#ticks.isDoneAgain) this.#becomeQuiet()
-      if (this.core.hasReady()) this.#host.requestTurn(this)
+      this.#applies.run(done)
+      if (this.#isDoneAgain) this.#becomeQuiet()
+      if (this.#core.hasReady()) this.requestTurn()
     } catch (thrown) {
       this.fail(asError(thrown))
     }
-    this.events.flush()
+    this.#events.flush()
   }
 
   /** Makes the group quiet in this turn, which saves a timer and another turn. */
   #becomeQuiet (): void {
-    this.core.quiesce(this.#ticks.isLinked)
+    this.#core.quiesce(this.#isLinked)
     this.#collect()
     this.#messageBatcher.flush()
-    this.#ticks.update()
+    this.#updateTicking()
   }
 
   /** Sends the messages that had to wait until these writes are durable, and tells the core. */
@@ -250,12 +405,12 @@ export class ActiveGroup {
     try {
       for (const { messages, acks, install } of writes) {
         this.#queueMessages(messages)
-        for (const ack of acks) this.core.stored(ack)
+        for (const ack of acks) this.#core.stored(ack)
         if (install !== undefined) void this.#commitInstall()
       }
       this.#messageBatcher.flush()
       // On a follower, there is mostly nothing else to do.
-      if (this.core.hasReady()) this.#host.requestTurn(this)
+      if (this.#core.hasReady()) this.requestTurn()
     } catch (thrown) {
       this.fail(asError(thrown))
     }
@@ -265,9 +420,9 @@ export class ActiveGroup {
     for (let stepped = 0; stepped < this.#host.options.messagesPerTurn; stepped++) {
       const message = this.#inbox.shift()
       if (message === undefined) return
-      this.core.step(message)
+      this.#core.step(message)
       // A farewell does not wake a quiet leader.
-      if (message.type === 'pre-vote-reply' && this.core.role === 'leader') this.events.push('liveness', undefined)
+      if (message.type === 'pre-vote-reply' && this.#core.role === 'leader') this.#events.push('liveness', undefined)
     }
   }
 
@@ -276,12 +431,12 @@ export class ActiveGroup {
    * last message was processed.
    */
   #checkQuietLeader (): void {
-    const { leader, quiesced, role } = this.core
-    if (quiesced && role !== 'leader' && leader !== undefined && !this.#ticks.isLinked(leader)) this.peerDown(leader)
+    const { leader, quiesced, role } = this.#core
+    if (quiesced && role !== 'leader' && leader !== undefined && !this.#isLinked(leader)) this.peerDown(leader)
   }
 
   #collect (): void {
-    while (this.core.hasReady()) this.#carryOut(this.core.ready())
+    while (this.#core.hasReady()) this.#carryOut(this.#core.ready())
   }
 
   #carryOut ({ soft, configuration, messages, write, committed, reads, fetches, snapshots }: Ready): void {
@@ -289,23 +444,23 @@ export class ActiveGroup {
     if (configuration !== undefined) checkCommandSet(commandSetOf(configuration.configuration))
     if (soft !== undefined) this.#softChanged(soft)
     if (configuration !== undefined) {
-      this.#members.update(configuration.configuration, this.core.possibleMembers())
-      this.#host.peers.set(this.owner, this.#members.peers)
-      this.events.push('configuration', configuration)
+      this.#members.update(configuration.configuration, this.#core.possibleMembers())
+      this.#host.peers.set(this.#owner, this.#members.peers)
+      this.#events.push('configuration', configuration)
     }
     this.#queueMessages(messages)
     // The link to a removed member is closed at the end of this turn. Send it the commit index first, so that it learns of its removal.
     if (configuration !== undefined) this.#messageBatcher.release()
     if (write !== undefined) {
-      const install = write.snapshot === undefined ? undefined : this.snapshots.installs.beginWrite(write.snapshot)
-      if (write.snapshot !== undefined) this.applies.beginInstall(write.snapshot.index)
+      const install = write.snapshot === undefined ? undefined : this.#snapshots.installs.beginWrite(write.snapshot)
+      if (write.snapshot !== undefined) this.#applies.beginInstall(write.snapshot.index)
       this.writes.add(write, install)
       this.#host.writes.add(this)
     }
-    this.applies.push(committed)
-    if (reads.length > 0) this.counters.reads += this.reads.handleResults(reads, this.applies.applied)
+    this.#applies.push(committed)
+    if (reads.length > 0) this.#counters.reads += this.#reads.handleResults(reads, this.#applies.applied)
     for (const fetch of fetches) void this.#fetch(fetch)
-    for (const member of snapshots) this.#host.sender.send(this.snapshots, member)
+    for (const member of snapshots) this.#host.sender.send(this.#snapshots, member)
   }
 
   #queueMessages (messages: readonly Message[]): void {
@@ -315,63 +470,63 @@ export class ActiveGroup {
   #softChanged (soft: SoftState): void {
     const before = this.#softState
     this.#softState = soft
-    if (soft.role === 'candidate' && before.role !== 'candidate') this.counters.elections++
-    if (soft.leader !== undefined && soft.leader !== before.leader) this.counters.leaderChanges++
-    if (soft.role !== 'leader') this.#host.sender.cancel(this.snapshots)
-    if (soft.leader !== undefined) this.reads.retry()
-    this.transfers.onSoftState(soft)
+    if (soft.role === 'candidate' && before.role !== 'candidate') this.#counters.elections++
+    if (soft.leader !== undefined && soft.leader !== before.leader) this.#counters.leaderChanges++
+    if (soft.role !== 'leader') this.#host.sender.cancel(this.#snapshots)
+    if (soft.leader !== undefined) this.#reads.retry()
+    this.#transfers.onSoftState(soft)
     this.#unannounced = soft.role === 'leader' ? soft.term : undefined
-    if (soft.role !== 'leader') this.events.push('leader', soft)
+    if (soft.role !== 'leader') this.#events.push('leader', soft)
   }
 
   #applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
     const { index, term } = entries[entries.length - 1]
-    this.counters.applied += entries.length
-    if (this.#softState.role === 'leader') this.owner.latency.add(entries, this.#softState.term, this.#host.clock.wall())
-    this.core.applied(index)
+    this.#counters.applied += entries.length
+    if (this.#softState.role === 'leader') this.#latency.add(entries, this.#softState.term, this.#host.clock.wall())
+    this.#core.applied(index)
     // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.
-    this.core.dropSent()
-    this.proposals.applied(entries, results)
-    this.counters.reads += this.reads.applied(index)
+    this.#core.dropSent()
+    this.#proposals.applied(entries, results)
+    this.#counters.reads += this.#reads.applied(index)
     // Report the new leader only now. Before, its state may lack writes that the previous leader acknowledged, and programs that learn who
     // leads often read from it at once. (NATS had this bug.)
     if (this.#unannounced === term) {
       this.#unannounced = undefined
-      this.events.push('leader', this.#softState)
+      this.#events.push('leader', this.#softState)
     }
     if (isMark(entries[entries.length - 1])) this.#onMark(index)
-    this.snapshots.considerBuild()
-    this.snapshots.reportSpareEntries()
-    this.events.push('applied', index)
+    this.#snapshots.considerBuild()
+    this.#snapshots.reportSpareEntries()
+    this.#events.push('applied', index)
   }
 
   #onMark (index: number): void {
-    const looking = this.init.onMark?.(index)
+    const looking = this.#init.onMark?.(index)
     if (looking === undefined) return
-    this.applies.pause()
-    void looking.then(() => { this.applies.resume() })
+    this.#applies.pause()
+    void looking.then(() => { this.#applies.resume() })
   }
 
   #installIfPrepared (): void {
-    if (!this.applies.idle) return
-    const message = this.snapshots.installs.installMessage()
+    if (!this.#applies.idle) return
+    const message = this.#snapshots.installs.installMessage()
     if (message === undefined) return
-    this.core.step(message)
+    this.#core.step(message)
     this.#collect()
-    this.snapshots.installs.dropIfPrepared()
+    this.#snapshots.installs.dropIfPrepared()
   }
 
   async #commitInstall (): Promise<void> {
     try {
-      const { index, term } = await this.snapshots.installs.commit()
+      const { index, term } = await this.#snapshots.installs.commit()
       if (this.#ended) return
-      this.core.applied(index)
-      this.applies.installed(index)
-      this.proposals.replacedBySnapshot(index, term)
-      this.counters.reads += this.reads.applied(index)
-      this.snapshots.installed()
-      this.events.push('applied', index)
-      this.#host.requestTurn(this)
+      this.#core.applied(index)
+      this.#applies.installed(index)
+      this.#proposals.replacedBySnapshot(index, term)
+      this.#counters.reads += this.#reads.applied(index)
+      this.#snapshots.installed()
+      this.#events.push('applied', index)
+      this.requestTurn()
     } catch (thrown) {
       this.fail(asError(thrown))
     }
@@ -379,11 +534,106 @@ export class ActiveGroup {
 
   async #fetch ({ to, from, maxBytes }: LogFetch): Promise<void> {
     try {
-      const entries = await this.storage.read(from, maxBytes)
+      const entries = await this.#init.storage.read(from, maxBytes)
       this.run(core => { core.fetched(to, from, entries) })
     } catch (thrown) {
       this.fail(asError(thrown))
     }
+  }
+
+  /**
+   * Asks all members to confirm reads if those that were asked take too long. A leader asks only as many as a quorum needs, so a pause of a
+   * single member would otherwise delay reads until the next heartbeat.
+   */
+  #hedgeReads (): void {
+    if (this.#hedgeTimer !== undefined || !this.#core.isReadRoundPartial) return
+    // The timer is not set anew for each round, because there may be thousands of rounds a second. So a later round may get no full delay.
+    this.#hedgeTimer = this.#host.clock.setTimer(this.#commitDelayMs, () => {
+      this.#hedgeTimer = undefined
+      if (this.#core.isReadRoundPartial) this.run(core => { core.widenReadRound() })
+    })
+  }
+
+  // Ticks, for elections, heartbeats and the deadlines of waiting calls. After a while without work, the leader makes the group quiet,
+  // which then needs no ticks.
+
+  /** Whether a tick waits for the next turn. */
+  get #hasTick (): boolean { return this.#isTickDue && !this.#isRetired }
+
+  #tickIfDue (now: number): void {
+    if (!this.#hasTick) return
+    // Process received messages before the tick, because one of them may be the leader's heartbeat. But delay the tick by one turn only, or
+    // an overload would stop the clock.
+    if (this.#inbox.length > 0 && !this.#isTickDelayed) {
+      this.#isTickDelayed = true
+      return
+    }
+    this.#isTickDue = this.#isTickDelayed = false
+    const core = this.#core
+    this.#reads.retry()
+    this.#reads.expire(now)
+    this.#transfers.tick(core, now)
+    this.#livenessChecks.tick(core, now)
+    this.#host.writes.makeUrgent(this)
+    if (this.#host.writes.stalledFor(now) > this.#init.timings.electionMs) {
+      // The heartbeats of a leader with a stalled disk would keep the followers from electing a leader that can write.
+      if (core.role !== 'follower') core.stepDown()
+      return
+    }
+    this.#quiesceIfIdle()
+    core.tick(now)
+    // Not when the group wakes: most are quiet again after a single write, and need no check of their members.
+    if (++this.#awakeTicks === this.#plan.electionTicks) this.#events.push('liveness', undefined)
+  }
+
+  /** Adds the group to the ticker, or removes it. A quiet group needs no ticks, unless a call is waiting, whose deadline needs them. */
+  #updateTicking (): void {
+    const needsTicks = !this.#ended && !this.#isRetired && (!this.#core.quiesced || this.#hasWaitingCalls)
+    if (needsTicks === this.#isTicking) return
+    this.#isTicking = needsTicks
+    const { ticker, restTimer, clock } = this.#host
+    if (!needsTicks) {
+      ticker.remove(this)
+      if (this.#core.quiesced && !this.#ended) restTimer.begin(this.#owner)
+      this.#quietSince = clock.now()
+      return
+    }
+    restTimer.end(this.#owner)
+    this.#awakeTicks = 0
+    this.#hasPaused = clock.now() - this.#quietSince >= this.#commitDelayMs
+    // After a single write, a group is mostly quiet again before a whole tick has passed. Without a leader, it must elect one soon.
+    ticker.add(this, this.#plan.tickMs, this.#tickPhase, this.#core.leader === undefined ? 0 : this.#plan.tickMs)
+  }
+
+  /** Whether the link to `member` is up. */
+  readonly #isLinked = (member: MemberId): boolean => this.#host.network.isUp(peerOf(member))
+
+  /** Whether a call waits for responses of other members, or has a deadline. Both need ticks. */
+  get #hasWaitingCalls (): boolean { return this.#reads.pending || this.#transfers.pending || this.#livenessChecks.pending }
+
+  /** Whether the group may become quiet right after a write, without a wait for the next tick. */
+  get #isSeldomUsed (): boolean { return !this.#isRetired && this.#awakeTicks < BUSY_TICKS && this.#init.leaseReads !== true }
+
+  /**
+   * Whether the group has finished its first work after a pause. Most likely, another pause follows. Otherwise, the group wakes again, and
+   * then stays awake for longer.
+   */
+  get #isDoneAgain (): boolean { return this.#hasPaused && this.#isSeldomUsed && this.#isIdle }
+
+  /** Whether the group can become quiet now. */
+  get #isIdle (): boolean {
+    return this.#core.role === 'leader' && !this.#hasWaitingCalls && this.#proposals.waiting === 0 && this.#core.canQuiesce(this.#isLinked)
+  }
+
+  #quiesceIfIdle (): void {
+    const calls = this.#counters.applied + this.#counters.reads
+    const idle = calls === this.#callsAtTick && this.#isIdle
+    this.#callsAtTick = calls
+    this.#idleTicks = idle ? this.#idleTicks + 1 : 0
+    const needed = this.#awakeTicks >= BUSY_TICKS ? BUSY_TICKS : QUIESCE_AFTER
+    if (this.#idleTicks < (this.#init.leaseReads === true ? QUIESCE_LEASES_AFTER * this.#plan.electionTicks : needed)) return
+    this.#idleTicks = 0
+    this.#core.quiesce(this.#isLinked)
   }
 
   /**
@@ -392,18 +642,18 @@ export class ActiveGroup {
    */
   rest (): RestingMember | undefined {
     if (this.#ended) return undefined
-    this.machine.dropCache?.()
-    this.core.dropCache()
-    this.snapshots.reportSpareEntries()
+    this.#init.machine.dropCache?.()
+    this.#core.dropCache()
+    this.#snapshots.reportSpareEntries()
     // This may be a commit index, which waits for other writes to join.
     this.#host.writes.makeUrgent(this)
     if (this.#isBusy) {
-      this.#host.requestTurn(this)
+      this.requestTurn()
       return undefined
     }
-    const resting = this.core.rest()
+    const resting = this.#core.rest()
     if (resting === undefined) return undefined
-    this.#readHedge.stop()
+    this.#hedgeTimer?.cancel()
     this.#messageBatcher.stop()
     this.#ended = true
     return resting
@@ -411,20 +661,61 @@ export class ActiveGroup {
 
   /** Whether anything waits for this group, or it for anything. */
   get #isBusy (): boolean {
-    const { proposals, applies, snapshots } = this
-    return this.turnRequested || this.#inbox.length > 0 || proposals.waiting > 0 || this.#ticks.hasWaitingCalls || !applies.idle ||
-      this.#unannounced !== undefined || this.#members.hasGuests || !this.#messageBatcher.isEmpty ||
+    const snapshots = this.#snapshots
+    return this.turnRequested || this.#inbox.length > 0 || this.#proposals.waiting > 0 || this.#hasWaitingCalls ||
+      !this.#applies.idle || this.#unannounced !== undefined || this.#members.hasGuests || !this.#messageBatcher.isEmpty ||
       snapshots.installs.isBusy || this.#host.writes.has(this) || this.#host.builder.has(snapshots) || this.#host.sender.has(snapshots)
   }
 
   // Stopping.
 
+  /** See `GroupHandle.close`. */
+  async close (handOver: boolean, signal?: AbortSignal): Promise<void> {
+    const { namespace, machine } = this.#init
+    const to = handOver && !this.#ended && this.isLeading ? successor(this.#clusterId, this.#core.status()) : undefined
+    if (to !== undefined) {
+      try {
+        await this.transfer(to, signal)
+      } catch (thrown) {
+        // Closing goes on: without a hand-over, the other members elect a new leader after an election timeout.
+        this.#host.log('%s: could not hand over leadership before closing: %s', namespace, asError(thrown).message)
+      }
+    }
+    if (!this.#ended) await this.#windDown()
+    await this.#host.builder.cancel(this.#snapshots)
+    await this.#applies.applySettled()
+    try {
+      await machine.close()
+    } catch (thrown) {
+      if (this.#failure === undefined) throw thrown
+      this.#host.log('%s: could not close the state machine after the group had failed: %s', namespace, asError(thrown).message)
+    } finally {
+      this.#host.groupClosed(this.#clusterId)
+      this.#events.push('closed', undefined)
+      this.#events.flush()
+    }
+  }
+
+  /** Finishes the writes and the snapshot installation in progress, and starts nothing new. */
+  async #windDown (): Promise<void> {
+    this.#retire()
+    await this.#snapshots.installs.stop()
+    await this.#host.builder.cancel(this.#snapshots)
+    await this.#host.writes.settled(this)
+    // Once more, because this member has still replied to the leader since the first time.
+    if (!this.#ended) this.#sayFarewell()
+    this.#end(new UnknownOutcomeError(
+      `${this.#init.namespace} was closed on this node before the write was committed: it may still be committed, ` +
+      'so read before trying again'))
+  }
+
   /**
    * Tells the leader that this member stops, and the others if this is the leader of a quiet group. Otherwise, they would notice only when
    * the whole node has stopped, which may wait for them.
    */
-  sayFarewell (): void {
-    const { core, self } = this
+  #sayFarewell (): void {
+    const core = this.#core
+    const self = core.id
     if (core.leader === undefined || (core.role === 'leader' && !core.quiesced)) return
     const others = core.role === 'leader' ? core.status().configuration.voters.filter(voter => voter !== self) : [core.leader]
     this.#queueMessages(others.map(member => farewell(self, member, core.term)))
@@ -432,9 +723,9 @@ export class ActiveGroup {
   }
 
   /** Steps down, and takes part in no election any more, while the group finishes its writes before it closes. */
-  retire (): void {
-    this.sayFarewell()
-    this.#ticks.stop()
+  #retire (): void {
+    this.#sayFarewell()
+    this.#isRetired = true
     this.run(core => { core.stepDown() })
   }
 
@@ -442,52 +733,52 @@ export class ActiveGroup {
   fail (error: Error): void {
     if (this.#ended) return
     const poisoned = error instanceof StorePoisonedError
-    const failure = poisoned ? error : groupFailure(this.namespace, error)
-    this.failure = failure
-    this.#host.log('%s failed: %s', this.namespace, error.stack ?? error.message)
-    this.snapshots.installs.fail(failure)
+    const failure = poisoned ? error : groupFailure(this.#init.namespace, error)
+    this.#failure = failure
+    this.#host.log('%s failed: %s', this.#init.namespace, error.stack ?? error.message)
+    this.#snapshots.installs.fail(failure)
     if (!poisoned) {
       // The node and its links stay, so nothing else would tell the members of a quiet group. No other message leaves.
       this.#messageBatcher.stop()
-      this.sayFarewell()
+      this.#sayFarewell()
     }
-    this.end(failure)
+    this.#end(failure)
     if (poisoned) {
       try {
         // No message leaves any more. But this node must not report itself as leader.
-        this.core.stepDown()
+        this.#core.stepDown()
       } catch (thrown) {
-        this.#host.log.error('%s: stepping down failed too: %s', this.namespace, asError(thrown).message)
+        this.#host.log.error('%s: stepping down failed too: %s', this.#init.namespace, asError(thrown).message)
       }
     }
-    this.events.push('failed', failure)
-    this.events.flush()
+    this.#events.push('failed', failure)
+    this.#events.flush()
   }
 
   /**
    * Removes the group from all queues of the engine, and rejects all waiting calls. Writes that may still be committed
    * are rejected with `unknown`.
    */
-  end (unknown: Error): void {
+  #end (unknown: Error): void {
     if (this.#ended) return
     this.#ended = true
     this.#inbox.clear()
     this.#messageBatcher.stop()
-    this.#readHedge.stop()
-    this.applies.stop()
+    this.#hedgeTimer?.cancel()
+    this.#applies.stop()
     this.#host.writes.remove(this)
     this.#host.ticker.remove(this)
-    this.#host.restTimer.end(this.owner)
-    this.#host.peers.set(this.owner, new Set())
+    this.#host.restTimer.end(this.#owner)
+    this.#host.peers.set(this.#owner, new Set())
     this.#host.peers.flush()
-    this.#host.sender.cancel(this.snapshots)
-    void this.#host.builder.cancel(this.snapshots)
-    this.#host.logBudget.set(this.owner, 0)
-    const refused = endedError(this.namespace, this.failure)
-    this.proposals.end(refused, unknown)
-    this.reads.end(this.failure ?? refused)
-    this.transfers.end(this.failure ?? refused)
-    this.livenessChecks.end(this.failure ?? refused)
+    this.#host.sender.cancel(this.#snapshots)
+    void this.#host.builder.cancel(this.#snapshots)
+    this.#host.logBudget.set(this.#owner, 0)
+    const refused = endedError(this.#init.namespace, this.#failure)
+    this.#proposals.end(refused, unknown)
+    this.#reads.end(this.#failure ?? refused)
+    this.#transfers.end(this.#failure ?? refused)
+    this.#livenessChecks.end(this.#failure ?? refused)
   }
 }
 

@@ -1,11 +1,41 @@
 import { StoreCorruptError, UnavailableError } from '../../errors.js'
 import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
-import type { MemberId, SnapshotMeta } from '../../raft/types.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { SharedBudget } from '../../base/memory/shared-budget.js'
+import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
-import type { ActiveGroup } from './active-group.js'
-import type { GroupHost } from './group-host.js'
-import type { Buildable, Purpose } from '../snapshots/snapshot-builder.js'
+import type { GroupInit, GroupLimits } from '../loop/options.js'
+import type { GroupCounters } from '../loop/types.js'
+import type { WriteQueue, Writer } from '../loop/write-queue.js'
+import type { Buildable, Purpose, SnapshotBuilder } from '../snapshots/snapshot-builder.js'
 import type { SendingGroup } from '../snapshots/snapshot-send-queue.js'
+import type { ApplyQueue } from './apply-queue.js'
+
+/** A group that the node's log budget can ask to remove its spare entries. */
+export interface Trimmable { trimLog: () => void }
+
+/** The parts of the engine that {@link GroupSnapshots} uses. */
+export interface SnapshotHost {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly writes: WriteQueue
+  readonly builder: SnapshotBuilder<GroupSnapshots>
+  /** Limits the logs of all groups together; see `EngineOptions.spareEntries`. */
+  readonly logBudget: SharedBudget<Trimmable>
+}
+
+/** The parts of its group that {@link GroupSnapshots} uses. */
+export interface SnapshotParts {
+  readonly group: Writer & { readonly ended: boolean, run: (work: (core: Core) => void) => void, requestTurn: () => void }
+  readonly owner: Trimmable
+  readonly init: GroupInit
+  readonly limits: GroupLimits
+  readonly clusterId: Uint8Array
+  /** Only for reading. Changes go through `group.run`, which carries out their effects. */
+  readonly core: Core
+  readonly applies: ApplyQueue
+  readonly counters: Pick<GroupCounters, 'snapshotsTaken' | 'snapshotsInstalled'>
+}
 
 /**
  * Shortest time between two snapshots that are taken because the log is too long. Without it, a failing build would
@@ -32,8 +62,8 @@ interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uin
 export class GroupSnapshots implements Buildable, SendingGroup {
   readonly installs: SnapshotInstalls
   readonly snapshotPhase: number
-  readonly #group: ActiveGroup
-  readonly #host: GroupHost
+  readonly #host: SnapshotHost
+  readonly #parts: SnapshotParts
   /** Index of the newest snapshot or checkpoint. */
   #newest = 0
   /** Size of that snapshot before compression. 0 for a checkpoint. */
@@ -42,21 +72,22 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   /** Lowest index of the snapshots that are being sent. */
   #sending = Infinity
 
-  constructor (group: ActiveGroup, host: GroupHost) {
-    this.#group = group
+  constructor (host: SnapshotHost, parts: SnapshotParts) {
+    const { group, init, core } = parts
     this.#host = host
+    this.#parts = parts
     this.snapshotPhase = host.random()
     this.#updateNewest()
-    this.installs = new SnapshotInstalls(group.storage, group.machine, group.self, () => { host.requestTurn(group) })
+    this.installs = new SnapshotInstalls(init.storage, init.machine, core.id, () => { group.requestTurn() })
   }
 
-  get namespace (): string { return this.#group.namespace }
-  get clusterId (): Uint8Array { return this.#group.clusterId }
-  get self (): MemberId { return this.#group.self }
-  get storage (): GroupStorage { return this.#group.storage }
-  get term (): number { return this.#group.core.term }
-  get snapshotIntervalMs (): number { return this.#group.init.snapshots.intervalMs }
-  get retryMs (): number { return this.#group.init.timings.heartbeatMs }
+  get namespace (): string { return this.#parts.init.namespace }
+  get clusterId (): Uint8Array { return this.#parts.clusterId }
+  get self (): MemberId { return this.#parts.core.id }
+  get storage (): GroupStorage { return this.#parts.init.storage }
+  get term (): number { return this.#parts.core.term }
+  get snapshotIntervalMs (): number { return this.#parts.init.snapshots.intervalMs }
+  get retryMs (): number { return this.#parts.init.timings.heartbeatMs }
 
   /**
    * Checks after each apply whether a snapshot is due. A group that applies nothing costs nothing.
@@ -66,8 +97,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * the log at each start, so that part stays shorter.
    */
   considerBuild (): void {
-    const { applies, init, storage, limits, machine } = this.#group
-    const isWorthwhile = applies.applied - this.#newest >= init.snapshots.threshold
+    const { applies, limits, init: { snapshots, storage, machine } } = this.#parts
+    const isWorthwhile = applies.applied - this.#newest >= snapshots.threshold
     if (!isWorthwhile && storage.logBytes <= limits.maxLogBytes / 2) return
     const grown = storage.logBytesAfter(this.#newest)
     const isDurable = machine.durableIndex > this.#newest
@@ -80,7 +111,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   /** Reports to the node's budget how much a trim could remove from the log. */
   reportSpareEntries (): void {
-    const { core, storage, owner, ended } = this.#group
+    const { core, owner, group: { ended }, init: { storage } } = this.#parts
     const spare = ended ? 0 : this.#spareEntries
     const bytes = spare === 0 ? 0 : storage.logBytes * spare / (core.lastIndex - core.firstIndex + 1)
     this.#host.logBudget.set(owner, spare + Math.floor(bytes / ENTRY_BYTES))
@@ -91,14 +122,14 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * state machine that is not in the store has no spare entries, because its snapshots are expensive.
    */
   get #spareEntries (): number {
-    const { core, applies, machine } = this.#group
+    const { core, applies, init: { machine } } = this.#parts
     if (machine.isInStore !== true) return 0
     return Math.max(0, Math.min(core.replicated, applies.applied) - core.firstIndex + 1 - MIN_KEPT)
   }
 
   installed (): void {
     this.#updateNewest()
-    this.#group.counters.snapshotsInstalled++
+    this.#parts.counters.snapshotsInstalled++
   }
 
   async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
@@ -111,17 +142,17 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   /** Stops the group if a snapshot could not be built or read because of damage. Every further attempt would fail in the same way. */
-  stopIfDamaged (error: unknown): void { if (error instanceof StoreCorruptError) this.#group.fail(error) }
+  stopIfDamaged (error: unknown): void { if (error instanceof StoreCorruptError) this.#parts.group.fail(error) }
 
   async #build (signal: AbortSignal, purpose: Purpose): Promise<void> {
     if (purpose === 'trim') return await this.#trim()
     this.#lastBuildAt = this.#host.clock.now()
-    const needsCopy = purpose === 'copy' || this.#group.machine.isInStore !== true
+    const needsCopy = purpose === 'copy' || this.#parts.init.machine.isInStore !== true
     const meta = needsCopy ? await this.#saveSnapshot(signal) : await this.#saveCheckpoint()
     if (meta === undefined) return
     this.#updateNewest()
-    this.#group.counters.snapshotsTaken++
-    const { init: { snapshots }, limits } = this.#group
+    this.#parts.counters.snapshotsTaken++
+    const { init: { snapshots }, limits } = this.#parts
     const trailingFrom = Math.max(meta.index - snapshots.trailing + 1, this.storage.logTailStart(meta.index, limits.maxTrailingBytes))
     await this.#compact(meta, trailingFrom - 1)
   }
@@ -130,7 +161,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   async #trim (): Promise<void> {
     const count = Math.ceil(this.#spareEntries * (1 - KEPT_PART))
     if (count === 0 || this.installs.isBusy) return
-    const last = this.#group.core.firstIndex - 1 + count
+    const last = this.#parts.core.firstIndex - 1 + count
     if (this.#newest < last) await this.#saveCheckpoint()
     this.#updateNewest()
     const { base } = this.storage
@@ -146,20 +177,20 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   leadsIn (term: number): boolean {
-    const { ended, core } = this.#group
+    const { core, group: { ended } } = this.#parts
     return !ended && core.role === 'leader' && core.term === term
   }
 
-  snapshotSent (member: MemberId, index: number): void { this.#group.run(core => { core.snapshotSent(member, index) }) }
+  snapshotSent (member: MemberId, index: number): void { this.#parts.group.run(core => { core.snapshotSent(member, index) }) }
 
-  snapshotFailed (member: MemberId): void { this.#group.run(core => { core.snapshotFailed(member) }) }
+  snapshotFailed (member: MemberId): void { this.#parts.group.run(core => { core.snapshotFailed(member) }) }
 
   /**
    * Returns the index after which members still need the log. A member that takes long to install a snapshot would otherwise find the
    * entries after it deleted, get another snapshot, and never catch up. But a member that is too slow must not make the log grow for ever.
    */
   #neededAfter (): number {
-    const { core, storage, limits } = this.#group
+    const { core, limits, init: { storage } } = this.#parts
     const active = core.status().progress.filter(({ recentlyActive, state }) => recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
@@ -175,14 +206,14 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   /** Returns the newest snapshot, if the log continues from it without a gap. */
   #newestUsable (): SnapshotManifest | undefined {
     const newest = this.storage.snapshots()[0]
-    return newest !== undefined && newest.meta.index >= this.#group.core.firstIndex - 1 ? newest : undefined
+    return newest !== undefined && newest.meta.index >= this.#parts.core.firstIndex - 1 ? newest : undefined
   }
 
   async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {
     const view = await this.#betweenApplies(async () => await this.#capture())
     if (view === undefined) return undefined
     try {
-      await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#group.init.snapshots.retain, signal })
+      await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#parts.init.snapshots.retain, signal })
     } finally {
       await view.close()
     }
@@ -193,20 +224,20 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     const meta = await this.#betweenApplies(async () => this.#appliedAfter(this.#newest))
     if (meta === undefined) return undefined
     // A restart knows no configuration from before the checkpoint, so it must not find an earlier state.
-    await this.#group.machine.flush()
+    await this.#parts.init.machine.flush()
     await this.storage.saveCheckpoint(meta, { keepFrom: this.#neededAfter() })
     return meta
   }
 
   async #betweenApplies<T> (run: () => Promise<T>): Promise<T> {
     return await new Promise((resolve, reject) => {
-      this.#group.applies.betweenPages(() => { run().then(resolve, reject) })
+      this.#parts.applies.betweenPages(() => { run().then(resolve, reject) })
     })
   }
 
   /** Describes the last applied entry. Undefined unless it comes after `index`. */
   #appliedAfter (index: number): SnapshotMeta | undefined {
-    const { ended, machine, core } = this.#group
+    const { core, group: { ended }, init: { machine } } = this.#parts
     if (ended) throw new UnavailableError(`${this.namespace} has stopped on this node: no snapshot is taken`)
     if (this.installs.inProgress) throw new UnavailableError(`${this.namespace} is installing a snapshot of its leader: try again later`)
     return machine.appliedIndex > index ? core.snapshotMeta(machine.appliedIndex) : undefined
@@ -214,7 +245,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   /** Gets a view of the state. Undefined if the newest snapshot contains everything that is applied. */
   async #capture (): Promise<View | undefined> {
-    const { applies, machine } = this.#group
+    const { applies, init: { machine } } = this.#parts
     const meta = this.#appliedAfter(this.storage.snapshots()[0]?.meta.index ?? 0)
     if (meta === undefined) return undefined
     const { index } = meta
@@ -235,21 +266,21 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * must stay.
    */
   async #compact (meta: SnapshotMeta, last: number): Promise<void> {
-    const { machine, core } = this.#group
-    if (this.#group.ended || this.installs.inProgress) return
+    const { core, group, init: { machine } } = this.#parts
+    if (group.ended || this.installs.inProgress) return
     if (machine.durableIndex < meta.index) await machine.flush()
-    if (this.#group.ended || this.installs.inProgress) return
+    if (group.ended || this.installs.inProgress) return
     const unneeded = Math.min(last, machine.durableIndex, this.#neededAfter())
     if (unneeded < core.firstIndex) return
     const released = machine.releaseLog === undefined ? unneeded : await machine.releaseLog(unneeded)
     const to = Math.min(released, this.#neededAfter())
-    if (this.#group.ended || this.installs.inProgress || to < core.firstIndex) return
-    this.#group.run(core => {
+    if (group.ended || this.installs.inProgress || to < core.firstIndex) return
+    group.run(core => {
       const { term } = core.snapshotMeta(to)
       const prevIndex = core.compact(meta, meta.index - to)
       if (prevIndex !== to) throw new Error(`the core compacted ${this.namespace} to index ${prevIndex} in place of index ${to}`)
-      this.#group.writes.compact(prevIndex, term)
-      this.#host.writes.add(this.#group)
+      group.writes.compact(prevIndex, term)
+      this.#host.writes.add(group)
     })
     this.reportSpareEntries()
   }

@@ -99,7 +99,7 @@ export class Proposals {
   get waiting (): number { return this.#queue.length + this.#appended.length + this.#earlier.length }
 
   /**
-   * Queues a write for the next turn. (This and `GroupHandle.propose` are not `async`, because one more promise would cost
+   * Queues a write for the next turn. (This and `HostedGroup.propose` are not `async`, because one more promise would cost
    * more than everything else.)
    */
   enqueue (commands: readonly Uint8Array[], signal: AbortSignal | undefined): Promise<ProposalResult[]> {

@@ -1,22 +1,25 @@
 import type { LatencyStats } from './apply-latency.js'
-import type { StoreCorruptError } from '../../errors.js'
-import type { Configuration, MemberChange, MemberId, RaftStatus, Role } from '../../raft/types.js'
+import type { Configuration, MemberId, Role } from '../../raft/types.js'
 
-/** Counters and gauges of one group on this node, for status, metrics and benchmarks. Counters start at 0 when the group is opened. */
-export interface GroupStats {
-  readonly proposals: number
-  readonly applied: number
-  readonly reads: number
-  readonly snapshotsTaken: number
-  readonly snapshotsInstalled: number
-  readonly elections: number
-  readonly leaderChanges: number
+/** Counters of one group on this node. They start at 0 when the group is opened. */
+export interface GroupCounters {
+  proposals: number
+  applied: number
+  reads: number
+  snapshotsTaken: number
+  snapshotsInstalled: number
+  elections: number
+  leaderChanges: number
+  /** Frames and snapshot offers that were dropped because their sender is not a member. */
+  strangers: number
+}
+
+/** Counters and gauges of one group on this node, for status, metrics and benchmarks. */
+export interface GroupStats extends Readonly<GroupCounters> {
   readonly applyLatency: LatencyStats
   readonly logBytes: number
   readonly appliedIndex: number
   readonly durableIndex: number
-  /** Frames and snapshot offers that were dropped because their sender is not a member. */
-  readonly strangers: number
 }
 
 /** The role, term and leader of the group as this member knows them. */
@@ -46,80 +49,6 @@ export interface GroupEvents {
    */
   'failed': GroupEvent<Error>
   'closed': GroupEvent<void>
-}
-
-export interface WaitOptions { readonly signal?: AbortSignal }
-
-/** See `Core.changeMembers`. */
-export interface ConfigurationOptions extends WaitOptions {
-  readonly expectedIndex?: number
-  readonly policy?: string
-  readonly commandSet?: number
-}
-
-/**
- * One group on this node, as the service and formation layers use it.
- *
- * A write rejects with UnknownOutcomeError if it was appended to the log but its fate is unknown, for example because the caller aborted.
- * It rejects with an error whose outcome is `refused` if it was never appended, or if a later leader replaced its log entry.
- */
-export interface GroupHandle {
-  readonly namespace: string
-  readonly clusterId: Uint8Array
-  readonly self: MemberId
-  /**
-   * Appends commands to the log. Resolves with each command's index and result once it is applied on this node. Only the leader can do
-   * this: other members reject with NotLeaderError, which names the leader.
-   */
-  propose: (commands: readonly Uint8Array[], options?: WaitOptions) => Promise<Array<{ index: number, result: Uint8Array }>>
-  /**
-   * Waits until a local read is linearizable: confirms the leader's commit index with a quorum, and resolves with it once this node has
-   * applied that far. Works on any member. Concurrent calls share one heartbeat round. `lease`: use the leader's lease in place of a round,
-   * if it holds one.
-   */
-  readIndex: (options?: WaitOptions & { lease?: boolean }) => Promise<number>
-  /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
-  changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
-  /** Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. */
-  mark: (options?: WaitOptions) => Promise<number>
-  /** Stops the group on this node at once, because its data is damaged. It votes, leads and responds no more. Close it afterwards. */
-  stopDamaged: (damage: StoreCorruptError) => void
-  /**
-   * Whether Raft messages from `member` are processed. It must be in the committed configuration or a later one in the log, or
-   * be named by {@link vouch}.
-   */
-  accepts: (member: MemberId) => boolean
-  /** Peer ids of all members whose messages are processed, without this node's own. */
-  trustedPeers: () => ReadonlySet<string>
-  /**
-   * Accepts messages from `members` although this node does not know them as members yet. They are named by the configuration at `index`.
-   * The exception ends when this node has committed a configuration at `index` or later.
-   */
-  vouch: (members: Iterable<MemberId>, index: number) => void
-  /** Starts a pre-vote now, without waiting for an election timeout. This cannot disturb a working leader. */
-  campaign: () => void
-  /** Hands leadership to `to`, or to the most up-to-date voter. Resolves once another member leads. Leader only. */
-  transfer: (to?: MemberId, options?: WaitOptions) => Promise<void>
-  /**
-   * Returns the members that are alive now, including this one. Sends a heartbeat and waits until all members have answered it, but no
-   * longer than an election timeout. Empty if this member does not lead.
-   */
-  liveMembers: (options?: WaitOptions) => Promise<ReadonlySet<MemberId>>
-  /** Takes a snapshot now, and removes the log entries that it makes unnecessary. */
-  snapshot: (options?: WaitOptions) => Promise<void>
-  status: () => RaftStatus
-  stats: () => GroupStats
-  /** Whether the group's configuration has closed its log, so that it accepts no more commands. See {@link Core}. */
-  readonly closed: boolean
-  /** Why the group stopped, if it failed. */
-  readonly failure: Error | undefined
-  addEventListener: <K extends keyof GroupEvents>(type: K, listener: (event: GroupEvents[K]) => void) => void
-  removeEventListener: <K extends keyof GroupEvents>(type: K, listener: (event: GroupEvents[K]) => void) => void
-  /**
-   * Closes the group on this node: steps down, finishes the writes in progress, rejects all waiting calls and closes the state machine.
-   * `handOver`: first hand leadership to another member. `signal` limits only the time for that.
-   */
-  close: (options?: WaitOptions & { handOver?: boolean }) => Promise<void>
 }
 
 export interface GroupTimings {
