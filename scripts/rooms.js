@@ -25,7 +25,7 @@ export const layers = {
     rooms: ['kv/commands', '.', 'kv/rules', 'kv/history', 'kv/rows', 'kv/store', 'kv', 'index.ts']
   },
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
-  'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure+.'] },
+  'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure', '.'] },
   'backup': { uses: ['raft', 'crypto', 'storage', 'machine'] },
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },

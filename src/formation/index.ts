@@ -1,10 +1,10 @@
 export type {
-  CandidateSource, FormationOptions, FormationOutcome, FormationPhase, FormationPorts, JoinClaim, JoinerGroup, SignedJoin, StewardGroup
+  CandidateSource, FormationOptions, FormationOutcome, FormationPorts, JoinClaim, JoinerGroup, SignedJoin, StewardGroup
 } from './types.js'
 export { Formation } from './formation.js'
 export { FormingSlots } from './forming-slots.js'
 export { genesisEntry } from './genesis.js'
-export type { Absence } from './pure/core-types.js'
+export type { Absence, FormationPhase } from './pure/core-types.js'
 export type { EntryPoint } from './pure/entries.js'
 export { GREETING_MS } from './pure/timings.js'
 export { afterCancel, factsAfterImport, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove, WILLINGNESS } from './pure/merge.js'
@@ -14,7 +14,8 @@ export { Candidates } from './candidates.js'
 export { Rendezvous, rendezvousCids, rendezvousDigests } from './rendezvous.js'
 export type { Place } from './rendezvous.js'
 export { Joiner } from './joiner.js'
-export type { JoinerPorts, MembersReport } from './joiner.js'
+export type { JoinerPorts } from './joiner.js'
+export type { MembersReport } from './request-members.js'
 export { signJoin, verifyJoin } from './join-request.js'
 export { UnknownSenders } from './unknown-senders.js'
 export type { UnknownSendersGroup, UnknownSendersPorts } from './unknown-senders.js'

@@ -4,23 +4,12 @@ import { peerOf } from '../wire/link/member-id.js'
 import { RemovalInquiry } from './removal-inquiry.js'
 import { Repeater } from '../base/async/repeater.js'
 import { limited, pause } from '../base/async/signals.js'
+import type { MembersReport } from './request-members.js'
 import type { JoinerGroup, SignedJoin } from './types.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { TaskLimit } from '../base/async/task-limit.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Configuration, MemberId } from '../raft/types.js'
-
-/** A member's report about the group (`MemberList` in command.proto). */
-export interface MembersReport {
-  readonly clusterId: Uint8Array
-  readonly members: ReadonlyArray<{ readonly peer: string, readonly incarnation: string }>
-  readonly configurationIndex: number
-  /** True if the configuration is not known to be committed, so it may be rolled back. */
-  readonly pending: boolean
-  readonly term: number
-  /** Peer id of the leader. */
-  readonly leader?: string
-}
 
 /** Everything that a {@link Joiner} needs from outside. */
 export interface JoinerPorts {

@@ -2,10 +2,9 @@ import { setMaxListeners } from 'node:events'
 import { peerOf } from '../wire/link/member-id.js'
 import { areVotersSilent, judgeRemoval } from './pure/removal-proof.js'
 import { requestMembers } from './request-members.js'
-import type { MembersReport } from './joiner.js'
 import type { RemovalVerdict } from './pure/removal-proof.js'
 import type { JoinerGroup } from './types.js'
-import type { MembersPorts } from './request-members.js'
+import type { MembersPorts, MembersReport } from './request-members.js'
 import type { MemberId } from '../raft/types.js'
 
 export interface RemovalInquiryPorts extends MembersPorts {

@@ -1,9 +1,20 @@
 import { equalBytes } from '../base/bytes.js'
 import { limited } from '../base/async/signals.js'
-import type { MembersReport } from './joiner.js'
 import type { Clock } from '../base/async/clock.js'
 
 const RESPONSE_MS = 3_000
+
+/** A member's report about the group (`MemberList` in command.proto). */
+export interface MembersReport {
+  readonly clusterId: Uint8Array
+  readonly members: ReadonlyArray<{ readonly peer: string, readonly incarnation: string }>
+  readonly configurationIndex: number
+  /** True if the configuration is not known to be committed, so it may be rolled back. */
+  readonly pending: boolean
+  readonly term: number
+  /** Peer id of the leader. */
+  readonly leader?: string
+}
 
 /** Everything that {@link requestMembers} needs from outside. */
 export interface MembersPorts {

@@ -1,4 +1,4 @@
-import type { Absence } from './pure/core-types.js'
+import type { Absence, FormationPhase } from './pure/core-types.js'
 import type { EntryPoint } from './pure/entries.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Entry, MemberChange, MemberId, RaftStatus } from '../raft/types.js'
@@ -58,9 +58,6 @@ export interface FormationPorts {
   /** Reports progress as text for people. Must not throw. */
   onProgress: (phase: FormationPhase, detail: string) => void
 }
-
-/** The step that formation has reached, for progress reports. */
-export type FormationPhase = 'discovering' | 'agreeing' | 'promising' | 'founded' | 'joining' | 'conflict' | 'waiting'
 
 /**
  * Result of formation.

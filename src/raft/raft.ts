@@ -6,7 +6,7 @@ import { MARK } from './mark.js'
 import { afterCommit, changeMembers } from './membership.js'
 import { canQuiesce, greet, hearMember, isFarewell, loseMember, onQuiesce, quiesce, wake, wakeFor, wakeToWork } from './quiesce.js'
 import {
-  confirmReads, isRoundPartial, loseReader, onReadIndexReply, onReadIndexRequest, readIndex, ReadState, releaseEarlyReads, tickEarlyReads,
+  confirmReads, isRoundPartial, loseReader, onReadIndexReply, onReadIndexRequest, readIndex, releaseEarlyReads, tickEarlyReads,
   tickForwarded
 } from './read-index.js'
 import {
@@ -53,7 +53,7 @@ export class Raft implements Core {
 
   /** `initial`: what storage has loaded, or a member that goes on after a rest. */
   constructor (options: RaftOptions, initial: InitialState | RestingMember) {
-    const s = this.#s = new RaftState(options, initial, new ReadState(options.random))
+    const s = this.#s = new RaftState(options, initial)
     if ('rest' in initial) goOn(s, initial)
     this.#savedTerm = initial.hardState.term
     this.#savedVote = initial.hardState.vote

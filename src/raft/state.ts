@@ -2,8 +2,8 @@ import { assert, assertIndex } from './assert.js'
 import { isVoter } from './configuration.js'
 import { ConfigurationHistory } from './configuration-history.js'
 import { RaftLog } from './log.js'
+import { ReadState } from './read-state.js'
 import { Tracker } from './tracker.js'
-import type { ReadState } from './read-index.js'
 import type { Configuration, InitialState, LogFetch, MemberId, Message, RaftOptions, ReadResult, Role, SnapshotMeta } from './types.js'
 
 /** A transfer of leadership that is running. `endsAt` is in ticks. */
@@ -71,7 +71,7 @@ export class RaftState {
   snapshotsNeeded: MemberId[] = []
   installing: SnapshotMeta | undefined
 
-  constructor (options: RaftOptions, initial: InitialState, reads: ReadState) {
+  constructor (options: RaftOptions, initial: InitialState) {
     validateOptions(options)
     const { hardState } = initial
     assertIndex(hardState.term, 'the term')
@@ -85,7 +85,7 @@ export class RaftState {
     this.vote = this.term === hardState.term ? hardState.vote : undefined
     this.durableTerm = hardState.term
     this.tracker = new Tracker(options)
-    this.reads = reads
+    this.reads = new ReadState(options.random)
     // Before the restart, this member may have confirmed a lease. With lease reads, it refuses votes until that lease has surely ended.
     // There was no leader in the first term.
     this.leaderHeardAt = options.leaseReads && hardState.term > 1 ? 0 : -Infinity

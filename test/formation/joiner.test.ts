@@ -6,7 +6,7 @@ import { Joiner } from '../../src/formation/joiner.js'
 import { ManualClock, quiet } from './clock.js'
 import { statusOf } from './group.js'
 import { generator } from './world.js'
-import type { MembersReport } from '../../src/formation/joiner.js'
+import type { MembersReport } from '../../src/formation/request-members.js'
 import type { GroupShape } from './group.js'
 
 const CLUSTER = new Uint8Array(32).fill(1)

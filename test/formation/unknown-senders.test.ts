@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { UnavailableError } from '../../src/errors.js'
 import { UnknownSenders } from '../../src/formation/unknown-senders.js'
 import { ManualClock, quiet } from './clock.js'
-import type { MembersReport } from '../../src/formation/joiner.js'
+import type { MembersReport } from '../../src/formation/request-members.js'
 import type { UnknownSendersGroup } from '../../src/formation/unknown-senders.js'
 
 const CLUSTER = new Uint8Array(32).fill(1)

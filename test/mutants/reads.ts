@@ -41,20 +41,22 @@ export const reads = [
       caughtBy: 'test/raft/read-index.test.ts'
     },
     {
-      name: 'context-of-earlier-life',
-      bug: 'Read requests are numbered from 0 after each start, so a response to an old request matches a new one',
-      find: 'this.#nextRequest = Math.floor(random() * 2 ** 52)',
-      replace: 'this.#nextRequest = Math.floor(random() * 0)',
-      caughtBy: 'core',
-      seeds: 1000
-    },
-    {
       name: 'waiting-reads-forgotten',
       bug: 'Reads that wait at a leader get no response when it steps down',
       find: 'for (const { from, context } of s.reads.reset()) answer(s, from, context, undefined)',
       replace: 's.reads.reset()',
       caughtBy: 'core',
       seeds: 400
+    }
+  ]),
+  ...inFile('src/raft/read-state.ts', [
+    {
+      name: 'context-of-earlier-life',
+      bug: 'Read requests are numbered from 0 after each start, so a response to an old request matches a new one',
+      find: 'this.#nextRequest = Math.floor(random() * 2 ** 52)',
+      replace: 'this.#nextRequest = Math.floor(random() * 0)',
+      caughtBy: 'core',
+      seeds: 1000
     }
   ]),
   ...inFile('src/raft/replication.ts', [

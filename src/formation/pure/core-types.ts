@@ -1,7 +1,6 @@
 import type { EntryPoint } from './entries.js'
 import type { FormationRecord, Proposal } from './proposal.js'
 import type { FormationTimings } from './timings.js'
-import type { FormationPhase } from '../types.js'
 
 export interface CoreOptions extends FormationTimings {
   readonly namespace: string
@@ -24,9 +23,12 @@ export interface CoreOptions extends FormationTimings {
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   readonly entries: () => readonly EntryPoint[]
   readonly random: () => number
-  /** See {@link FormationPorts.load}. */
+  /** See `FormationPorts.load`. */
   readonly load: () => number
 }
+
+/** The step that formation has reached, for progress reports. */
+export type FormationPhase = 'discovering' | 'agreeing' | 'promising' | 'founded' | 'joining' | 'conflict' | 'waiting'
 
 /** How formation ends. */
 export type CoreOutcome =

@@ -14,14 +14,13 @@ import { GREETING_MS } from './timings.js'
 import { elapsed, names, shortId } from './wording.js'
 import { AUTO, FORCE, JOIN } from './view.js'
 import type { Contact } from './contacts.js'
-import type { CoreOptions, CoreOutcome, Effects, Absence } from './core-types.js'
+import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase } from './core-types.js'
 import type { EntryQuorum } from './entries.js'
 import type { FounderSet } from './founder-sets.js'
 import type { FormationRecord, Proposal } from './proposal.js'
 import type { Group } from './groups.js'
 import type { View } from './view.js'
 import type { MemberId } from '../../raft/types.js'
-import type { FormationPhase } from '../types.js'
 
 /** Maximum number of contacts in a view. */
 export const MAX_CONTACTS = 256
