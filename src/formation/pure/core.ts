@@ -1,4 +1,5 @@
 import { backoffMs } from '../../base/async/backoff.js'
+import { hex } from '../../base/bytes.js'
 import { commandSetField, commandSetOf } from '../../base/command-set.js'
 import { memberId, peerOf } from '../../wire/link/member-id.js'
 import { AwakeClock } from './awake-clock.js'
@@ -7,20 +8,20 @@ import { Contacts, newContact } from './contacts.js'
 import { entryQuorum } from './entries.js'
 import { autoFounders, expectedFounders, namedFounders } from './founder-sets.js'
 import { clusterIdOf, MAX_ATTEMPT, sameList, sameProposal } from './proposal.js'
-import { groupsOf, rivalSets, sameBytes } from './groups.js'
-import { describeMissingNodes, obstacleTo } from './obstacles.js'
 import { RollCall } from './roll-call.js'
 import { GREETING_MS } from './timings.js'
 import { elapsed, names, shortId } from './wording.js'
-import { AUTO, FORCE, JOIN } from './view.js'
+import { AUTO, FORCE, isFixed, JOIN } from './view.js'
 import type { Contact } from './contacts.js'
 import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase } from './core-types.js'
 import type { EntryQuorum } from './entries.js'
 import type { FounderSet } from './founder-sets.js'
 import type { FormationRecord, Proposal } from './proposal.js'
-import type { Group } from './groups.js'
 import type { View } from './view.js'
 import type { MemberId } from '../../raft/types.js'
+
+/** An existing group, and peers that are its members. */
+type Group = readonly [clusterId: Uint8Array, via: readonly string[]]
 
 /** Maximum number of contacts in a view. */
 export const MAX_CONTACTS = 256
@@ -399,4 +400,44 @@ export class FormationCore {
     const count = `${alive.length} ${alive.length === 1 ? 'peer' : 'peers'}`
     this.#progress.push(['discovering', alive.length === 0 ? 'no peer can be reached any more' : `${count} seen: ${seen}`])
   }
+}
+
+/** Returns the groups that these contacts are members of, sorted by cluster id. */
+function groupsOf (contacts: readonly Contact[]): Group[] {
+  const groups = new Map<string, string[]>()
+  for (const { peer, view: { clusterId } } of contacts) {
+    if (clusterId === undefined) continue
+    const id = hex(clusterId)
+    groups.set(id, [...groups.get(id) ?? [], peer])
+  }
+  return [...groups].sort(([a], [b]) => a < b ? -1 : 1).map(([id, via]) => [new Uint8Array(Buffer.from(id, 'hex')), via])
+}
+
+/** Returns the founder sets without this node that others have promised and that are not founded yet. */
+function rivalSets (self: MemberId, contacts: readonly Contact[]): Proposal[] {
+  return contacts.flatMap(({ view: { clusterId, record: { promise } } }) => {
+    return clusterId === undefined && promise !== undefined && !promise.founders.includes(self) ? [promise] : []
+  })
+}
+
+function sameBytes (a: Uint8Array | undefined, b: Uint8Array): boolean { return a !== undefined && Buffer.compare(a, b) === 0 }
+
+/** Returns why this node must not found a group now, as text for people, or undefined if it may. */
+function obstacleTo (
+  policy: string, alive: readonly Contact[], contacts: Pick<Contacts, 'dormant' | 'isRefused'>
+): string | undefined {
+  const dormant = contacts.dormant()
+  if (dormant.length > 0) {
+    const [has, does] = dormant.length === 1 ? ['has', 'does'] : ['have', 'do']
+    return `${names(dormant)} ${has} data of a group of this namespace on disk, but ${does} not run it: ` +
+      'join the namespace there, or delete that data'
+  }
+  if (alive.length === 0 && contacts.isRefused) return 'every peer that was reached and hosts the namespace refuses this node'
+  // The others are further along: they have promised a founder set already, or know the number of founders.
+  const isLate = alive.some(({ view }) => view.record.promise !== undefined || (policy === AUTO && isFixed(view.policy)))
+  return isLate ? 'other nodes are forming the group: waiting to join it' : undefined
+}
+
+function describeMissingNodes ({ missing, total }: EntryQuorum): string {
+  return `reached ${total - missing.length} of ${total} bootstrap addresses, too few to found a group; waiting for ${missing.join(', ')}`
 }
