@@ -70,7 +70,7 @@ const MAX_TRIED = 8
 const STRANDED = 'The voters that this member knows are gone. ' +
   'Other peers say that the group continues without this member, but none of them can prove it. ' +
   'If it is true, run "raftmesh leave --force" on this node and restart it: its data is set aside, and it joins as a new member'
-/** Longest retry pause of a node that an operator removed. It should be back within seconds once it may return. */
+/** Longest back-off of a node that an operator removed. It should be back within seconds once it may return. */
 const BARRED_MS = 6_000
 
 /**

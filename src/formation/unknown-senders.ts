@@ -26,7 +26,7 @@ export interface UnknownSendersPorts extends MembersPorts {
   readonly onProgress: (detail: string) => void
 }
 
-interface Sender { askAt: number, pauseMs: number }
+interface Sender { askAt: number, backoffMs: number }
 
 const MIN_MS = 100
 const MAX_MS = 10_000
@@ -43,8 +43,7 @@ const MAX_SENDERS = 16
  * Raft itself cannot tell whether they are new members. So this class requests the list of members from the members that it knows, and
  * trusts their response. A fresh node knows no members and trusts the peer that admitted it.
  *
- * Each response covers all members. The pause between requests grows for each sender, so no peer can make this node send requests without
- * end.
+ * Each response covers all members. Each sender has its own growing back-off, so no peer can make this node send requests without end.
  */
 export class UnknownSenders {
   readonly #met = new LazyMap<string, Sender>()
@@ -63,8 +62,8 @@ export class UnknownSenders {
     const peer = peerOf(member)
     const sender = this.#met.get(peer) ?? this.#remember(peer)
     if (clock.now() < sender.askAt || this.#asking !== undefined || this.#timer !== undefined || this.#closing.aborted) return
-    sender.pauseMs = Math.min(MAX_MS, sender.pauseMs * 2)
-    sender.askAt = clock.now() + sender.pauseMs
+    sender.backoffMs = Math.min(MAX_MS, sender.backoffMs * 2)
+    sender.askAt = clock.now() + sender.backoffMs
     const wait = this.#askedAt + SPACING_MS - clock.now()
     if (wait <= 0) void this.ask()
     else {
@@ -153,9 +152,9 @@ export class UnknownSenders {
   }
 
   #remember (peer: string): Sender {
-    // Drop the sender with the longest pause: a new one may well be the new leader.
-    if (this.#met.size >= MAX_SENDERS) this.#met.delete([...this.#met].reduce((a, b) => b[1].pauseMs > a[1].pauseMs ? b : a)[0])
-    const sender = { askAt: -Infinity, pauseMs: MIN_MS }
+    // Drop the sender with the longest back-off: a new one may well be the new leader.
+    if (this.#met.size >= MAX_SENDERS) this.#met.delete([...this.#met].reduce((a, b) => b[1].backoffMs > a[1].backoffMs ? b : a)[0])
+    const sender = { askAt: -Infinity, backoffMs: MIN_MS }
     this.#met.set(peer, sender)
     return sender
   }

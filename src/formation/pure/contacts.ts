@@ -21,7 +21,7 @@ export interface ContactsOptions {
   readonly interval: number
   /** Silence after which a peer counts as gone, in ms. */
   readonly patience: number
-  /** Longest pause between retries of a peer that doesn't respond or doesn't host the namespace, in ms. */
+  /** Longest back-off for a peer that doesn't respond or doesn't host the namespace, in ms. */
   readonly maxBackoff: number
   readonly random: () => number
   /** Returns how much less often to contact peers that have had nothing new for a while. At least 1. */
@@ -80,7 +80,7 @@ export class Contacts {
   }
 
   /**
-   * Adds a peer that another peer is in contact with. If it is known but silent, its retry pause stays, because perhaps only this node
+   * Adds a peer that another peer is in contact with. If it is known but silent, its back-off stays, because perhaps only this node
    * cannot reach it.
    */
   mentioned (now: number, peer: string): void { this.#ensure(now, peer) }
