@@ -385,6 +385,7 @@ declare module 'raftmesh' {
     mdns?: boolean | undefined;
     advertise?: number | undefined;
     balanceLeaders?: boolean | undefined;
+    patchLibp2p?: boolean | undefined;
     operatorToken?: string | undefined;
     limits?: NodeLimitOptions | undefined;
     libp2p?: Libp2pOptions | undefined;
@@ -1147,6 +1148,7 @@ declare module 'raftmesh' {
     store?: NodeStore | undefined;
     advertise?: number | undefined;
     balanceLeaders?: boolean | undefined;
+    patchLibp2p?: boolean | undefined;
     entryPoints?: (() => readonly EntryPoint[]) | undefined;
     operatorToken?: string | undefined;
   }
