@@ -114,12 +114,12 @@ export const engine = [
 ]
 
 export const storage = [
-  ...inFile('src/machine/kv/apply-run.ts', [
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'bundle-starts-again',
       bug: 'The first command of a bundle runs again when a later one has waited for the disk',
       find: 'if (thrown instanceof RangeNotLoaded) return thrown.request',
-      replace: 'if (thrown instanceof RangeNotLoaded) {\n          if (results.length > 0) this.#runCommand(commands[0], entry.time)\n          return thrown.request\n        }',
+      replace: 'if (thrown instanceof RangeNotLoaded) {\n          if (results.length > 0) this.#runCommand(run, commands[0], time)\n          return thrown.request\n        }',
       caughtBy: 'test/machine/members.test.ts'
     }
   ]),
@@ -189,11 +189,11 @@ export const storage = [
       caughtBy: 'test/storage/node/ordered-store.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/write-behind.ts', [
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'bundle-written-in-part',
       bug: 'Rows are written while only some commands of a bundle are applied, so a restart runs these twice',
-      find: ' || this.#host.isPartial || ',
+      find: ' || this.#incomplete !== undefined || ',
       replace: ' || ',
       caughtBy: 'test/machine/kv/commands/bundle.test.ts'
     },
@@ -203,9 +203,7 @@ export const storage = [
       find: ' && this.#landing?.has(name) !== true',
       replace: '',
       caughtBy: 'test/machine/kv/kv-machine.test.ts'
-    }
-  ]),
-  ...inFile('src/machine/kv/kv-machine.ts', [
+    },
     {
       name: 'deletion-dropped-although-stored',
       bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
@@ -223,7 +221,7 @@ export const storage = [
     {
       name: 'applied-index-runs-ahead',
       bug: 'The state machine reports rows as durable before they are on disk',
-      find: 'get durableIndex (): number { return this.#writes.durable }',
+      find: 'get durableIndex (): number { return this.#durable }',
       replace: 'get durableIndex (): number { return this.#applied }',
       caughtBy: 'test/machine/kv/kv-machine.test.ts'
     }

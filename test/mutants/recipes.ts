@@ -39,14 +39,16 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/kv-reads.ts', [
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'watch-skips-a-revision',
       bug: 'A watch that has read all of the history skips the next revision',
-      find: 'Math.max(from, this.#source.revision() + 1))\n',
-      replace: 'Math.max(from, this.#source.revision() + 2))\n',
+      find: 'Math.max(from, this.#revision + 1))\n',
+      replace: 'Math.max(from, this.#revision + 2))\n',
       caughtBy: 'test/machine/kv/history/history.test.ts'
-    },
+    }
+  ]),
+  ...inFile('src/machine/kv/store/read-history.ts', [
     {
       name: 'landing-history-unseen',
       bug: 'The history lacks changes that are being written to the store',
@@ -55,19 +57,19 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/log-references.ts', [
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'history-lost-with-the-log',
       bug: 'The log is compacted before the history has copied the values that it needs from there',
-      find: 'of history.loggedUpTo(index)) {',
-      replace: 'of history.loggedUpTo(0)) {',
+      find: 'of this.#history.loggedUpTo(index)) {',
+      replace: 'of this.#history.loggedUpTo(0)) {',
       caughtBy: 'nodes',
       seeds: 100
     },
     {
       name: 'log-deleted-during-a-snapshot',
       bug: 'The log is compacted while a snapshot still reads values from there',
-      find: '...[...this.#holds].map(({ from }) => from - 1)',
+      find: '...[...this.#logHolds].map(({ from }) => from - 1)',
       replace: '',
       caughtBy: 'test/machine/logged-history.test.ts'
     }

@@ -13,14 +13,14 @@ export interface KvBudgetLimits {
 
 /** The memory that all key-value machines of a node share. With the defaults, a single machine reaches its own limits first. */
 export class KvBudgets {
-  readonly pending: SharedBudget<{ start: () => void }>
+  readonly pending: SharedBudget<{ startWrite: () => void }>
   readonly caches: SharedBudget<{ dropCache: () => void }>
   readonly historyBatchBytes: number
 
   constructor (limits: KvBudgetLimits = {}) {
     const { pendingBytes = 32 * 1024 * 1024, cachedBytes = 32 * 1024 * 1024, historyBatchBytes = HISTORY_BATCH_BYTES } = limits
     this.historyBatchBytes = historyBatchBytes
-    this.pending = new SharedBudget(pendingBytes, writes => { writes.start() })
+    this.pending = new SharedBudget(pendingBytes, machine => { machine.startWrite() })
     this.caches = new SharedBudget(cachedBytes, machine => { machine.dropCache() })
   }
 }

@@ -1,20 +1,25 @@
 import { pipe } from 'it-pipe'
-import { systemClock } from '../../base/async/clock.js'
+import { nextTurn, systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
-import { plainVault, prefixRange } from '../../storage/index.js'
-import { ApplyRun } from './apply-run.js'
-import { BackgroundDeletion, findGenerations } from './store/background-deletion.js'
+import { deleteRange, plainVault, prefixEnd, prefixRange, u64 } from '../../storage/index.js'
+import { keyAfter } from '../../base/bytes.js'
+import { AppliedContext, KeyChange } from './commands/applied-change.js'
+import { decodeBundle, encodeBundle, isBundle } from './commands/bundle.js'
+import { decodeKvCommand, KvCommandError } from './commands/kv-command.js'
+import { encodeKvRefused } from './commands/kv-result.js'
+import { BufferedView, LoadedRanges, RangeNotLoaded } from './rows/buffered-view.js'
+import { SingleKeyView } from './rows/single-key-view.js'
+import { runAndEncode } from './rules/run-command.js'
 import { ChangeList } from './history/change-list.js'
-import { cellName, isDeleted } from './rows/overlay.js'
-import { History } from './history/history.js'
+import { cellName, isDeleted, Overlay } from './rows/overlay.js'
+import { History, selectChanges } from './history/history.js'
 import { HISTORY_BATCH_BYTES } from './kv-budgets.js'
-import { KvReads } from './store/kv-reads.js'
-import { KvTables } from './store/kv-tables.js'
+import { pendingChunks, readPendingChunks, readStoredChunks } from './store/read-history.js'
+import { KvTables, rowWithoutValue } from './store/kv-tables.js'
 import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
-import { LogReferences } from './store/log-references.js'
 import { decodeLease, leaseIdOf } from './rules/leases.js'
 import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
@@ -22,10 +27,12 @@ import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
 import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
-import { WriteBehind } from './write-behind.js'
+import { FlushPlan } from './store/flush-plan.js'
 import { writeOverlay } from './store/write-overlay.js'
 import type { RangeRequest } from './rows/buffered-view.js'
-import type { ApplyState } from './apply-run.js'
+import type { MetadataState } from './rows/single-key-view.js'
+import type { TableSnapshot } from './store/kv-tables.js'
+import type { HistoryPart } from './store/read-history.js'
 import type { FlushOptions } from './store/flush-plan.js'
 import type { Changes, ChangesOptions, HistoryChunk } from './history/history.js'
 import type { KvBudgets } from './kv-budgets.js'
@@ -33,12 +40,31 @@ import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
-import type { KvChange, KvRow } from './commands/kv-types.js'
-import type { Cell, NamedCell, Overlay } from './rows/overlay.js'
+import type { CommandContext, KvChange, KvCommand, KvRow } from './commands/kv-types.js'
+import type { Cell, NamedCell } from './rows/overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
-import type { Clock } from '../../base/async/clock.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
+
+const EMPTY = new Uint8Array(0)
+/** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
+const REFERRED_ENTRY_BYTES = 1024
+const DEFAULT_PAGE_BYTES = 1024 * 1024
+/** Maximum bytes of values that one page reads without returning them. The store has no other way to read a row's other fields. */
+const MAX_READ_BYTES = 8 * 1024 * 1024
+/**
+ * Milliseconds that a run may take before it yields. Cells that are not in memory are read from disk, and a slow disk would otherwise delay
+ * heartbeats.
+ */
+const TURN_MS = 5
+/** Number of commands between two looks at the clock. */
+const STEP = 16
+/** A run has taken its time, and must yield to other work. */
+const YIELD = Symbol('yield')
+
+/** The reason why the next command cannot run yet. */
+type Wait = RangeRequest | typeof YIELD
 
 export interface KvMachineOptions extends FlushOptions {
   readonly store: OrderedStore
@@ -66,7 +92,7 @@ export interface ScrubAllowance {
 }
 
 /** The parts of the clock that the machine uses: timers, and the duration of a run. */
-export type MachineClock = Pick<Clock, 'setTimer' | 'now' | 'setImmediate'>
+type MachineClock = Pick<Clock, 'setTimer' | 'now' | 'setImmediate'>
 
 /**
  * The built-in key-value machine.
@@ -75,19 +101,20 @@ export type MachineClock = Pick<Clock, 'setTimer' | 'now' | 'setImmediate'>
  * written to the store later, many in one batch with the applied index. So a restart finds both or neither, and replays the rest from the
  * log.
  */
-export class KvMachine implements HostedMachine, KvState, ApplyState {
+export class KvMachine implements HostedMachine, KvState, MetadataState {
   readonly #store: OrderedStore
   readonly #namespace: string
   readonly #vault: Vault
   readonly #log: ReadableLog | undefined
-  readonly #writes: WriteBehind
+  readonly #plan: FlushPlan
+  readonly #pendingBudget: KvBudgets['pending'] | undefined
   readonly #cacheBudget: KvBudgets['caches'] | undefined
   readonly #historyBatchBytes: number
-  readonly clock: MachineClock
+  readonly #clock: MachineClock
   readonly #closing = new LazyAbortController()
   readonly #history: History
-  readonly #logReferences: LogReferences
-  #madeReads: KvReads | undefined
+  /** The first log entries that running reads may need. */
+  readonly #logHolds = new Set<{ readonly from: number }>()
   readonly #observers = new Set<KvObserver>()
   readonly #openingScrub: ScrubAllowance | undefined
   readonly #onDamage: KvMachineOptions['onDamage']
@@ -114,12 +141,29 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   #incomplete: number | undefined
   /** Resolves when the entries that are being applied are. */
   #applying: Promise<unknown> = Promise.resolve()
-  readonly #deletion: BackgroundDeletion
+  /** Resolves when the generations that are being deleted are. */
+  #deleting: Promise<void> = Promise.resolve()
   /** Leases that were granted and that ended since observers were last called. */
   #granted: Array<{ id: number, ttl: number }> = []
   #ended: number[] = []
   /** The compacted revision that observers know. */
   #reportedCompacted = 0
+
+  /** Last index whose changes are in the store. */
+  #durable = 0
+  /** The changes that commands are adding to. */
+  #newest = new Overlay()
+  /** Changes that are being written. Reads use them until they are in the store. */
+  #landing: Overlay | undefined
+  /** An empty overlay that has been used before, and still has its memory. */
+  #spare: Overlay | undefined
+  #writing: Promise<void> | undefined
+  #timer: Timer | undefined
+  #timerMs = 0
+  /** Whether a restore is ready but not in force. Nothing is written then, because that could overwrite the switch to the new state. */
+  #isHeld = false
+  /** The error of a failed write or deletion, or damage that a read has found. Nothing is written after it. */
+  #ownFailure: Error | undefined
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -131,21 +175,20 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     const { store, namespace, slot = 0, log } = options
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
     this.#history = new History(options.namespace)
-    this.#logReferences = new LogReferences({ store, history: this.#history, tables: () => this.#openTables() })
-    this.#deletion = new BackgroundDeletion(options.store, this.#closing, error => { this.#writes.fail(error) })
-    this.clock = options.clock ?? systemClock
-    this.#writes = new WriteBehind(this, options, options.budgets?.pending)
+    this.#clock = options.clock ?? systemClock
+    this.#plan = new FlushPlan(options)
+    this.#pendingBudget = options.budgets?.pending
     this.#cacheBudget = options.budgets?.caches
     this.#historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
   }
 
   get isInStore (): boolean { return true }
   get appliedIndex (): number { return this.#applied }
-  get durableIndex (): number { return this.#writes.durable }
+  get durableIndex (): number { return this.#durable }
   get revision (): number { return this.#revision }
+  /** Only for the migration, which replays an old log with the revisions that it had. */
   set revision (revision: number) { this.#revision = revision }
   get compacted (): number { return this.#history.compacted }
-  set compacted (revision: number) { this.#history.compacted = revision }
   get history (): KvState['history'] { return this.#history }
 
   /** Whether the state was checked since the machine was opened. */
@@ -159,7 +202,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async open (): Promise<number> {
     const { keys } = this.#tables
     const meta = await this.#store.get(keys.meta)
-    const found = await findGenerations(this.#store, keys, this.#namespace)
+    const found = await this.#tables.storedGenerations()
     if (meta !== undefined) {
       await this.#load(decodeMeta(this.#namespace, meta, stored => this.#vault.open(keys.meta, stored)))
       this.#deleteGenerations(found.filter(other => other !== this.#tables.generation))
@@ -175,7 +218,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async #load ({ generation, applied, revision, compacted, contents }: KvMeta): Promise<void> {
     this.#tables = this.#tables.of(generation)
     this.#applied = applied
-    this.#writes.reset(applied)
+    this.#durable = applied
     this.#revision = revision
     this.#tally = new Tally(contents)
     this.#isTallied = contents !== undefined
@@ -191,137 +234,147 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     await this.#loadLeases()
   }
 
+  async #loadLeases (): Promise<void> {
+    // Without a snapshot, because nothing is written before the machine is open.
+    for await (const { cell } of this.#tables.scan({ layers: [] }, { table: 'lease', from: EMPTY })) {
+      if (cell.value !== undefined) this.#leases.add(leaseIdOf(cell.key), decodeLease(cell.value))
+    }
+  }
+
+  /** Loads the list of chunks. Deletes compacted chunks, and chunks after `revision`, which an interrupted write has left behind. */
+  async #loadHistory (revision: number, compacted: number): Promise<void> {
+    const chunks = await this.#tables.chunkList()
+    const isNeeded = ({ last }: HistoryChunk): boolean => last > compacted && last <= revision
+    // The deletion is synced, because the replay writes these changes again. If an old chunk returned, the history would have them twice.
+    await this.#tables.deleteChunks(chunks.filter(chunk => !isNeeded(chunk)), { sync: true })
+    this.#history.reset(chunks.filter(isNeeded), revision, compacted)
+  }
+
+  // Applying entries.
+
+  /**
+   * Applies entries in order, synchronously if nothing must be waited for.
+   *
+   * If a command needs a range that is not in memory, the machine stops it and discards its changes. It loads the range and runs the
+   * command again. Commands are pure, so the second run has the same result.
+   */
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
     this.#assertUsable()
     this.#isCold = false
-    const run = new ApplyRun(this, entries)
-    const results = run.run()
-    if (Array.isArray(results)) return this.#finishApply(run, results)
-    const done = results.then(settled => this.#finishApply(run, settled))
+    const run = new ApplyRun(entries, this.#clock.now())
+    const wait = this.#runUntilBlocked(run)
+    if (wait === undefined) return this.#finishApply(run)
+    const done = this.#runRest(run, wait).then(() => this.#finishApply(run))
     // This copy is only for waiting. The caller gets the error.
     this.#applying = done.catch(() => {})
     return done
   }
 
-  /** Calls the observers with all changes of one `apply`, and starts a flush if necessary. */
-  #finishApply (run: ApplyRun, results: Uint8Array[]): Uint8Array[] | Promise<Uint8Array[]> {
-    const [granted, ended] = [this.#granted, this.#ended]
-    if (granted.length > 0 || ended.length > 0) {
-      this.#granted = []
-      this.#ended = []
-    }
-    const isCompacted = this.compacted !== this.#reportedCompacted
-    this.#reportedCompacted = this.compacted
-    for (const observer of this.#observers) {
-      if (run.changes.length > 0) observer.changed?.(run.changes)
-      if (isCompacted) observer.compacted?.(this.compacted)
-      if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
-    }
-    if (this.#history.windowBytes > 0) this.#reportCaches()
-    const room = this.#writes.applied()
-    return room === undefined ? results : this.#returnAfter(room, results)
-  }
-
-  async #returnAfter (room: Promise<void>, results: Uint8Array[]): Promise<Uint8Array[]> {
-    await room
-    this.#assertUsable()
-    return results
-  }
-
-  async flush (): Promise<void> {
-    if (this.#incomplete !== undefined) await this.#assertWhole()
-    const target = this.#applied
-    while (this.#writes.durable < target) {
-      // Nothing can be written while a later entry is applied in part. Without this wait, the loop would block the process.
-      if (this.#incomplete !== undefined) await this.#assertWhole()
-      this.#assertUsable()
-      if (this.#writes.held) throw new Error(`Cannot flush ${this.#namespace} while a restore is ready: commit or abort the restore first`)
-      this.#writes.start()
-      await this.#writes.settled()
+  async #runRest (run: ApplyRun, wait: Wait | undefined): Promise<void> {
+    while (wait !== undefined) {
+      if (wait === YIELD) await nextTurn(this.#clock)
+      else run.ranges.add(wait, await this.#loadRange(wait))
+      run.since = this.#clock.now()
+      wait = this.#runUntilBlocked(run)
     }
   }
 
-  async #assertWhole (): Promise<void> {
-    if (!await this.#isWhole()) throw new Error(`Cannot flush ${this.#namespace}: only a part of entry ${this.#incomplete} was applied`)
+  /** Returns what the next command must wait for, or undefined if all entries are applied. */
+  #runUntilBlocked (run: ApplyRun): Wait | undefined {
+    while (run.results.length < run.entries.length) {
+      const entry = run.entries[run.results.length]
+      const open = run.open ??= this.#beginEntry(entry)
+      const wait = this.#runCommands(run, open, entry.time)
+      // Also if the entry must wait, because reads until then must see what has changed.
+      this.#addToHistory(open, entry)
+      if (wait !== undefined) return wait
+      run.results.push(open.bundled ? encodeBundle(open.results) : open.results[0] ?? EMPTY)
+      run.open = undefined
+      this.#applied = entry.index
+      this.#incomplete = undefined
+    }
+    return undefined
   }
 
-  /** Waits until no entry is applied in part. Resolves with false if one stays so, because a command has failed. */
-  async #isWhole (): Promise<boolean> {
-    if (this.#incomplete !== undefined) await this.#applying
-    return this.#incomplete === undefined
-  }
-
-  // The state that ApplyRun reads and changes.
-
-  get isPartial (): boolean { return this.#incomplete !== undefined }
-
-  get leaseCount (): number { return this.#leases.ttls.size }
-
-  leasesOf (owner: string): number { return this.#leases.ownedBy(owner) }
-
-  cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
-    const pending = this.#writes.get(name, key)
-    if (pending !== undefined) return pending
-    const at = this.#tables.storeKey({ table, key })
-    const stored = this.#store.getNow(at)
-    return stored === undefined ? undefined : this.#tables.decode(table, key, at, stored)
-  }
-
-  rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
-    return (this.#writes.metadata(name) ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
-  }
-
-  dropCache (): void {
-    this.#isCold = true
-    this.#rows.clear()
-    this.#history.clearWindow()
-    this.#tables.dropCache()
-    this.#madeReads = undefined
-    this.#reportCaches()
-  }
-
-  #reportCaches (): void { this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : this.#rows.bytes + this.#history.windowBytes) }
-
-  get #reads (): KvReads {
-    return this.#madeReads ??= new KvReads({
-      store: this.#store,
-      history: this.#history,
-      tables: () => this.#tables,
-      layers: () => this.#writes.layers,
-      pending: (name, key) => this.#writes.get(name, key),
-      revision: () => this.#revision,
-      holdLog: () => this.#logReferences.hold(this.durableIndex)
-    })
-  }
-
-  loadRange (request: RangeRequest): Promise<NamedCell[]> { return this.#reads.loadRange(request) }
-
-  begin (index: number): void {
+  #beginEntry (entry: Entry): OpenEntry {
+    const { index } = entry
     if (index !== this.#applied + 1) throw new Error(`Cannot apply entry ${index} of ${this.#namespace} after entry ${this.#applied}`)
     this.#incomplete = index
+    return openEntry(entry)
   }
 
-  end (): void {
-    this.#applied = this.#incomplete as number
-    this.#incomplete = undefined
+  /** Runs the commands of an entry that have no result yet. Returns what the next one must wait for. */
+  #runCommands (run: ApplyRun, { commands, results }: OpenEntry, time: number): Wait | undefined {
+    while (results.length < commands.length) {
+      if (++run.steps % STEP === 0 && this.#clock.now() - run.since > TURN_MS) return YIELD
+      try {
+        results.push(this.#runCommand(run, commands[results.length], time))
+      } catch (thrown) {
+        if (thrown instanceof RangeNotLoaded) return thrown.request
+        throw thrown
+      }
+      run.ranges.clear()
+    }
+    return undefined
   }
 
-  setCell (name: string, cell: Cell, before: Tallied | undefined): void {
+  #runCommand (run: ApplyRun, bytes: Uint8Array, time: number): Uint8Array {
+    let command: KvCommand
+    try {
+      command = decodeKvCommand(bytes)
+    } catch (error) {
+      if (!(error instanceof KvCommandError)) throw error
+      return encodeKvRefused(error.reason)
+    }
+    const context = new AppliedContext(this.#revision + 1, time)
+    return command.type === 'put' || command.type === 'delete'
+      ? this.#runOnKey(run, command, context)
+      : this.#runOnView(run, command, context)
+  }
+
+  #runOnKey (run: ApplyRun, command: KvCommand, context: CommandContext): Uint8Array {
+    const view = run.singleKey ??= new SingleKeyView(this, (name, cell, before) => { this.#setCell(name, cell, before) })
+    view.forget()
+    const result = runAndEncode(view, command, context)
+    if (view.event === undefined) return result
+    this.#revision = context.revision
+    run.noteChange(new KeyChange(context.revision, view.event))
+    view.event = undefined
+    return result
+  }
+
+  #runOnView (run: ApplyRun, command: KvCommand, context: CommandContext): Uint8Array {
+    const view = new BufferedView(this, run.ranges)
+    const result = runAndEncode(view, command, context)
+    const { cells, change, compacted, revision } = view.changed(context.revision)
+    for (const [name, cell] of cells) this.#setCell(name, cell, view.before(name, cell))
+    this.#history.compacted = compacted
+    this.#revision = revision
+    if (cells.size > 0) run.noteChange(change)
+    return result
+  }
+
+  #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
     this.#tally.replace(before, cell)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
-    if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#writes.newest.forget(name)
-    else this.#writes.newest.set(name, cell)
+    if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#newest.forget(name)
+    else this.#newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
   }
 
+  /** Returns whether a cell has changed since the last write began, and is neither in the store nor on its way there. */
   #isUnstored (name: string, cell: Cell): boolean {
-    return this.#writes.isOnlyInNewest(name) && this.#store.getNow(this.#tables.storeKey(cell)) === undefined
+    const isOnlyInNewest = this.#newest.has(name) && this.#landing?.has(name) !== true
+    return isOnlyInNewest && this.#store.getNow(this.#tables.storeKey(cell)) === undefined
   }
 
-  addChanges (changes: readonly KvChange[], entry: Entry): void {
+  #addToHistory (open: OpenEntry, entry: Entry): void {
+    const { changes } = open
+    if (changes === undefined) return
+    open.changes = undefined
     const refersToLog = this.#log !== undefined && entry.data.length >= REFERRED_ENTRY_BYTES
     const list = changes.length === 0 ? undefined : new ChangeList(changes, refersToLog ? entry : undefined)
-    this.#writes.newest.change(list, entry.data.length, this.#history.lastChange)
+    this.#newest.change(list, entry.data.length, this.#history.lastChange)
     if (list !== undefined) this.#history.add(list)
   }
 
@@ -337,13 +390,173 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#leases.add(id, lease)
   }
 
-  // Reads.
+  /** Calls the observers with all changes of one `apply`, and starts a flush if necessary. */
+  #finishApply ({ changes, results }: ApplyRun): Uint8Array[] | Promise<Uint8Array[]> {
+    const [granted, ended] = [this.#granted, this.#ended]
+    if (granted.length > 0 || ended.length > 0) {
+      this.#granted = []
+      this.#ended = []
+    }
+    const isCompacted = this.compacted !== this.#reportedCompacted
+    this.#reportedCompacted = this.compacted
+    for (const observer of this.#observers) {
+      if (changes.length > 0) observer.changed?.(changes)
+      if (isCompacted) observer.compacted?.(this.compacted)
+      if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
+    }
+    if (this.#history.windowBytes > 0) this.#reportCaches()
+    this.#planWrite()
+    this.#pendingBudget?.set(this, this.#newest.bytes)
+    return this.#mustWait ? this.#waitForRoom(results) : results
+  }
 
-  row (key: Uint8Array): Promise<KvRow | undefined> { return this.#reported(this.#reads.row(key)) }
+  // Writing to the store.
+
+  async flush (): Promise<void> {
+    if (this.#incomplete !== undefined) await this.#assertWhole()
+    const target = this.#applied
+    while (this.#durable < target) {
+      // Nothing can be written while a later entry is applied in part. Without this wait, the loop would block the process.
+      if (this.#incomplete !== undefined) await this.#assertWhole()
+      this.#assertUsable()
+      if (this.#isHeld) throw new Error(`Cannot flush ${this.#namespace} while a restore is ready: commit or abort the restore first`)
+      this.startWrite()
+      await this.#writing
+    }
+  }
+
+  async #assertWhole (): Promise<void> {
+    if (!await this.#isWhole()) throw new Error(`Cannot flush ${this.#namespace}: only a part of entry ${this.#incomplete} was applied`)
+  }
+
+  /** Waits until no entry is applied in part. Resolves with false if one stays so, because a command has failed. */
+  async #isWhole (): Promise<boolean> {
+    if (this.#incomplete !== undefined) await this.#applying
+    return this.#incomplete === undefined
+  }
+
+  /** Begins to write everything that is applied, unless a write is running or nothing may be written now. */
+  startWrite (): void {
+    this.#stopTimer()
+    if (this.#writing !== undefined || this.#isHeld || this.#incomplete !== undefined || this.#ownFailure !== undefined) return
+    if (this.#durable === this.#applied) return
+    const changes = this.#newest
+    this.#newest = this.#spare ?? new Overlay()
+    this.#spare = undefined
+    this.#landing = changes
+    this.#pendingBudget?.set(this, 0)
+    const wasFull = this.#plan.isDue(changes)
+    this.#plan.next()
+    const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
+    const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
+    const compactedChunks = this.#history.compactedChunks()
+    const target = { store: this.#store, tables: this.#tables, clock: this.#clock, historyBatchBytes: this.#historyBatchBytes }
+    this.#writing = writeOverlay({ changes, meta, compactedChunks, ...target }).then(
+      () => {
+        this.#durable = meta.applied
+        this.#landing = undefined
+        this.#writing = undefined
+        this.#landed(changes, meta.compacted, compactedChunks)
+        this.#recycle(changes, wasFull)
+        this.#planWrite()
+      },
+      (error: Error) => {
+        // The changes stay in `#landing`, so that reads still see them.
+        this.#ownFailure = error
+        this.#writing = undefined
+      })
+  }
+
+  #landed (changes: Overlay, compacted: number, deleted: readonly HistoryChunk[]): void {
+    this.#deleteUnclaimed()
+    this.#history.forget(deleted)
+    this.#history.landed(changes.history.list(), compacted)
+    changes.forEachRow((name, row) => { this.#rows.written(name, row) })
+    if (this.#isCold) this.dropCache()
+    else this.#reportCaches()
+  }
+
+  /**
+   * Frees the memory of both overlays if no changes have come during the write. Otherwise, keeps that of the landed one if it was full.
+   * Many namespaces with a few changes each must not keep two overlays.
+   */
+  #recycle (landed: Overlay, wasFull: boolean): void {
+    if (this.#applied === this.#durable && this.#incomplete === undefined) {
+      this.#newest = new Overlay()
+      return
+    }
+    if (!wasFull) return
+    landed.clear()
+    this.#spare = landed
+  }
+
+  /** Whether there are so many changes that nothing more must be applied until they are written. */
+  get #mustWait (): boolean { return !this.#isHeld && (this.#plan.isFull(this.#newest) || this.#isStoreBehind) }
+
+  /** Whether the store is so slow that the changes of all namespaces are far over their budget, and this one cannot write its part yet. */
+  get #isStoreBehind (): boolean {
+    const budget = this.#pendingBudget
+    return this.#writing !== undefined && budget !== undefined && budget.total > 2 * budget.limit
+  }
+
+  async #waitForRoom (results: Uint8Array[]): Promise<Uint8Array[]> {
+    while (this.#mustWait && this.#ownFailure === undefined) {
+      this.startWrite()
+      await this.#writing
+    }
+    this.#assertUsable()
+    return results
+  }
+
+  #planWrite (): void {
+    if (this.#plan.isDue(this.#newest)) this.startWrite()
+    else if (this.#writing === undefined && !this.#isHeld && this.#durable < this.#applied) this.#scheduleWrite()
+  }
+
+  #scheduleWrite (): void {
+    const ms = this.#plan.delay(this.#newest)
+    if (this.#timer !== undefined && this.#timerMs <= ms) return
+    this.#stopTimer()
+    this.#timerMs = ms
+    const before = this.#applied
+    this.#timer = this.#clock.setTimer(ms, () => {
+      this.#timer = undefined
+      if (this.#applied !== before && this.#plan.mayWait()) this.#scheduleWrite()
+      else this.startWrite()
+    })
+  }
+
+  #stopTimer (): void {
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  // The state that the views of commands read.
+
+  get leaseCount (): number { return this.#leases.ttls.size }
+
+  leasesOf (owner: string): number { return this.#leases.ownedBy(owner) }
+
+  cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
+    const pending = this.#pendingCell(name, key)
+    if (pending !== undefined) return pending
+    const at = this.#tables.storeKey({ table, key })
+    const stored = this.#store.getNow(at)
+    return stored === undefined ? undefined : this.#tables.decode(table, key, at, stored)
+  }
+
+  rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
+    const pending = this.#newest.metadata(name) ?? this.#landing?.metadata(name)
+    return (pending ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
+  }
+
+  // Reads. They look in memory first, and then in the store.
+
+  row (key: Uint8Array): Promise<KvRow | undefined> { return this.#reported(this.#readRow(key)) }
 
   rowNow (key: Uint8Array): KvRow | undefined {
     const name = cellName('row', key)
-    const known = this.#writes.get(name, key) ?? this.#rows.whole(name, key)
+    const known = this.#pendingCell(name, key) ?? this.#rows.whole(name, key)
     if (known !== undefined) return known.row
     try {
       const row = this.cell(name, 'row', key)?.row
@@ -357,15 +570,23 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
 
   async get (key: Uint8Array): Promise<Uint8Array | undefined> { return (await this.row(key))?.value }
 
-  rows (options: RowsOptions): Promise<RowsPage> { return this.#reported(this.#reads.rows(options)) }
+  rows (options: RowsOptions): Promise<RowsPage> { return this.#reported(this.#page(options)) }
 
-  keys (prefix: Uint8Array, options: { limit: number, after?: Uint8Array }): Promise<Uint8Array[]> {
-    return this.#reported(this.#reads.keys(prefix, options))
+  async keys (prefix: Uint8Array, { limit, after }: { limit: number, after?: Uint8Array }): Promise<Uint8Array[]> {
+    const from = after !== undefined && Buffer.compare(after, prefix) >= 0 ? keyAfter(after) : prefix
+    const to = prefix.every(byte => byte === 0xff) ? undefined : prefixEnd(prefix)
+    if (to !== undefined && Buffer.compare(from, to) >= 0) return []
+    const { rows } = await this.#reported(this.#page({ from: new Uint8Array(from), to, limit, keysOnly: true, maxBytes: Infinity }, true))
+    return rows.map(({ key }) => key)
   }
 
-  changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#reads.changes(options)) }
+  changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#readChanges(options)) }
 
-  leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> { return this.#reported(this.#reads.leaseKeys(lease, limit)) }
+  async leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> {
+    const from = u64(lease)
+    const found = await this.#reported(this.#loadRange({ table: 'attached', from, to: prefixEnd(from), atLeast: limit }))
+    return found.slice(0, limit).map(({ cell }) => cell.key.slice(from.length))
+  }
 
   leases (): ReadonlyMap<number, number> { return this.#leases.ttls }
 
@@ -375,6 +596,101 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     this.#observers.add(observer)
     return () => { this.#observers.delete(observer) }
   }
+
+  async #readRow (key: Uint8Array): Promise<KvRow | undefined> {
+    const pending = this.#pendingCell(cellName('row', key), key)
+    if (pending !== undefined) return pending.row
+    const tables = this.#tables
+    const at = tables.storeKey({ table: 'row', key })
+    const stored = await this.#store.get(at)
+    // After a restore, the old tables are being deleted, and a missing row means nothing.
+    if (tables !== this.#tables) return await this.#readRow(key)
+    return stored === undefined ? undefined : tables.decode('row', key, at, stored).row
+  }
+
+  async #readChanges (options: ChangesOptions): Promise<Changes> {
+    const { from } = options
+    const history = this.#history
+    history.assertAvailable(from)
+    history.markRead()
+    if (from >= history.windowFrom) return selectChanges(history.recent(from), options, Math.max(from, this.#revision + 1))
+    const tables = this.#tables
+    const releaseLog = this.#holdLog()
+    let found: HistoryPart
+    try {
+      found = from > history.stored
+        ? await readPendingChunks(tables, pendingChunks(this.#layers, from))
+        : await readStoredChunks(tables, from, history.stored + 1)
+    } catch (error) {
+      if (tables === this.#tables) throw error
+      return await this.#readChanges(options)
+    } finally {
+      releaseLog()
+    }
+    // If history was compacted meanwhile, or a restore replaced it, the chunks may be incomplete.
+    history.assertAvailable(from)
+    if (tables !== this.#tables) return await this.#readChanges(options)
+    const { chunks, end } = found
+    return selectChanges(chunks.map(chunk => chunk.filter(({ revision }) => revision < end)), options, end)
+  }
+
+  async #loadRange (request: RangeRequest): Promise<NamedCell[]> {
+    const cells: NamedCell[] = []
+    await this.#withSnapshot(async snapshot => {
+      for await (const cell of this.#tables.scan(snapshot, { ...request, limit: request.atLeast })) {
+        cells.push(cell)
+        if (cells.length >= request.atLeast) break
+      }
+    })
+    return cells
+  }
+
+  /** Calls `read` with a snapshot of the present state. `read` must begin its scan synchronously, because the layers still change. */
+  async #withSnapshot (read: (snapshot: TableSnapshot) => Promise<void>): Promise<void> {
+    const snapshot = this.#store.snapshot()
+    try {
+      await read({ snapshot, layers: this.#layers })
+    } finally {
+      await snapshot.close()
+    }
+  }
+
+  /** `bare`: the caller uses only the keys. All other fields of the rows then have no meaning. */
+  async #page ({ limit, maxBytes = DEFAULT_PAGE_BYTES, keysOnly, ...span }: RowsOptions, bare = false): Promise<RowsPage> {
+    const rows: KvRow[] = []
+    const revision = this.#revision
+    let more = false
+    if (limit < 1) return { rows, more: true, revision }
+    let [bytes, read] = [0, 0]
+    await this.#withSnapshot(async snapshot => {
+      for await (const { cell } of this.#tables.scan(snapshot, { table: 'row', limit: limit + 1, ...span, keysOnly: bare })) {
+        const row = cell.row as KvRow
+        bytes += row.key.length + (keysOnly === true ? 0 : row.value.length)
+        if (!bare) read += row.value.length
+        if (rows.length >= limit || (rows.length > 0 && (bytes > maxBytes || read > MAX_READ_BYTES))) {
+          more = true
+          break
+        }
+        rows.push(keysOnly === true ? rowWithoutValue(row) : row)
+      }
+    })
+    return { rows, more, revision }
+  }
+
+  /** All changes that are not in the store, oldest first. Read them at once, because overlays are cleared and used again. */
+  get #layers (): Overlay[] { return this.#landing !== undefined ? [this.#landing, this.#newest] : [this.#newest] }
+
+  #pendingCell (name: string, key: Uint8Array): Cell | undefined { return this.#newest.get(name, key) ?? this.#landing?.get(name, key) }
+
+  dropCache (): void {
+    this.#isCold = true
+    this.#rows.clear()
+    this.#history.clearWindow()
+    this.#tables.dropCache()
+    this.#reportCaches()
+  }
+
+  #reportCaches (): void { this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : this.#rows.bytes + this.#history.windowBytes) }
 
   // Damage.
 
@@ -417,7 +733,7 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   /** Returns the present state. Close its snapshot. */
   #view (): StateView & { readonly snapshot: StoreSnapshot } {
     this.#assertUsable()
-    const { layers } = this.#writes
+    const layers = this.#layers
     return {
       tables: this.#tables,
       snapshot: this.#store.snapshot(),
@@ -433,10 +749,44 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   /** Throws the error of a read. Reports it first, if it is damage. */
   #report (error: unknown): never {
     if (error instanceof StoreCorruptError && !this.#closing.aborted) {
-      this.#writes.fail(error)
+      this.#ownFailure ??= error
       this.#onDamage?.(error)
     }
     throw error
+  }
+
+  // The log entries that the stored history refers to.
+
+  /**
+   * Copies the values that are in entries up to `index` into the history. Returns the last entry that may be deleted.
+   *
+   * Values are written only once, in the log. They are copied when their part of the log is about to be deleted, and only if the history is
+   * not compacted by then.
+   */
+  async releaseLog (index: number): Promise<number> {
+    const tables = this.#openTables()
+    for (const chunk of this.#history.loggedUpTo(index)) {
+      // A restore has replaced the history, and the log too.
+      if (tables !== this.#openTables()) return index
+      const complete = await tables.completeChunk(chunk)
+      if (complete === undefined) continue
+      // Synced, because the deletion of the entries must not last without it.
+      await this.#store.batch(complete.ops, { sync: true })
+      if (tables === this.#openTables()) this.#history.replace(chunk, complete.chunks)
+    }
+    return Math.min(index, ...[...this.#logHolds].map(({ from }) => from - 1))
+  }
+
+  /** Keeps the entries that a read which begins now may need, until the returned function is called. */
+  #holdLog (): () => void {
+    const hold = { from: Math.min(this.#history.firstLogged, this.#durable + 1) }
+    this.#logHolds.add(hold)
+    return () => { this.#logHolds.delete(hold) }
+  }
+
+  #openTables (): KvTables {
+    this.#assertUsable()
+    return this.#tables
   }
 
   // Snapshots.
@@ -444,19 +794,12 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     const view = this.#view()
     const items = view.tables.items(view, view.check, view.recent)
-    const releaseLog = this.#logReferences.hold(this.durableIndex)
+    const releaseLog = this.#holdLog()
     const close = async (): Promise<void> => {
       releaseLog()
       await view.snapshot.close()
     }
     return { index: this.#applied, source: pipe(items, encodeKvSnapshot), close }
-  }
-
-  async releaseLog (index: number): Promise<number> { return await this.#logReferences.release(index) }
-
-  #openTables (): KvTables {
-    this.#assertUsable()
-    return this.#tables
   }
 
   async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<PreparedRestore> {
@@ -467,8 +810,10 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
       restored = await pipe(source, decodeKvSnapshot, async items => await restoreInto(tables, this.#store, items, this.#closing.signal))
-      if (this.#writes.held) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
-      await this.#writes.hold()
+      if (this.#isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
+      this.#isHeld = true
+      this.#stopTimer()
+      await this.#writing
       this.#assertUsable()
     } catch (error) {
       this.#deleteGenerations([generation])
@@ -483,7 +828,10 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
         this.#rows = new RowCache()
         this.#applied = meta.index
         this.#revision = restored.revision
-        this.#writes.reset(meta.index)
+        this.#durable = meta.index
+        this.#newest = new Overlay()
+        this.#pendingBudget?.set(this, 0)
+        this.#isHeld = false
         this.#history.reset(restored.chunks, restored.revision, restored.compacted)
         this.#leases = restored.leases
         this.#tally = restored.tally
@@ -493,10 +841,10 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
         for (const observer of this.#observers) observer.replaced?.()
       },
       abort: async () => {
-        this.#writes.release()
+        this.#isHeld = false
         this.#deleteGenerations([generation])
         await this.cleaned()
-        this.#writes.start()
+        this.startWrite()
       }
     }
   }
@@ -504,67 +852,39 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   async close (): Promise<void> {
     if (this.#closing.aborted) return
     try {
-      const canFlush = await this.#isWhole() && this.#failure === undefined && !this.#writes.held
+      const canFlush = await this.#isWhole() && this.#failure === undefined && !this.#isHeld
       if (canFlush) await this.flush()
     } finally {
       this.#closing.abort()
       // A large write that has paused could otherwise land after the namespace's data is deleted.
-      await this.#writes.settled()
-      this.#writes.close()
+      await this.#writing
+      this.#stopTimer()
+      this.#pendingBudget?.set(this, 0)
       this.#reportCaches()
       await this.cleaned()
     }
   }
 
   /** Resolves when all rows of earlier generations are deleted. */
-  async cleaned (): Promise<void> { await this.#deletion.done() }
-
-  async #loadLeases (): Promise<void> {
-    // Without a snapshot, because nothing is written before the machine is open.
-    for await (const { cell } of this.#tables.scan({ layers: [] }, { table: 'lease', from: EMPTY })) {
-      if (cell.value !== undefined) this.#leases.add(leaseIdOf(cell.key), decodeLease(cell.value))
-    }
-  }
-
-  /** Loads the list of chunks. Deletes compacted chunks, and chunks after `revision`, which an interrupted write has left behind. */
-  async #loadHistory (revision: number, compacted: number): Promise<void> {
-    const chunks = await this.#tables.chunkList()
-    const isNeeded = ({ last }: HistoryChunk): boolean => last > compacted && last <= revision
-    // The deletion is synced, because the replay writes these changes again. If an old chunk returned, the history would have them twice.
-    await this.#tables.deleteChunks(chunks.filter(chunk => !isNeeded(chunk)), { sync: true })
-    this.#history.reset(chunks.filter(isNeeded), revision, compacted)
-  }
-
-  /** Writes changes with the applied index. */
-  write (changes: Overlay): { durable: Promise<void>, landed: () => void } {
-    const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
-    const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
-    const compactedChunks = this.#history.compactedChunks()
-    const target = { store: this.#store, tables: this.#tables, clock: this.clock, historyBatchBytes: this.#historyBatchBytes }
-    const durable = writeOverlay({ changes, meta, compactedChunks, ...target })
-    return { durable, landed: () => { this.#landed(changes, meta.compacted, compactedChunks) } }
-  }
-
-  #landed (changes: Overlay, compacted: number, deleted: readonly HistoryChunk[]): void {
-    this.#deleteUnclaimed()
-    this.#history.forget(deleted)
-    this.#history.landed(changes.history.list(), compacted)
-    changes.forEachRow((name, row) => { this.#rows.written(name, row) })
-    if (this.#isCold) this.dropCache()
-    else this.#reportCaches()
-  }
+  async cleaned (): Promise<void> { await this.#deleting }
 
   #deleteUnclaimed (): void {
     if (this.#unclaimed !== undefined) this.#deleteGenerations(this.#unclaimed)
     this.#unclaimed = undefined
   }
 
+  /** Deletes generations in the background, one after the other. After a crash, the next start deletes what is left. */
   #deleteGenerations (generations: readonly number[]): void {
-    const { keys } = this.#tables
-    this.#deletion.delete(generations.map(generation => prefixRange(keys.generation(generation))))
+    if (generations.length === 0) return
+    const ranges = generations.map(generation => prefixRange(this.#tables.keys.generation(generation)))
+    this.#deleting = this.#deleting.then(async () => {
+      for (const range of ranges) await deleteRange(this.#store, range, { sync: false, signal: this.#closing.signal })
+    }).catch((error: unknown) => {
+      if (!this.#closing.aborted) this.#ownFailure ??= error as Error
+    })
   }
 
-  get #failure (): Error | undefined { return this.#writes.failure ?? this.#store.failure }
+  get #failure (): Error | undefined { return this.#ownFailure ?? this.#store.failure }
 
   #assertUsable (): void {
     if (this.#failure !== undefined) throw this.#failure
@@ -572,6 +892,46 @@ export class KvMachine implements HostedMachine, KvState, ApplyState {
   }
 }
 
-const EMPTY = new Uint8Array(0)
-/** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
-const REFERRED_ENTRY_BYTES = 1024
+/** The progress of one call of `apply`. */
+class ApplyRun {
+  /** Results of the entries that are complete. */
+  readonly results: Uint8Array[] = []
+  readonly changes: KvChange[] = []
+  readonly ranges = new LoadedRanges()
+  singleKey: SingleKeyView | undefined
+  open: OpenEntry | undefined
+  steps = 0
+
+  /** @param since - the time at which the run began, or last continued */
+  constructor (readonly entries: readonly Entry[], public since: number) {}
+
+  /** Notes that a command of the open entry has written. `change` is undefined if it has written only leases or sessions. */
+  noteChange (change: KvChange | undefined): void {
+    const changes = (this.open as OpenEntry).changes ??= []
+    if (change === undefined) return
+    this.changes.push(change)
+    changes.push(change)
+  }
+}
+
+/** An entry whose commands are being run. */
+interface OpenEntry {
+  readonly commands: readonly Uint8Array[]
+  readonly bundled: boolean
+  readonly results: Uint8Array[]
+  /** Changes that are not in the history yet. Undefined if there are none, not even of leases or sessions. */
+  changes?: KvChange[] | undefined
+}
+
+/** Returns the commands of an entry: many for a bundle, and none if it is no command. */
+function openEntry ({ kind, data }: Entry): OpenEntry {
+  if (kind !== 'command') return { commands: [], bundled: false, results: [] }
+  if (!isBundle(data)) return { commands: [data], bundled: false, results: [] }
+  try {
+    return { commands: decodeBundle(data), bundled: true, results: [] }
+  } catch (error) {
+    if (!(error instanceof KvCommandError)) throw error
+    // As a command, it is refused.
+    return { commands: [data], bundled: false, results: [] }
+  }
+}

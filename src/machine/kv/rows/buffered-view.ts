@@ -10,15 +10,40 @@ export class RangeNotLoaded {
   constructor (readonly request: RangeRequest) {}
 }
 
+/** The ranges that were loaded for a command that is being run again. */
+export class LoadedRanges {
+  readonly #byBounds = new Map<string, { readonly cells: readonly NamedCell[], readonly atLeast: number }>()
+
+  add (request: RangeRequest, cells: readonly NamedCell[]): void {
+    this.#byBounds.set(rangeName(request), { cells, atLeast: request.atLeast })
+  }
+
+  /** Returns at least the requested cells, or undefined if the range is not loaded. */
+  get (request: RangeRequest): readonly NamedCell[] | undefined {
+    const loaded = this.#byBounds.get(rangeName(request))
+    if (loaded === undefined) return undefined
+    // If there were fewer cells than requested, the range has no more, whatever is requested now.
+    return loaded.atLeast >= request.atLeast || loaded.cells.length < loaded.atLeast ? loaded.cells : undefined
+  }
+
+  clear (): void {
+    if (this.#byBounds.size > 0) this.#byBounds.clear()
+  }
+}
+
+function rangeName ({ table, from, to, withoutValues }: RangeRequest): string {
+  // Without the length, different ranges could have the same name.
+  const end = to === undefined ? '' : ` ${cellName(table, to)}`
+  return `${withoutValues === true ? 'no-values' : ''} ${from.length} ${cellName(table, from)}${end}`
+}
+
 /** The state before a command. */
 export interface BaseState {
-  readonly leases: number
+  readonly leaseCount: number
   leasesOf: (owner: string) => number
   readonly compacted: number
   readonly revision: number
   cell: (name: string, table: Cell['table'], key: Uint8Array) => Cell | undefined
-  /** Returns at least the requested cells, or undefined if the range is not in memory. */
-  range: (request: RangeRequest) => readonly NamedCell[] | undefined
 }
 
 /** The changes of one command. */
@@ -36,16 +61,18 @@ export class BufferedView implements View {
   revision: number
   writes = 0
   readonly #base: BaseState
+  readonly #ranges: LoadedRanges
   #cells = new Map<string, Cell>()
   /** Cells of the state before the command that were read. A row of a range may lack its value. */
   readonly #read = new Map<string, Cell | undefined>()
   #leases: number
 
-  constructor (base: BaseState) {
+  constructor (base: BaseState, ranges: LoadedRanges) {
     this.#base = base
+    this.#ranges = ranges
     this.compacted = base.compacted
     this.revision = base.revision
-    this.#leases = base.leases
+    this.#leases = base.leaseCount
   }
 
   get leases (): number { return this.#leases }
@@ -139,7 +166,7 @@ export class BufferedView implements View {
   #range (span: TableSpan, limit: number, withoutValues?: boolean): NamedCell[] {
     // Plus as many as this command has deleted in the span.
     const request = { ...span, atLeast: limit + deletedWithin(this.#cells, span), withoutValues }
-    const found = this.#base.range(request)
+    const found = this.#ranges.get(request)
     if (found === undefined) throw new RangeNotLoaded(request)
     for (const { name, cell } of found) this.#read.set(name, cell)
     return overlay(found, this.#cells, span).slice(0, limit)

@@ -31,7 +31,7 @@ export class SingleKeyView implements View {
     this.#set = set
   }
 
-  get leases (): number { return this.#base.leases }
+  get leases (): number { return this.#base.leaseCount }
   get compacted (): number { return this.#base.compacted }
   get revision (): number { return this.#base.revision }
 

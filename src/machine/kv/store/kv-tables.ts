@@ -1,6 +1,6 @@
 import { allocateShared, equalBytes } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
-import { concat, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
+import { concat, firstKey, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
 import { changeSize, decodeChanges } from '../history/kv-change.js'
 import {
   CELL_TABLES, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys
@@ -79,6 +79,26 @@ export class KvTables {
     return at
   }
 
+  /**
+   * Returns the generations that have rows in the store. It jumps from the first key of each to the next generation.
+   *
+   * @throws StoreCorruptError
+   */
+  async storedGenerations (): Promise<number[]> {
+    const found: number[] = []
+    const { keys } = this
+    const { lt } = keys.all
+    for (let gte = keys.all.gte; ;) {
+      const key = await firstKey(this.#store, { gte, lt })
+      if (key === undefined) return found
+      const generation = decodeStored(this.#namespace, 'a key of its rows', () => keys.generationOf(key))
+      // A damaged file can return a key before the range, and this loop would never end.
+      if (generation <= (found.at(-1) ?? -1)) throw corruptError(this.#namespace, 'its rows are out of order')
+      found.push(generation)
+      gte = prefixEnd(keys.generation(generation))
+    }
+  }
+
   /** Returns the operation that writes a cell, or deletes it. */
   put (cell: Cell): StoreOp {
     const at = this.storeKey(cell)
@@ -91,8 +111,9 @@ export class KvTables {
   }
 
   /**
-   * Returns the operations that write changes as chunks that have all values themselves, and these chunks. `after`: see {@link
-   * HistoryChunk}.
+   * Returns the operations that write changes as chunks that have all values themselves, and these chunks.
+   *
+   * @param after - see {@link HistoryChunk}
    */
   putChanges (changes: readonly KvChange[], after: number | undefined): { ops: StoreOp[], chunks: HistoryChunk[] } {
     const builder = new HistoryChunkBuilder()
