@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { NamespaceNetwork, NamespacesMissing } from './namespace-network.js'
-import { openNetwork } from './open-network.js'
-import { startChild } from './spawn.js'
-import type { Child } from '../../test/support/child.js'
-import type { NodePlace } from './network.js'
-import type { PeerMethods } from './peer-process.js'
+import { NamespaceNetwork, NamespacesMissing } from '../../faults/namespace-network.js'
+import { openNetwork } from '../../faults/open-network.js'
+import { startChild } from '../../faults/spawn.js'
+import type { Child } from '../../../test/support/child.js'
+import type { NodePlace } from '../../faults/network.js'
+import type { PeerMethods } from '../../faults/peer-process.js'
 
 const run = promisify(execFile)
 const PATIENCE = { timeout: 30_000 }

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { findFreePorts } from '../../examples/shared/free-ports.js'
-import { programPath } from '../../test/support/program.js'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { programPath } from '../../../test/support/program.js'
 import type { ChildProcess } from 'node:child_process'
 
 /** Runs the procedures of docs/operations.md as they are written. Only paths, addresses and timeouts are others. */
-const page = await readFile(fileURLToPath(new URL('../../docs/operations.md', import.meta.url)), 'utf8')
+const page = await readFile(fileURLToPath(new URL('../../../docs/operations.md', import.meta.url)), 'utf8')
 
 /** Returns the commands under a heading of the page, block by block. */
 function commands (heading: string): string[] {

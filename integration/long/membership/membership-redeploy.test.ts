@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../test/support/mesh.js'
-import type { NodeProcess } from '../../test/support/node.js'
-import type { RemoteJoinOptions } from '../../test/support/node-api.js'
+import { Mesh } from '../../../test/support/mesh.js'
+import type { NodeProcess } from '../../../test/support/node.js'
+import type { RemoteJoinOptions } from '../../../test/support/node-api.js'
 
 const NS = '/raft/redeploy'
 const options: RemoteJoinOptions = { preset: 'local', replaceAfter: 1_500, maxVoters: 3 }

@@ -1,11 +1,11 @@
 /** For the tests: a node in a process of its own that runs jobs, and can hang at a given point of a run. */
 import { createNode } from 'raftmesh'
-import { Cron } from '../../src/recipes/cron/cron.js'
-import { systemClock } from '../../src/base/async/clock.js'
-import { silentLog } from '../../src/base/log.js'
-import { emit, release, serve } from '../../test/support/rpc.js'
+import { Cron } from '../../../src/recipes/cron/cron.js'
+import { systemClock } from '../../../src/base/async/clock.js'
+import { silentLog } from '../../../src/base/log.js'
+import { emit, release, serve } from '../../../test/support/rpc.js'
 import type { Cluster, KeyValue, RaftNode, Txn } from 'raftmesh'
-import type { NewJob, Run } from '../../src/recipes/cron/types.js'
+import type { NewJob, Run } from '../../../src/recipes/cron/types.js'
 
 /** Where the worker hangs: after it was given a run and before it reports the start, or in the handler. */
 export type StopAt = 'claim' | 'handler' | 'nowhere'

@@ -4,18 +4,18 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode } from 'raftmesh'
-import { findFreePorts } from '../../examples/shared/free-ports.js'
-import { decidePart, isCandidate, ownName } from '../../examples/control-plane/bootstrap.js'
-import { Certificates } from '../../examples/control-plane/certificates.js'
-import { Node } from '../../examples/control-plane/node.js'
-import { Tenants } from '../../examples/control-plane/tenants.js'
-import type { TlsSettings } from '../../examples/control-plane/certificates.js'
-import type { NodeOptions } from '../../examples/control-plane/node.js'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { decidePart, isCandidate, ownName } from '../../../examples/control-plane/bootstrap.js'
+import { Certificates } from '../../../examples/control-plane/certificates.js'
+import { Node } from '../../../examples/control-plane/node.js'
+import { Tenants } from '../../../examples/control-plane/tenants.js'
+import type { TlsSettings } from '../../../examples/control-plane/certificates.js'
+import type { NodeOptions } from '../../../examples/control-plane/node.js'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }
 const ACME = { type: 'tenant.put', payload: { slug: 'acme', name: 'Acme Inc.' } } as const
 
-const fixture = (name: string): string => fileURLToPath(new URL(`../../test/fixtures/certificates/${name}`, import.meta.url))
+const fixture = (name: string): string => fileURLToPath(new URL(`../../../test/fixtures/certificates/${name}`, import.meta.url))
 const tls = (certificate = 'node.crt', key = 'node.key', ca = 'ca.crt'): TlsSettings => {
   return { raftTlsEnable: true, raftTlsCertFile: fixture(certificate), raftTlsKeyFile: fixture(key), raftTlsCaFile: fixture(ca) }
 }

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Child } from '../../test/support/child.js'
-import { programPath } from '../../test/support/program.js'
+import { Child } from '../../../test/support/child.js'
+import { programPath } from '../../../test/support/program.js'
 import type { CronMethods, StopAt } from './cron-process.js'
-import type { Delivery, Run } from '../../src/index.js'
+import type { Delivery, Run } from '../../../src/index.js'
 
 const NS = '/raft/cron-faults'
-const script = programPath('integration/api/cron-process.js')
+const script = programPath('integration/long/api/cron-process.js')
 
 describe('a leader that is killed while it runs a job', () => {
   let directory: string

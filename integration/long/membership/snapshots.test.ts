@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { Mesh } from '../../test/support/mesh.js'
-import { WriteStream } from '../../test/support/write-stream.js'
-import type { NodeProcess } from '../../test/support/node.js'
+import { Mesh } from '../../../test/support/mesh.js'
+import { WriteStream } from '../../../test/support/write-stream.js'
+import type { NodeProcess } from '../../../test/support/node.js'
 
 /** The log keeps fewer than a hundred writes. */
 const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 }, snapshots: { interval: 50, threshold: 50, trailing: 20, retain: 2 } } as const
