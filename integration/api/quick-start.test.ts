@@ -1,52 +1,8 @@
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { checkQuickStart, killPrograms, start } from './readme-programs.js'
+import { describe, it } from 'vitest'
+import { checkQuickStart } from './readme-programs.js'
+import { directory, useLinkedProject } from './linked-project.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-
-let directory: string
-
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'raftmesh-quick-start-'))
-  // A link is enough here. `long/install.test.ts` runs the same programs from a real install.
-  await mkdir(join(directory, 'node_modules'))
-  await symlink(root, join(directory, 'node_modules/raftmesh'))
-})
-afterEach(async () => {
-  await killPrograms()
-  await rm(directory, { recursive: true, force: true })
-})
-
-describe('the program with a libp2p node of its own', () => {
-  it('goes on with its identity and its data after a restart', async () => {
-    const page = await readFile(join(root, 'docs/guide/libp2p.md'), 'utf8')
-    const snippet = /^```ts\n([^]*?)^```$/m.exec(page)?.[1] ?? ''
-    for (const [, name = ''] of snippet.matchAll(/ from '(.*)'$/mg)) {
-      if (name === 'raftmesh') continue
-      await mkdir(dirname(join(directory, 'node_modules', name)), { recursive: true })
-      await symlink(join(root, 'node_modules', name), join(directory, 'node_modules', name))
-    }
-    const program = snippet
-      .replace(/^const bootstrap = .*$/m, 'const bootstrap = []')
-      .replace('/ip4/0.0.0.0/tcp/4001', '/ip4/127.0.0.1/tcp/0')
-      .replace('// At the end', `
-        const before = await cluster.getText('peer')
-        await cluster.set('peer', node.peerId.toString())
-        console.log('before:', before, 'now:', node.peerId.toString())
-        // At the end`)
-    await writeFile(join(directory, 'own.mjs'), program)
-
-    const first = start(directory, 'node own.mjs')
-    const [, peer = ''] = await first.until(/before: undefined now: (\S+)/)
-    expect(await first.exit).toEqual([0, null])
-    const second = start(directory, 'node own.mjs')
-    await second.until(new RegExp(`before: ${peer} now: ${peer}`))
-    expect(await second.exit).toEqual([0, null])
-  })
-})
+useLinkedProject()
 
 describe('the quick start of the README', () => {
   it('forms one group of three, which continues after a crash', async () => {
