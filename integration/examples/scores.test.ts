@@ -193,7 +193,8 @@ describe('scores', () => {
       expect(await gamesSetAside(data)).toEqual(own)
       expect((await readFile(join(data, 'games/semi-final.json'))).includes('Lions')).toBe(false)
       expect(server.output).toContain('[FSM] Applied createGame to games/final')
-      expect(server.output).not.toContain('Warning')
+      // On a busy machine, the node waits long enough before it is added to warn of that.
+      expect(server.output.split('\n').filter(line => line.includes('Warning') && !line.includes('RAFTMESH_WAITING'))).toEqual([])
     })
 
     it('gets a vote if the request asks for one', async () => {

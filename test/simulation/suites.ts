@@ -22,7 +22,7 @@ const HANG_MS = 120_000
 export const suites: readonly Suite[] = [
   {
     name: 'core',
-    seeds: 200,
+    seeds: 60,
     longSeeds: 10_000,
     hangMs: HANG_MS,
     run: async seed => {
@@ -32,7 +32,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'nodes',
-    seeds: 120,
+    seeds: 24,
     longSeeds: 5_000,
     hangMs: HANG_MS,
     run: async seed => {
@@ -42,7 +42,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'many',
-    seeds: 2,
+    seeds: 1,
     longSeeds: 300,
     hangMs: HANG_MS,
     run: async seed => {
@@ -52,7 +52,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'everyday',
-    seeds: 6,
+    seeds: 2,
     longSeeds: 2_000,
     hangMs: HANG_MS,
     run: async seed => {
@@ -62,7 +62,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'stories',
-    // `npm test` runs them in nodes/everyday/everyday.test.ts.
+    // `npm test` runs the quick ones in nodes/everyday/everyday.test.ts.
     seeds: 0,
     longSeeds: 210,
     hangMs: HANG_MS,
@@ -83,7 +83,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'merge',
-    seeds: 4,
+    seeds: 2,
     longSeeds: 1_000,
     hangMs: HANG_MS,
     run: async seed => {

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { a, auto, b, c, expectOneGroup, join, mesh, namespace, restarted, useFormingNodes } from '../../membership/forming-nodes.js'
-import type { NodeProcess } from '../../../test/support/node.js'
 
 useFormingNodes()
 
@@ -18,8 +17,6 @@ describe('formation', () => {
 })
 
 describe('restart', () => {
-  const identities = async (node: NodeProcess): Promise<string[]> => (await node.call('members', { namespace })).map(({ peer, incarnation }) => `${peer} ${incarnation}`)
-
   it('of all nodes, killed at once and started in another order on new ports: they are the same group with the same data', async () => {
     await mesh.joinAll(namespace, auto)
     const leader = await expectOneGroup(a, b, c)

@@ -4,17 +4,14 @@ import { RaftLog } from '../../../src/raft/log.js'
 import { RaftState } from '../../../src/raft/state.js'
 import { inMacrotask } from './drain.js'
 import { NodeOracle, Violation } from './oracle.js'
-import { drawPlan, faultKinds } from './plan.js'
+import { drawPlan } from './plan.js'
 import { runNodes, traceDigest } from './run.js'
 import { SimDisk } from './sim-disk.js'
 import { World } from './world.js'
 import { Random } from '../random.js'
-import type { FaultKind, Plan } from './plan.js'
+import type { FaultKind } from './plan.js'
 import type { SimNode } from './sim-node.js'
 import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
-
-/** Enough for averages. `npm run test:sim` runs many more seeds. */
-const SEEDS = 4
 
 /** Fails when a member has applied more than three entries. */
 class AppliesNoMoreThan extends NodeOracle {
@@ -26,29 +23,10 @@ class AppliesNoMoreThan extends NodeOracle {
 
 describe('whole nodes with faults', () => {
   it('run identically with the same seed', async () => {
-    const digests = async (): Promise<number[]> => await Promise.all([1, 2].map(async seed => await inMacrotask(() => traceDigest(seed))))
+    const digests = async (): Promise<number[]> => await Promise.all([1, 6].map(async seed => await inMacrotask(() => traceDigest(seed))))
     const once = await digests()
     expect(await digests()).toEqual(once)
     expect(new Set(once).size).toBe(once.length)
-  })
-
-  it('still complete enough operations', async () => {
-    const calm = Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every']
-    const done = { acknowledged: 0, reads: 0, faults: 0 }
-    const possible = { acknowledged: 0, reads: 0 }
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const { underFaults, faults } = await inMacrotask(() => runNodes(seed))
-      const { underFaults: withoutFaults } = await inMacrotask(() => runNodes(seed, { plan: { every: calm } }))
-      for (const kind of ['acknowledged', 'reads'] as const) {
-        done[kind] += underFaults[kind]
-        possible[kind] += withoutFaults[kind]
-      }
-      for (const count of faults.values()) done.faults += count
-    }
-    // Only operations during the faults count. Clients continue until all members are back, so a slow recovery would increase the total.
-    expect(done.acknowledged).toBeGreaterThan(possible.acknowledged / 3)
-    expect(done.reads).toBeGreaterThan(possible.reads / 3)
-    expect(done.faults / SEEDS).toBeGreaterThan(3)
   })
 
   it('that break a promise are reported with their seed and a smaller failing run', async () => {

@@ -10,7 +10,7 @@ import type { Story } from './story.js'
 const tell = async (story: Story): Promise<unknown> => await inMacrotask(() => runStory(story, 1))
 
 describe('ordinary life', () => {
-  for (const story of stories) it.skipIf(!endsWell(story))(story.name, async () => { await tell(story) })
+  for (const story of stories.filter(({ isSlow }) => isSlow !== true)) it.skipIf(!endsWell(story))(story.name, async () => { await tell(story) })
 
   it('runs identically with the same seed', async () => {
     for (const seed of [1, 6]) expect(await inMacrotask(() => everydayDigest(seed))).toBe(await inMacrotask(() => everydayDigest(seed)))

@@ -151,6 +151,7 @@ export const stories: readonly Story[] = [
     name: 'twenty nodes start one after the other on a busy machine',
     setting: { nodes: 20 },
     needs: ['founding by majority'],
+    isSlow: true,
     run: async people => {
       const rest = people.overload(people.all, 0.8, 1_000)
       for (const node of people.all) {

@@ -49,5 +49,7 @@ export interface Story {
   readonly needs: readonly Feature[]
   /** Number of groups at the end, if it is more than one. */
   readonly groupsInTheEnd?: number
+  /** If true, `npm run test:long` runs the story, and `npm test` does not. */
+  readonly isSlow?: boolean
   readonly run: (people: People) => Promise<void>
 }
