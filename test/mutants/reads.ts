@@ -169,15 +169,5 @@ export const reads = [
       caughtBy: 'nodes',
       seeds: 200
     }
-  ]),
-  ...inFile('src/node/local-kv/early-read.ts', [
-    {
-      name: 'early-read-too-old',
-      bug: 'A member returns rows that it read before it had applied the confirmed index',
-      find: '&& index <= this.#appliedIndex',
-      replace: '',
-      caughtBy: 'nodes',
-      seeds: 200
-    }
   ])
 ]

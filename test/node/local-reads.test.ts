@@ -24,7 +24,8 @@ function opened (learners: string[]): { configure: (index: number, learners: str
   const group = Object.assign(events, { self: 'self.2', status: () => status }) as unknown as GroupHandle
   const state = { appliedIndex: 0, observe: () => () => {} }
   const member = { namespace: '/raft/t', group, upToDateAt: -Infinity, checkOpen: () => {}, whenGroup: async () => group }
-  const kv = new LocalKv({ member, clock: new ManualClock(), options: resolveJoinOptions(), readIndex: async () => 99 } as unknown as LocalKvInit)
+  const readIndex = vi.fn(async () => 99)
+  const kv = new LocalKv({ member, clock: new ManualClock(), options: resolveJoinOptions(), readIndex } as unknown as LocalKvInit)
   kv.open(group, state as unknown as KvState)
   return {
     configure: (index, learners) => {
@@ -33,7 +34,11 @@ function opened (learners: string[]): { configure: (index: number, learners: str
       events.dispatchEvent(new Event('configuration'))
     },
     apply: index => { state.appliedIndex = index },
-    needsLeader: async () => (await kv.readable({ consistency: 'stale', maxAge: 0 }, LIMITS)).index === 99
+    needsLeader: async () => {
+      readIndex.mockClear()
+      await kv.readable({ consistency: 'stale', maxAge: 0 }, LIMITS)
+      return readIndex.mock.calls.length > 0
+    }
   }
 }
 

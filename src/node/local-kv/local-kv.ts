@@ -46,8 +46,6 @@ export interface LocalKvInit {
 /** The KV, as new as the caller wants it. */
 export interface ReadableKv {
   readonly kv: KvState
-  /** The index that was confirmed, which the state has applied. 0 if the caller needs none. */
-  readonly index: number
   readonly feed: ChangeFeed
   /** Returns how old the state may be, in ms. */
   readonly age: () => number
@@ -157,12 +155,12 @@ export class LocalKv {
       const mayBeOld = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)
       const isHere = mayBeOld && !this.#isCatchingUp
       const { group } = member
-      const index = isHere ? 0 : await readIndex(consistency === 'lease', { ...options, timeoutMs })
+      if (!isHere) await readIndex(consistency === 'lease', { ...options, timeoutMs })
       member.checkOpen()
       // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
       if (member.group !== undefined && member.group === group && this.#open !== undefined) {
         const { state, feed } = this.#open
-        return { kv: state, index, feed, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
+        return { kv: state, feed, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
       }
       if (clock.now() >= endsAt) throw this.#loading()
       await member.whenGroup(endsAt - clock.now(), options.signal)

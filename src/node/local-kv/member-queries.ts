@@ -1,7 +1,6 @@
 import { NoLeaderError, UnavailableError } from '../../errors.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
-import { copyOfRow, MAX_PAGE, PAGE } from '../handle/kv-operations.js'
-import { EarlyRead } from './early-read.js'
+import { MAX_PAGE, PAGE } from '../handle/kv-operations.js'
 import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkMessage } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
@@ -68,14 +67,10 @@ export class MemberQueries {
       return { row: kv.rowNow(query.key), revision, age: age() }
     },
     rowsOf: async (query, options, sender) => {
-      const readable = this.init.kv.readable(query, options)
-      const early = new EarlyRead(this.init.kv.state, async state => await this.#rowsOf(query.keys, state, sender === undefined))
-      // While this member serves other peers, it has enough to do.
-      if (sender === undefined) early.begin(this.init.node.clock)
-      const { kv, index, age } = await readable.finally(() => { early.end() })
+      const { kv, age } = await this.init.kv.readable(query, options)
       sender?.check()
       const { group } = this.init.member
-      const { rows, revision } = await early.result(kv, index)
+      const { rows, revision } = await this.#rowsOf(query.keys, kv)
       this.#checkStillOpen(group)
       return { rows, refused: [], revision, age: age() }
     },
@@ -188,12 +183,8 @@ export class MemberQueries {
     }, options)
   }
 
-  /**
-   * Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk.
-   *
-   * `copies`: for this node's own program, which may write into the rows. They are made here, while the index is being confirmed.
-   */
-  async #rowsOf (keys: readonly Uint8Array[], kv: KvState, copies: boolean): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
+  /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
+  async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { readSlice } = this.init.node
     // Read before the rows: they then include everything up to this revision.
     const { revision } = kv
@@ -204,7 +195,7 @@ export class MemberQueries {
       const row = kv.rowNow(key)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break
-      rows.push(copies && row !== undefined ? copyOfRow(row) : row)
+      rows.push(row)
     }
     return { rows, revision }
   }

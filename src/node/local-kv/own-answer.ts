@@ -6,8 +6,7 @@ import type { KvEvent } from '../../machine/kv/commands/kv-types.js'
 /** Has an entry for every query, so that a new query cannot be added without a decision about its bytes. */
 const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = {
   row: found => found.row === undefined ? found : { ...found, row: copyOfRow(found.row) },
-  // These rows were copied while they were read.
-  rowsOf: found => found,
+  rowsOf: found => ({ ...found, rows: found.rows.map(row => row === undefined ? row : copyOfRow(row)) }),
   rows: found => ({ ...found, rows: found.rows.map(copyOfRow) }),
   changes: found => found.compacted !== undefined
     ? found
