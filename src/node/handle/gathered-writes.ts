@@ -9,10 +9,7 @@ import type { ProposeOptions } from './handle.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Proposed } from '../protocol/proposed.js'
 
-/** A class, because V8 may decide to allocate the objects of a literal in its old generation. */
-class Write {
-  constructor (readonly what: string, readonly command: Uint8Array) {}
-}
+interface Write { readonly what: string, readonly command: Uint8Array }
 
 export interface GatheredWritesInit {
   readonly namespace: string
@@ -49,7 +46,7 @@ export class GatheredWrites {
 
   propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, peer, alone }: ProposeOptions = {}): Promise<Proposed> {
     const isPlain = timeoutMs === undefined && forward === undefined && peer === undefined
-    return this.#gatherer.call(new Write(what, command), {
+    return this.#gatherer.call({ what, command }, {
       kind: alone === true ? `alone ${++this.#alone}` : isPlain ? '' : `${timeoutMs} ${forward} ${String(peer)}`,
       options: isPlain ? PLAIN : { timeoutMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,

@@ -40,7 +40,7 @@ import type { JsonView, StandardSchema } from '../../recipes/json-types.js'
 import type { Lock, LockOptions } from '../../recipes/lock/lock.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Semaphore } from '../../recipes/lock/semaphore.js'
-import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
+import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -78,18 +78,6 @@ const WATCH_BYTES = 1 << 20
 /** Maximum number of leases in one page of a list. */
 const LEASES_PAGE = 10_000
 
-/** The query for one row. It is a class, because V8 may allocate object literals in its old generation. */
-class RowQuery implements Query<'row'> {
-  readonly type = 'row'
-  readonly consistency: RequiredFreshness['consistency']
-  readonly maxAge: number
-
-  constructor (readonly key: Uint8Array, { consistency, maxAge }: RequiredFreshness) {
-    this.consistency = consistency
-    this.maxAge = maxAge
-  }
-}
-
 /**
  * All operations of the built-in state machine, on top of a few that each handle provides: propose a command, and query the state. Members,
  * clients and sessions differ only in how these get to the group.
@@ -116,18 +104,11 @@ export abstract class KvHandle implements KeyValue, Recipes {
   #madeLeases: KeptLeases | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
-    return await this.#set(key, value, options)
-  }
-
-  /** Not async, so that the command's objects are not kept while the write is under way. */
-  #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    return command.type === 'txn' ? this.#setIf(toKey(key), command, options) : this.#write('set', markFreeable(encode(command)), options)
-  }
-
-  async #setIf (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
+    if (command.type !== 'txn') return await this.#write('set', markFreeable(encode(command)), options)
+    const own = toKey(key)
     const done = await this.#transact('set', command, options)
-    checkHeld(done, key, options?.version)
+    checkHeld(done, own, options?.version)
     return { revision: done.revision }
   }
 
@@ -165,7 +146,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
-    return (await this.ask(new RowQuery(toKey(key), resolveRead(options)), this.#askOptions(options))).row?.value
+    return (await this.read(key, options)).row?.value
   }
 
   async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
@@ -180,7 +161,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
-    return await this.ask(new RowQuery(toKey(key), resolveRead(options)), this.#askOptions(options))
+    return await this.ask({ type: 'row', key: toKey(key), ...resolveRead(options) }, this.#askOptions(options))
   }
 
   async keys (options?: KeysOptions): Promise<string[]> {
