@@ -11,7 +11,7 @@ import { u32 } from '../storage/codec.js'
 import type { KeyRing } from '../crypto/index.js'
 
 /**
- * A backup file begins with a line of JSON, which `head -1` shows: the {@link BackupHeader}. Records follow: the {@link BackupManifest} as
+ * A backup file begins with a line of JSON, which `head -1` shows: the {@link BackupHeader}. Records follow: the manifest as
  * JSON, and then each chunk of the snapshot, as the members store it. A record has its length (4 bytes), a hash (32) and the data.
  *
  * The hash is SHA-256 of the hash before it and the data, and the first one continues from the header's. So no record can be changed, left

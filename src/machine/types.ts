@@ -4,13 +4,16 @@ import type { StoreOp } from '../storage/types.js'
 
 /** A committed command, as a state machine gets it. */
 export interface Command {
+  /** Position of the command in the log. */
   readonly index: number
+  /** Term of the leader that appended the command. */
   readonly term: number
   /**
    * Time in milliseconds at which the leader proposed the command, by its own clock. Never less than that of the previous command. This is
    * the only clock that `apply` may use.
    */
   readonly time: number
+  /** The bytes that were passed to `apply`. They are the machine's own copy. */
   readonly data: Uint8Array
 }
 

@@ -223,11 +223,15 @@ export interface LeaseStatus {
 
 /** Low-level operations for programs that keep their leases alive themselves. */
 export interface LeaseOperations {
+  /** Creates a lease, which ends after `ttl` unless it is renewed. */
   grant: (options?: LeaseOptions) => Promise<{ id: number, ttl: number }>
   /** Renews the lease, once a majority confirms it. Throws LeaseNotFoundError if the lease has expired or was revoked. */
   keepAlive: (id: number, options?: AbortOptions) => Promise<{ ttl: number }>
+  /** Ends the lease, and deletes its keys. */
   revoke: (id: number, options?: AbortOptions) => Promise<void>
+  /** Returns how long the lease still lasts, and its keys. */
   timeToLive: (id: number, options?: AbortOptions) => Promise<LeaseStatus>
+  /** Returns the leases of the namespace. */
   list: (options?: AbortOptions) => Promise<Array<{ id: number, ttl: number }>>
 }
 
@@ -237,6 +241,7 @@ export interface LiveEvent { readonly topic: string, readonly data: Uint8Array, 
 /** Operations of members and clients on a namespace with the built-in key-value state machine. */
 export interface KeyValue {
   readonly namespace: string
+  /** Writes a value. Resolves when a majority of the voters has it on disk. */
   set: (key: Key, value: Value, options?: SetOptions) => Promise<Written>
   /**
    * Writes a value as `JSON.stringify` encodes it.
@@ -244,6 +249,7 @@ export interface KeyValue {
    * @throws InvalidArgumentError if JSON has no form for the value, as for undefined, a function, a bigint or a cycle
    */
   setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>
+  /** Returns the value as bytes, or undefined if there is no such key. The read is linearizable by default. */
   get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>
   /** Returns the value decoded as UTF-8, or undefined if there is no such key. */
   getText: (key: Key, options?: ReadOptions) => Promise<string | undefined>
@@ -255,21 +261,27 @@ export interface KeyValue {
   getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>
   /** Like `get`, but also returns the key's metadata and how fresh the result is. */
   read: (key: Key, options?: ReadOptions) => Promise<ReadResult>
+  /** Deletes a key. `deleted` is 0 if it did not exist. */
   delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>
+  /** Deletes a range of keys at one revision. Throws TooLargeError if it has more than 10,000 keys and no `limit`. */
   deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>
   /** Returns keys in byte order, as strings (UTF-8). Returns all of them unless `limit` is given. */
   keys: (options?: KeysOptions) => Promise<string[]>
+  /** Returns one page of rows, in the byte order of their keys. */
   scan: (options?: ScanOptions) => Promise<Page>
   /** Iterates over the rows of all pages of a scan. */
   rows: (options?: ScanOptions) => AsyncIterableIterator<Row>
   /** Executes all operations atomically, at one revision. */
   batch: (operations: readonly BatchOperation[], options?: WriteOptions) => Promise<Written>
+  /** Runs `then` if every comparison holds, and otherwise `else`, atomically and at one revision. */
   txn: (txn: Txn, options?: WriteOptions) => Promise<TxnResult>
   /** Starts a watch. Resolves when its first revision is fixed, so no later change is missed. */
   watch: (options?: WatchOptions) => Promise<Watch>
   /** Deletes the history up to `revision`, so that no watch can start there. Current values stay. */
   compact: (revision: number, options?: WriteOptions) => Promise<Written>
+  /** Grants a lease, and renews it until it is revoked or this handle is closed. */
   lease: (options?: LeaseOptions) => Promise<Lease>
+  /** Operations for leases that the program renews by itself. */
   readonly leases: LeaseOperations
   /**
    * Sends a message to everyone who is subscribed to `topic` now, through the leader. Messages arrive at most once, and all subscribers get

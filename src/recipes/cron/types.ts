@@ -26,13 +26,13 @@ export type Delivery = 'at-most-once' | 'at-least-once'
  * - `skip`: run only the last one, if it is no older than `grace`. If `overlap` is `skip`, too, a tick that no worker has started within
  *   `grace` is also skipped.
  * - `once`: run only the last one, however old.
- * - `all`: run each of them, but at most the last {@link MAX_CATCH_UP}.
+ * - `all`: run each of them, but at most the last 100.
  */
 export type Missed = 'skip' | 'once' | 'all'
 
 /**
  * Decides if a tick that comes due while an earlier one is unfinished is skipped, queued, or run at the same time. At
- * most {@link MAX_WAITING} ticks of a job wait. Further ones are skipped.
+ * most 100 ticks of a job wait. Further ones are skipped.
  */
 export type Overlap = 'skip' | 'queue' | 'allow'
 
@@ -85,7 +85,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
   readonly next: Date | undefined
   /** Number of ticks skipped because an earlier one was unfinished, or because no worker started them within `grace`. */
   readonly skipped: number
-  /** The latest skipped ticks with the reasons, newest last. At most {@link MAX_SKIPS} entries. */
+  /** The latest skipped ticks with the reasons, newest last. At most 10 entries. */
   readonly skips: readonly Skip[]
 }
 
@@ -93,7 +93,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
  * Why a tick was skipped:
  *
  * - `busy`: an earlier run was unfinished, and `overlap` is `skip`.
- * - `full`: {@link MAX_WAITING} runs were already waiting.
+ * - `full`: 100 runs were already waiting.
  * - `late`: no worker started the run within `grace`.
  * - `missed`: there was no leader or no worker when the tick came due, and the option `missed` excludes it.
  */
