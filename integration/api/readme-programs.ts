@@ -54,9 +54,9 @@ export async function killPrograms (): Promise<void> {
   }))
 }
 
-/** Runs the quick start in a directory that has raftmesh installed, and checks what the README says about it. */
+/** Runs the quick start in a directory that has raftmesh installed, and checks what its page says about it. */
 export async function checkQuickStart (directory: string): Promise<void> {
-  const section = /^## Quick start$[^]*?^## /m.exec(await readme())?.[0] ?? ''
+  const section = await readFile(new URL('../../docs/guide/quick-start.md', import.meta.url), 'utf8')
   await writeFile(join(directory, 'app.mjs'), firstProgram(section))
   const lines = section.match(/^node app\.mjs .*$/mg) ?? []
   expect(lines).toHaveLength(3)

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { MAX_HEADER, MAX_MANIFEST } from '../../src/backup/backup-file.js'
 import { JSON_FILE, MAX_CREDENTIAL_BYTES } from '../../src/cli/input-file.js'
@@ -29,6 +28,7 @@ import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES
 import { CHUNK_BYTES, MAX_CHUNKS } from '../../src/storage/group/chunks.js'
 import { MAX_ELEMENTS } from '../../src/wire/command/commands.js'
 import { MAX_FRAME_ENTRIES } from '../../src/wire/link/messages.js'
+import { numbersIn, page } from './tables.js'
 
 const node = resolveNodeLimits(undefined)
 const gateway = resolveGatewayOptions().limits
@@ -96,15 +96,8 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['headers', MAX_HEADER_BYTES]
 ]
 
-const UNITS: Readonly<Record<string, number>> = { KiB: 1 << 10, MiB: 1 << 20 }
-
-function numbersIn (cell: string): number[] {
-  return [...cell.matchAll(/(\d+(?:,\d{3})*)(?: (KiB|MiB))?/g)].map(([, digits, unit]) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1))
-}
-
 it('the table of limits has the numbers of the code, and no other rows', () => {
-  const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8')
-  const rows = [...page.matchAll(/^\| (?!\*\*|what \|)(.+?) \| (.+?) \|/gm)]
+  const rows = [...page('reference/limits.md').matchAll(/^\| (?!\*\*|what \|)(.+?) \| (.+?) \|/gm)]
   const found = rows.map(([, what, limit], i) => [what.slice(0, expected[i]?.[0].length), ...numbersIn(limit)])
   expect(found).toEqual(expected)
 })

@@ -11,13 +11,21 @@ async function pages (): Promise<string[]> {
   const folders = await Promise.all(['docs', 'examples'].map(async folder => {
     return (await readdir(root + folder, { recursive: true })).filter(name => name.endsWith('.md')).map(name => join(folder, name))
   }))
-  return ['README.md', 'CHANGELOG.md', ...folders.flat()]
+  return ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'CONTRIBUTING.md', ...folders.flat()]
 }
 
-/** Returns the anchors that GitHub gives to the headings of a page. */
+/** Returns the anchors that GitHub gives to the headings of a page, and those in its HTML. A heading that repeats gets a number. */
 function anchors (markdown: string): Set<string> {
   const headings = markdown.replaceAll(/^```[^]*?^```$/mg, '').matchAll(/^#+ (.*)$/mg)
-  return new Set([...headings].map(([, text = '']) => text.toLowerCase().replaceAll(/[^\p{L}\p{N}\s_-]/gu, '').replaceAll(' ', '-')))
+  const found = new Set([...markdown.matchAll(/<a id="([^"]+)">/g)].map(([, id = '']) => id))
+  const counts = new Map<string, number>()
+  for (const [, text = ''] of headings) {
+    const anchor = text.toLowerCase().replaceAll(/[^\p{L}\p{N}\s_-]/gu, '').replaceAll(' ', '-')
+    const count = counts.get(anchor) ?? 0
+    counts.set(anchor, count + 1)
+    found.add(count === 0 ? anchor : `${anchor}-${count}`)
+  }
+  return found
 }
 
 describe('links between pages of the documentation', () => {
@@ -26,6 +34,8 @@ describe('links between pages of the documentation', () => {
     const isPacked = (path: string): boolean => [...ALWAYS_PACKED, ...files].some(packed => path === packed || path.startsWith(`${packed}/`))
     const texts = new Map<string, string>()
     for (const page of await pages()) texts.set(page, await readFile(root + page, 'utf8'))
+
+    const anchorsOf = new Map([...texts].map(([page, text]) => [page, anchors(text)]))
 
     const broken: string[] = []
     let count = 0
@@ -37,7 +47,7 @@ describe('links between pages of the documentation', () => {
         const target = path === '' ? page : relative(root, join(root, dirname(page), path))
         if (!existsSync(root + target)) broken.push(`${page}: ${link} does not exist`)
         else if (!isPacked(target)) broken.push(`${page}: ${link} is not in the npm package (see "files" in package.json)`)
-        else if (anchor !== undefined && !anchors(texts.get(target) ?? '').has(anchor)) broken.push(`${page}: ${link} names no heading`)
+        else if (anchor !== undefined && anchorsOf.get(target)?.has(anchor) !== true) broken.push(`${page}: ${link} names no heading`)
       }
     }
     expect(count).toBeGreaterThan(50)

@@ -1,0 +1,37 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { prometheusMetrics } from '../../src/gateway/metrics.js'
+import { root } from './program.js'
+import { namesIn, page, rowsOf } from './tables.js'
+import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
+import type { NodeStats } from '../../src/index.js'
+
+const text = page('reference/metrics.md')
+/** The series that a real node serves. `integration/api/public-api.test.ts` compares this record with one. */
+const series = JSON.parse(readFileSync(`${root}api/metrics.json`, 'utf8')) as string[]
+const metrics = rowsOf(text, 'metric', 'type').map(([name, type, label]) => ({ name: namesIn(name)[0], type, labels: namesIn(label) }))
+
+describe('the reference of the metrics', () => {
+  it('has the metrics that the gateway writes, with their types', async () => {
+    const write = prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
+    const written = [...(await write(() => true)).matchAll(/^# TYPE (.*)$/mg)].map(([, nameAndType]) => nameAndType)
+    expect(metrics.map(({ name, type }) => `${name} ${type}`).sort()).toEqual(written.sort())
+  })
+
+  it('has their labels', () => {
+    for (const { name, type, labels } of metrics) {
+      const pattern = new RegExp(`^${name}${type === 'histogram' ? '_count' : ''}\\{(\\w+)`)
+      expect(labels, name).toEqual([...new Set(series.flatMap(one => pattern.exec(one)?.[1] ?? []))])
+    }
+  })
+
+  it('has the values of the labels', () => {
+    const listed = rowsOf(text, 'metric', 'values of the label').flatMap(([name, values]) => namesIn(values).map(value => `${namesIn(name)[0]} ${value}`))
+    expect(listed.sort()).toEqual(series.flatMap(one => /^(\w+)\{\w+="(\w+)"/.exec(one)?.slice(1).join(' ') ?? []).sort())
+  })
+
+  it('has every metric that another page names', () => {
+    const named = ['operations.md', 'troubleshooting.md', 'guide/membership.md', 'guide/two-groups.md'].flatMap(path => page(path).match(/\braft_\w+/g) ?? [])
+    expect(metrics.map(({ name }) => name)).toEqual(expect.arrayContaining(named))
+  })
+})

@@ -1,0 +1,97 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
+import { presets } from '../../src/api/presets.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
+import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/kv/rules/queue-rows.js'
+import { newDefinition } from '../../src/recipes/cron/job.js'
+import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js'
+import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
+import { root } from './program.js'
+import { namesIn, numbersIn, page, rowsOf } from './tables.js'
+
+const join = resolveJoinOptions()
+const { snapshots, history, limits, bootstrap } = join
+
+/** Returns a constant that its file does not export. */
+function constantIn (path: string, name: string): string | undefined {
+  return new RegExp(`const ${name} = (\\d+)$`, 'm').exec(readFileSync(root + path, 'utf8'))?.[1]
+}
+
+/** Returns the numbers in the column "default", by the name in the first column. Leaves out the rows without numbers. */
+function defaultsIn (markdown: string, header: string): Record<string, number[]> {
+  const rows = rowsOf(markdown, header, 'default').map(([name, value]) => [namesIn(name)[0], numbersIn(value)] as const)
+  return Object.fromEntries(rows.filter(([, numbers]) => numbers.length > 0))
+}
+
+describe('the numbers in the manual are those of the code', () => {
+  it('for the versions of formats and protocols', () => {
+    const rows = rowsOf(page('operations.md'), 'what', 'number now')
+    expect(Object.fromEntries(rows.map(([what, number]) => [what, number]))).toEqual({
+      'requests of clients and members': `${COMMAND_MAJOR}.${COMMAND_MINOR}`,
+      'Raft messages': `${MAJOR}.${MINOR}`,
+      'data directory': constantIn('src/storage/node/node-store.ts', 'FORMAT'),
+      'command set': String(COMMAND_SET),
+      'snapshots': constantIn('src/machine/kv/store/kv-snapshot.ts', 'VERSION'),
+      'backups': constantIn('src/backup/backup-file.ts', 'VERSION')
+    })
+  })
+
+  it('for the defaults of options', () => {
+    const { listen, ...defaults } = defaultsIn(page('reference/options.md'), 'option')
+    const client = resolveClientOptions()
+    expect(listen?.at(-1)).toBe(0)
+    expect(defaults).toEqual({
+      advertise: [resolveInit().advertise],
+      bootstrap: [bootstrap.timeout, bootstrap.threshold],
+      maxVoters: [join.maxVoters],
+      replaceAfter: [join.replaceMs],
+      removeAfter: [join.removeMs, join.removeMs / 3_600_000],
+      snapshots: [snapshots.intervalMs, snapshots.threshold, snapshots.trailing, snapshots.retain],
+      history: [history.revisions, history.bytes],
+      limits: [limits.key, limits.value, limits.command, limits.batch, limits.uncommitted, limits.append],
+      timeouts: [client.requestMs, Math.round(client.requestMs / client.attemptMs)]
+    })
+  })
+
+  it('for the presets', () => {
+    const rows = rowsOf(page('reference/options.md'), 'preset').map(([name, ...cells]) => {
+      const [heartbeat, election, request] = cells.flatMap(numbersIn)
+      return [namesIn(name)[0], { heartbeat, election, request }]
+    })
+    expect(Object.fromEntries(rows)).toEqual(presets)
+  })
+
+  it('for the defaults of raftmesh start', () => {
+    const found = page('reference/command-line.md').matchAll(/^\| `--([\w-]+).*\(default ([\d.]+)\) \|$/mg)
+    expect(Object.fromEntries([...found].map(([, flag, value]) => [flag, Number(value)]))).toEqual({
+      'bootstrap-timeout': bootstrap.timeout,
+      'bootstrap-threshold': bootstrap.threshold,
+      'max-voters': join.maxVoters,
+      'replace-after': join.replaceMs,
+      'remove-after': join.removeMs,
+      'snapshot-interval': snapshots.intervalMs,
+      'snapshot-threshold': snapshots.threshold,
+      'snapshot-trailing': snapshots.trailing,
+      'snapshot-retain': snapshots.retain,
+      'max-connections': resolveInit().limits.connections
+    })
+  })
+
+  it('for the advertised namespaces', () => {
+    expect(page('reference/protocols.md')).toContain(`\`advertise\` namespaces with names (default ${resolveInit().advertise})`)
+    expect(page('guide/from-taubyte.md')).toContain(`The first ${resolveInit().advertise} namespaces also get`)
+  })
+
+  it('for the options of a cron job', () => {
+    const { grace, retries, history } = newDefinition({ name: 'job', schedule: '@daily', delivery: 'at-least-once' }, 0)
+    expect(defaultsIn(page('guide/cron.md'), 'option')).toEqual({
+      grace: [grace], retries: [retries.max, retries.backoff, retries.maxBackoff], history: [history]
+    })
+  })
+
+  it('for the settings of a queue', () => {
+    const expected = Object.entries(DEFAULT_QUEUE_SETTINGS).map(([name, value]) => [name, [value]])
+    expect(defaultsIn(page('guide/queues.md'), 'setting')).toEqual(Object.fromEntries(expected))
+  })
+})
