@@ -21,8 +21,8 @@ it('the table of errors has every class, with its base class, outcome and HTTP s
 it('the table of warnings has the codes in the sources', () => {
   const sources = readdirSync(`${root}src`, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.ts'))
   const codes = sources.flatMap(name => {
-    // The command line has variables with the same prefix.
-    const pattern = name.startsWith('cli') ? /warnOnce\('(RAFTMESH_\w+)'/g : /'(RAFTMESH_\w+)'/g
+    // Variables have the same prefix, and the command line has them in properties.
+    const pattern = name.startsWith('cli') ? /warnOnce\('(RAFTMESH_\w+)'/g : /(?:warnOnce\(|: )'(RAFTMESH_\w+)'/g
     return [...readFileSync(`${root}src/${name}`, 'utf8').matchAll(pattern)].map(([, code]) => code)
   })
   expect(rowsOf(text, 'code').flatMap(([code]) => namesIn(code)).sort()).toEqual([...new Set(codes)].sort())
