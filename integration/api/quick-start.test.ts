@@ -4,7 +4,7 @@ import { directory, useLinkedProject } from './linked-project.js'
 
 useLinkedProject()
 
-describe('the quick start of the README', () => {
+describe('the quick start', () => {
   it('forms one group of three, which continues after a crash', async () => {
     await checkQuickStart(directory)
   })

@@ -15,7 +15,7 @@ export const firstProgram = (markdown: string): string => /^```js\n([^]*?)^```$/
 
 interface Program { readonly child: ChildProcess, readonly exit: Promise<unknown[]>, readonly until: (what: RegExp) => Promise<RegExpExecArray> }
 
-/** Starts a shell command of the README. */
+/** Starts a shell command of the manual. */
 export function start (directory: string, line: string): Program {
   const [command, ...args] = line.split(/\s+/)
   expect(command).toBe('node')
