@@ -1,8 +1,8 @@
 import { ZodError } from 'zod'
 import {
   BusyError, ClosedError, CompactedError, ConflictError, InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError,
-  messageOf, NoLeaderError, NotAuthorizedError, NotFoundError, RaftMeshError, TooLargeError, UnavailableError, UnknownNamespaceError,
-  UnknownOutcomeError
+  messageOf, NoLeaderError, NotAuthorizedError, NotFoundError, RaftMeshError, StorePermissionError, TooLargeError, UnavailableError,
+  UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 
 /** An error with the HTTP status and headers of its response. */
@@ -18,6 +18,8 @@ export class HttpError extends Error {
 /** The first class that fits an error decides, so subclasses come before their base classes. */
 const statuses: ReadonlyArray<readonly [new (...args: never[]) => Error, number]> = [
   [TooLargeError, 413],
+  // An argument that is wrong for the node's operator, not for the client.
+  [StorePermissionError, 500],
   [InvalidArgumentError, 400],
   [NotAuthorizedError, 403],
   [UnknownNamespaceError, 404],
