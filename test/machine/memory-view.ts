@@ -27,6 +27,8 @@ export class MemoryView implements View {
 
   leasesOf (owner: string): number { return [...this.tables.lease.values()].filter(value => decodeLease(value).owner === owner).length }
 
+  rowMetadata (key: Uint8Array): KvRow | undefined { return this.row(key) }
+
   row (key: Uint8Array): KvRow | undefined {
     this.look()
     return this.tables.row.get(byteString(key))

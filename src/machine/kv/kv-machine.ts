@@ -4,12 +4,11 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { deleteRange, plainVault, prefixEnd, prefixRange, u64 } from '../../storage/index.js'
 import { keyAfter } from '../../base/bytes.js'
-import { AppliedContext, KeyChange } from './commands/applied-change.js'
+import { AppliedContext } from './commands/applied-change.js'
 import { decodeBundle, encodeBundle, isBundle } from './commands/bundle.js'
 import { decodeKvCommand, KvCommandError } from './commands/kv-command.js'
 import { encodeKvRefused } from './commands/kv-result.js'
 import { BufferedView, LoadedRanges, RangeNotLoaded } from './rows/buffered-view.js'
-import { SingleKeyView } from './rows/single-key-view.js'
 import { runAndEncode } from './rules/run-command.js'
 import { ChangeList } from './history/change-list.js'
 import { cellName, isDeleted, Overlay } from './rows/overlay.js'
@@ -29,8 +28,7 @@ import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
 import { FlushPlan } from './store/flush-plan.js'
 import { writeOverlay } from './store/write-overlay.js'
-import type { RangeRequest } from './rows/buffered-view.js'
-import type { MetadataState } from './rows/single-key-view.js'
+import type { BaseState, RangeRequest } from './rows/buffered-view.js'
 import type { TableSnapshot } from './store/kv-tables.js'
 import type { HistoryPart } from './store/read-history.js'
 import type { FlushOptions } from './store/flush-plan.js'
@@ -40,7 +38,7 @@ import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
-import type { CommandContext, KvChange, KvCommand, KvRow } from './commands/kv-types.js'
+import type { KvChange, KvCommand, KvRow } from './commands/kv-types.js'
 import type { Cell, NamedCell } from './rows/overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -101,7 +99,7 @@ type MachineClock = Pick<Clock, 'setTimer' | 'now' | 'setImmediate'>
  * written to the store later, many in one batch with the applied index. So a restart finds both or neither, and replays the rest from the
  * log.
  */
-export class KvMachine implements HostedMachine, KvState, MetadataState {
+export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #store: OrderedStore
   readonly #namespace: string
   readonly #vault: Vault
@@ -327,23 +325,6 @@ export class KvMachine implements HostedMachine, KvState, MetadataState {
       return encodeKvRefused(error.reason)
     }
     const context = new AppliedContext(this.#revision + 1, time)
-    return command.type === 'put' || command.type === 'delete'
-      ? this.#runOnKey(run, command, context)
-      : this.#runOnView(run, command, context)
-  }
-
-  #runOnKey (run: ApplyRun, command: KvCommand, context: CommandContext): Uint8Array {
-    const view = run.singleKey ??= new SingleKeyView(this, (name, cell, before) => { this.#setCell(name, cell, before) })
-    view.forget()
-    const result = runAndEncode(view, command, context)
-    if (view.event === undefined) return result
-    this.#revision = context.revision
-    run.noteChange(new KeyChange(context.revision, view.event))
-    view.event = undefined
-    return result
-  }
-
-  #runOnView (run: ApplyRun, command: KvCommand, context: CommandContext): Uint8Array {
     const view = new BufferedView(this, run.ranges)
     const result = runAndEncode(view, command, context)
     const { cells, change, compacted, revision } = view.changed(context.revision)
@@ -898,7 +879,6 @@ class ApplyRun {
   readonly results: Uint8Array[] = []
   readonly changes: KvChange[] = []
   readonly ranges = new LoadedRanges()
-  singleKey: SingleKeyView | undefined
   open: OpenEntry | undefined
   steps = 0
 

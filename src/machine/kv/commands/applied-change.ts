@@ -16,12 +16,6 @@ export class AppliedContext implements CommandContext {
   constructor (readonly revision: number, readonly time: number) {}
 }
 
-export class RowCell {
-  readonly table = 'row'
-
-  constructor (readonly key: Uint8Array, readonly row: KvRow) {}
-}
-
 export class WrittenRow implements KvRow {
   constructor (
     readonly key: Uint8Array, readonly value: Uint8Array, readonly createRevision: number, readonly modRevision: number,
@@ -41,9 +35,6 @@ export class DeleteEvent {
   constructor (readonly key: Uint8Array) {}
 }
 
-/** The change of a single key. */
-export class KeyChange implements KvChange {
-  readonly events: readonly KvEvent[]
-
-  constructor (readonly revision: number, event: KvEvent) { this.events = Array.of(event) }
+export class AppliedChange implements KvChange {
+  constructor (readonly revision: number, readonly events: readonly KvEvent[]) {}
 }

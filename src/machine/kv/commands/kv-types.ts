@@ -205,6 +205,8 @@ export type RecordTable = 'lease' | 'attached' | 'answer'
  */
 export interface View {
   row: (key: Uint8Array) => KvRow | undefined
+  /** Like `row`, but the key and value may be missing. That often saves a read from the store. */
+  rowMetadata: (key: Uint8Array) => KvRow | undefined
   /**
    * Returns rows in key order, from `from` (inclusive) to `to` (exclusive; if missing, to the end). With `withoutValues`, the values may be
    * missing.

@@ -1,3 +1,4 @@
+import { AppliedChange, DeleteEvent, PutEvent } from '../commands/applied-change.js'
 import { isDeleted, cellName } from './overlay.js'
 import type { Cell, NamedCell, TableSpan } from './overlay.js'
 import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
@@ -44,6 +45,8 @@ export interface BaseState {
   readonly compacted: number
   readonly revision: number
   cell: (name: string, table: Cell['table'], key: Uint8Array) => Cell | undefined
+  /** Returns a row whose key and value may be missing. */
+  rowMetadata: (name: string, key: Uint8Array) => KvRow | undefined
 }
 
 /** The changes of one command. */
@@ -63,7 +66,7 @@ export class BufferedView implements View {
   readonly #base: BaseState
   readonly #ranges: LoadedRanges
   #cells = new Map<string, Cell>()
-  /** Cells of the state before the command that were read. A row of a range may lack its value. */
+  /** Cells of the state before the command that were read. A row may lack its key and value. */
   readonly #read = new Map<string, Cell | undefined>()
   #leases: number
 
@@ -80,6 +83,15 @@ export class BufferedView implements View {
   leasesOf (owner: string): number { return this.#base.leasesOf(owner) }
 
   row (key: Uint8Array): KvRow | undefined { return this.#cell('row', key)?.row }
+
+  rowMetadata (key: Uint8Array): KvRow | undefined {
+    const name = cellName('row', key)
+    const known = this.#cells.get(name) ?? this.#read.get(name)
+    if (known !== undefined) return known.row
+    const row = this.#base.rowMetadata(name, key)
+    this.#read.set(name, { table: 'row', key, row })
+    return row
+  }
 
   rows ({ from, to, limit, withoutValues }: Parameters<View['rows']>[0]): KvRow[] {
     return this.#range({ table: 'row', from, to }, limit, withoutValues).map(({ cell }) => cell.row as KvRow)
@@ -121,25 +133,25 @@ export class BufferedView implements View {
 
   /** Returns the command's changes, in the order in which it last wrote each key. */
   changed (revision: number): CommandEffects {
-    const events: KvEvent[] = []
+    const events = Array.of<KvEvent>()
     for (const [name, cell] of this.#cells) {
       const { table, key, row } = cell
       // For every cell, so that `before` reads nothing from the store while the changes take effect.
       const before = this.before(name, cell)
       if (table !== 'row') continue
-      if (row !== undefined) events.push({ type: 'put', row })
+      if (row !== undefined) events.push(new PutEvent(row))
       // A row that the same command has created and deleted never existed for anybody else.
-      else if (before?.row !== undefined) events.push({ type: 'delete', key })
+      else if (before?.row !== undefined) events.push(new DeleteEvent(key))
     }
     return {
       cells: this.#cells,
-      change: events.length === 0 ? undefined : { revision, events },
+      change: events.length === 0 ? undefined : new AppliedChange(revision, events),
       compacted: this.compacted,
       revision: this.writes > 0 ? revision : this.revision
     }
   }
 
-  /** Returns a cell as it was before the command. A row may lack its value. */
+  /** Returns a cell as it was before the command. A row may lack its key and value. */
   before (name: string, { table, key }: Pick<Cell, 'table' | 'key'>): Cell | undefined {
     return this.#read.has(name) ? this.#read.get(name) : this.#readBase(name, table, key)
   }

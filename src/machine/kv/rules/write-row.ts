@@ -6,7 +6,7 @@ import type { CommandContext, KvOp, RefusalReason, View } from '../commands/kv-t
 export function putKey (
   view: View, { key, value, lease = 0 }: Omit<Extract<KvOp, { type: 'put' }>, 'type'>, { revision, time }: CommandContext
 ): RefusalReason | undefined {
-  const before = view.row(key)
+  const before = view.rowMetadata(key)
   const held = before?.lease ?? 0
   if (lease !== held) {
     const refusal = lease === 0 ? undefined : attach(view, lease, key)
@@ -20,7 +20,7 @@ export function putKey (
 
 /** Deletes a key. Returns whether it existed. */
 export function deleteKey (view: View, key: Uint8Array): boolean {
-  const row = view.row(key)
+  const row = view.rowMetadata(key)
   if (row === undefined) return false
   dropRow(view, key, row.lease)
   return true
