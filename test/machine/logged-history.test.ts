@@ -178,7 +178,7 @@ it('values that are copied while their history is being compacted do not stay in
   expect(machine.history.bytes).toBe(0)
 })
 
-it('the memory of written changes is used again without their old contents', async () => {
+it('the history is complete if each entry comes while the one before is being written', async () => {
   const store = new MemoryOrderedStore()
   const log = new TestLog()
   // Each entry fills an overlay, and the next ones come while it is being written.

@@ -30,15 +30,6 @@ export const recipes = [
       caughtBy: 'test/machine/kv/rows/overlay.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/history/history-chunk-builder.ts', [
-    {
-      name: 'chunk-keeps-old-count',
-      bug: 'A chunk of history also counts the changes that were in its memory before',
-      find: 'writeU32(this.#arena.bytes, draft.offset, 0)',
-      replace: '',
-      caughtBy: 'test/machine/logged-history.test.ts'
-    }
-  ]),
   ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'watch-skips-a-revision',

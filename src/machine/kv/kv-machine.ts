@@ -153,8 +153,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #newest = new Overlay()
   /** Changes that are being written. Reads use them until they are in the store. */
   #landing: Overlay | undefined
-  /** An empty overlay that has been used before, and still has its memory. */
-  #spare: Overlay | undefined
   #writing: Promise<void> | undefined
   #timer: Timer | undefined
   #timerMs = 0
@@ -422,11 +420,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (this.#writing !== undefined || this.#isHeld || this.#incomplete !== undefined || this.#ownFailure !== undefined) return
     if (this.#durable === this.#applied) return
     const changes = this.#newest
-    this.#newest = this.#spare ?? new Overlay()
-    this.#spare = undefined
+    this.#newest = new Overlay()
     this.#landing = changes
     this.#pendingBudget?.set(this, 0)
-    const wasFull = this.#plan.isDue(changes)
     this.#plan.next()
     const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
     const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
@@ -438,7 +434,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#landing = undefined
         this.#writing = undefined
         this.#landed(changes, meta.compacted, compactedChunks)
-        this.#recycle(changes, wasFull)
         this.#planWrite()
       },
       (error: Error) => {
@@ -455,20 +450,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
-  }
-
-  /**
-   * Frees the memory of both overlays if no changes have come during the write. Otherwise, keeps that of the landed one if it was full.
-   * Many namespaces with a few changes each must not keep two overlays.
-   */
-  #recycle (landed: Overlay, wasFull: boolean): void {
-    if (this.#applied === this.#durable && this.#incomplete === undefined) {
-      this.#newest = new Overlay()
-      return
-    }
-    if (!wasFull) return
-    landed.clear()
-    this.#spare = landed
   }
 
   /** Whether there are so many changes that nothing more must be applied until they are written. */
@@ -658,7 +639,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return { rows, more, revision }
   }
 
-  /** All changes that are not in the store, oldest first. Read them at once, because overlays are cleared and used again. */
+  /** All changes that are not in the store, oldest first. Read them at once, because later commands change the newest. */
   get #layers (): Overlay[] { return this.#landing !== undefined ? [this.#landing, this.#newest] : [this.#newest] }
 
   #pendingCell (name: string, key: Uint8Array): Cell | undefined { return this.#newest.get(name, key) ?? this.#landing?.get(name, key) }

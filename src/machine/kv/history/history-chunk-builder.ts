@@ -29,7 +29,7 @@ function chunkOf ({ last, bytes, after, logged }: Draft): HistoryChunk {
 /** Gathers changes into chunks of history. It keeps only their encoded form, and no log entries. */
 export class HistoryChunkBuilder {
   readonly #arena = new Arena()
-  #drafts: Draft[] = []
+  readonly #drafts: Draft[] = []
 
   /** Size of all chunks, without the log entries that they refer to. */
   get encodedBytes (): number { return this.#arena.used }
@@ -59,11 +59,6 @@ export class HistoryChunkBuilder {
 
   /** Returns all chunks without their changes, oldest first. */
   list (): HistoryChunk[] { return this.#drafts.map(chunkOf) }
-
-  clear (): void {
-    this.#arena.clear()
-    this.#drafts = []
-  }
 
   /** Returns the last chunk, or begins another one if that is full. */
   #openDraft (after: number | undefined): Draft {

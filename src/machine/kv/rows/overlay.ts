@@ -122,15 +122,6 @@ export class Overlay {
     this.#changeBytes += bytes
   }
 
-  /** Forgets all changes, and keeps the memory for the next ones. */
-  clear (): void {
-    this.history.clear()
-    this.#cells.clear()
-    this.#names = undefined
-    this.#rows.clear()
-    this.#unpackedBytes = this.#changeBytes = 0
-  }
-
   #unpack (at: number, key: Uint8Array): Cell { return { table: 'row', key, row: unpackRow(this.#rows, at, key) } }
 }
 

@@ -20,17 +20,16 @@ const nameOf = (cell: Cell): string => cellName(cell.table, cell.key)
 const shown = (cell: Cell | undefined): unknown => [cell?.key, cell?.row === undefined ? 'deleted' : { ...cell.row, value: hex(cell.row.value) }]
 const rowOf = (version: number): KvRow => ({ key: bytes('k'), value: bytes(`value ${version % 10}`), createRevision: 1, modRevision: version, version, lease: 0 })
 
-it('an overlay returns cells that stay the same when their memory is used again', () => {
+it('an overlay returns cells that stay the same when their keys are written again', () => {
   fc.assert(fc.property(fc.array(cells), rounds => {
-    const overlay = new Overlay()
     const returned: Array<Cell | undefined> = []
     for (const round of rounds) {
+      const overlay = new Overlay()
       for (const cell of round) {
         overlay.set(nameOf(cell), cell)
         returned.push(overlay.get(nameOf(cell)))
       }
       expect([...overlay].map(([, cell]) => shown(cell))).toEqual([...new Map(round.map(cell => [nameOf(cell), shown(cell)])).values()])
-      overlay.clear()
     }
     expect(returned.map(shown)).toEqual(rounds.flat().map(shown))
   }))
@@ -66,14 +65,13 @@ it('deleted cells do not count for the limit of pending cells', () => {
   }))
 })
 
-it('pending cells are in order, whether few or many are added and forgotten between two reads, and after the overlay is cleared', () => {
+it('pending cells are in order, whether few or many are added and forgotten between two reads', () => {
   const name = fc.nat(2_000).map(String)
   const added = fc.oneof(fc.array(name), fc.array(name, { minLength: 300 }))
-  const step = fc.record({ added, forgotten: added, from: name, to: name, reverse: fc.boolean(), clears: fc.nat(4).map(n => n === 0) })
+  const step = fc.record({ added, forgotten: added, from: name, to: name, reverse: fc.boolean() })
   fc.assert(fc.property(fc.array(step), steps => {
     const [overlay, model] = [new Overlay(), new Set<string>()]
-    for (const { added, forgotten, from, to, reverse, clears } of steps) {
-      if (clears) for (const each of [overlay, model]) each.clear()
+    for (const { added, forgotten, from, to, reverse } of steps) {
       for (const name of added) {
         overlay.set(name, { table: 'row', key: bytes(name) })
         model.add(name)
