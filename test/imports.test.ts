@@ -11,6 +11,8 @@ it.each([
   ['recipes/lock/lock.ts', '../../engine/index.js', false],
   ['raft/raft.ts', '../errors.js', false],
   ['raft/raft.ts', 'node:crypto', false],
+  ['storage/node/level-store.ts', '../../base/memory/free.js', true],
+  ['node/handle/handle.ts', '../../base/memory/free.js', false],
   ['offline/migrate.ts', './format-1/index.js', true],
   ['offline/recover.ts', './format-1/index.js', false]
 ])('the lint rule for imports: %s may import %s: %s', (file, specifier, isAllowed) => {

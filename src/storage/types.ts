@@ -60,11 +60,12 @@ export interface StoreSnapshot { close: () => Promise<void> }
  * fails, `failure` is set for ever, and every later call throws StorePoisonedError.
  */
 export interface OrderedStore {
+  /** The store may free values that are marked with `markFreeable`. */
   batch: (ops: readonly StoreOp[], options: { sync: boolean }) => Promise<void>
   /**
    * Like `batch`, for many operations. It takes them in parts and waits for `pause` in between, so that this thread can do other work. The
    * batch is as atomic as any other, and lands like one that was passed to `batch` after the last pause. Don't pass operations of a vault
-   * that encrypts, because they would be sealed too early. Values that are marked with `markFreeable` may be freed.
+   * that encrypts, because they would be sealed too early. The store owns the values from then on, and may free them.
    */
   largeBatch: (ops: Iterable<StoreOp>, options: { sync: boolean, pause: () => Promise<void> }) => Promise<void>
   /**

@@ -1,5 +1,4 @@
 import { asError } from '../../errors.js'
-import { freeIfMarked } from '../../base/memory/free.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreOp } from '../../storage/types.js'
 import type { DurableWrite, PendingWrites } from './pending-writes.js'
@@ -117,7 +116,6 @@ export class WriteQueue {
       if (ops.length > 0) {
         this.#batches++
         await this.#store.batch(ops, { sync })
-        for (const op of ops) if (op.type === 'put') freeIfMarked(op.value)
       }
       if (this.#store.failure !== undefined) throw this.#store.failure
     } catch (thrown) {

@@ -1,6 +1,6 @@
 import { unshared } from '../../base/bytes.js'
 import { UnknownOutcomeError } from '../../errors.js'
-import { freeIfMarked } from '../../base/memory/free.js'
+import { copyCommands } from '../../wire/index.js'
 import { Gatherer } from '../../base/async/gatherer.js'
 import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
 import { unreadableResult } from '../protocol/kv-results.js'
@@ -26,7 +26,7 @@ const PLAIN: ProposeOptions = {}
 
 /**
  * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
- * Writes with different options do not share a bundle. Commands marked with `markFreeable` are freed once a bundle has copied them.
+ * Writes with different options do not share a bundle. Commands marked with `singleUse` are freed once a bundle has copied them.
  */
 export class GatheredWrites {
   readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>
@@ -58,8 +58,7 @@ export class GatheredWrites {
     const [{ what, command }] = writes
     if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
-    const bundle = encodeBundle(writes.map(({ command }) => command))
-    for (const write of writes) freeIfMarked(write.command)
+    const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
     const { index, result, refused } = await this.init.send(name, bundle, options)
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, LeaseNotFoundError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
-import { markFreeable } from '../../base/memory/free.js'
+import { singleUse } from '../../wire/index.js'
 import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
@@ -105,7 +105,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
     const command = toSet(key, value, options)
-    if (command.type !== 'txn') return await this.#write('set', markFreeable(encode(command)), options)
+    if (command.type !== 'txn') return await this.#write('set', singleUse(encode(command)), options)
     const own = toKey(key)
     const done = await this.#transact('set', command, options)
     checkHeld(done, own, options?.version)

@@ -1,3 +1,4 @@
+import { freeIfMarked } from '../../base/memory/free.js'
 import { Arena } from '../../base/memory/arena.js'
 import { ClosedError } from '../../errors.js'
 import { concat, copyOf, equalBytes, isBefore, keyAfter } from '../../base/bytes.js'
@@ -91,7 +92,9 @@ export class JournaledStore implements OrderedStore {
       // Operations that LevelDB will get with a split batch must not be overtaken.
       if (logs.length === 0 && !this.#queue.slice(this.#handedOver).some(isSplit)) return this.level.batch(ops, options)
       // Copied, because the caller may use its buffers again.
-      return this.#queued({ journal: this.#encode(logs), level: ops.filter(({ key }) => !isOfLog(key)).map(copyOp) })
+      const journal = this.#encode(logs)
+      for (const op of logs) if (op.type === 'put') freeIfMarked(op.value)
+      return this.#queued({ journal, level: ops.filter(({ key }) => !isOfLog(key)).map(copyOp) })
     } catch (error) {
       return Promise.reject(error as Error)
     }

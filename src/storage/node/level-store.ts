@@ -8,7 +8,7 @@ import { LevelBatchPool } from './level-batch.js'
 import { lostError, namespaceOf } from './level-files/damaged-rows.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
-import { freeIfMarked } from '../../base/memory/free.js'
+import { free } from '../../base/memory/free.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { StorePoisonedError } from '../../errors.js'
 import type { LevelBatch } from './level-batch.js'
@@ -123,7 +123,7 @@ export class LevelOrderedStore implements OrderedStore {
       for (const op of ops) {
         checkOps([op])
         chain.add([op])
-        if (op.type === 'put') freeIfMarked(op.value)
+        if (op.type === 'put') free(op.value)
         if (++partOps < PART_OPS && chain.bytes - partStart < PART_BYTES) continue
         partOps = 0
         partStart = chain.bytes

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, NotAuthorizedError, TooLargeError, UnknownOutcomeError } from '../../../src/errors.js'
-import { markFreeable } from '../../../src/base/memory/free.js'
+import { singleUse } from '../../../src/wire/index.js'
 import { decodeBundle, encodeBundle, isBundle } from '../../../src/machine/index.js'
 import { GatheredReads } from '../../../src/node/handle/gathered-reads.js'
 import { GatheredWrites } from '../../../src/node/handle/gathered-writes.js'
@@ -83,10 +83,10 @@ describe('the writes of a turn', () => {
     expect(sent).toEqual([['set', ['a', 'b']], ['set', ['c']], ['a write', ['d', 'e']], ['set', ['f']], ['txn', ['g']], ['txn', ['h']]])
   })
 
-  it('are freed once they are in a bundle, if they were marked as freeable', async () => {
+  it('are freed once they are in a bundle, if they are for a single use', async () => {
     const { clock, sent, writes } = setup(() => ({ index: 7, result: encodeBundle([bytes('1'), bytes('2')]) }))
     const values = ['a', 'b'].map(letter => letter.repeat(20_000))
-    const commands = [markFreeable(bytes(values[0])), bytes(values[1])]
+    const commands = [singleUse(bytes(values[0])), bytes(values[1])]
     const done = Promise.all(commands.map(async command => await writes.propose('set', command)))
     await clock.advance(0)
     await done

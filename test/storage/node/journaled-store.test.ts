@@ -1,6 +1,7 @@
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
+import { markFreeable } from '../../../src/base/memory/free.js'
 import { StoreCorruptError } from '../../../src/errors.js'
 import { FILE_HEADER, JournalFile } from '../../../src/storage/node/journal/journal-file.js'
 import { KeyLayout } from '../../../src/storage/keys.js'
@@ -238,4 +239,12 @@ describe('JournaledStore', () => {
     expect(files.map(([name]) => name)).toEqual([])
     expect([text(await store.get(a.logRecord(1))), text(await store.get(a.logRecord(2)))]).toEqual(['public', 'kept'])
   })
+})
+
+it('frees the values of logs that are marked as freeable, and stores them whole', async () => {
+  const store = await open(await temporaryDirectory())
+  const values = [markFreeable(new Uint8Array(20_000).fill(1)), new Uint8Array(20_000).fill(2)]
+  await store.batch(values.map((value, i) => ({ type: 'put', key: groups[0].logRecord(1 + i), value })), { sync: true })
+  expect(values.map(({ length }) => length)).toEqual([0, 20_000])
+  expect(await store.get(groups[0].logRecord(1))).toEqual(new Uint8Array(20_000).fill(1))
 })

@@ -2,7 +2,6 @@ import { rm } from 'node:fs/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { LevelBatch } from '../../../src/storage/node/level-batch.js'
 import { ClosedError, StorePoisonedError } from '../../../src/errors.js'
-import { markFreeable } from '../../../src/base/memory/free.js'
 import { LevelOrderedStore } from '../../../src/storage/node/level-store.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
 import { orderedStoreSuite } from '../ordered-store.suite.js'
@@ -71,15 +70,14 @@ describe('LevelOrderedStore', () => {
     expect(created).toHaveBeenCalledTimes(2)
   })
 
-  it('pauses after each MiB of a large batch, and frees the values that were marked as freeable', async () => {
+  it('pauses after each MiB of a large batch, and frees the values', async () => {
     const store = new LevelOrderedStore(await openLevel(await temporaryDirectory()))
     closeAfterTest(async () => { await store.close() })
     const values = [1, 2, 3].map(byte => new Uint8Array(600_000).fill(byte))
-    markFreeable(values[1])
     const pause = vi.fn(async () => {})
     await store.largeBatch(values.map((value, i) => ({ type: 'put', key: bytes(`k${i}`), value })), { sync: true, pause })
     expect(pause).toHaveBeenCalledTimes(1)
-    expect(values.map(value => value.length)).toEqual([600_000, 0, 600_000])
+    expect(values.map(value => value.length)).toEqual([0, 0, 0])
     expect(store.getNow(bytes('k1'))?.[599_999]).toBe(2)
   })
 

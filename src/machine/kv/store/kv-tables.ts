@@ -10,7 +10,6 @@ import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { ChangeList } from '../history/change-list.js'
 import { HISTORY_CHUNK_BYTES, HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
-import { markFreeable } from '../../../base/memory/free.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { ReadValue } from '../history/kv-change.js'
 import type { HistoryChunk } from '../history/history.js'
@@ -103,7 +102,7 @@ export class KvTables {
   put (cell: Cell): StoreOp {
     const at = this.storeKey(cell)
     if (isDeleted(cell)) return { type: 'del', key: at }
-    return this.#vault.put(at, cell.row !== undefined ? markFreeable(encodeRow(cell.row)) : encodeRecord(at, cell.value as Uint8Array))
+    return this.#vault.put(at, cell.row !== undefined ? encodeRow(cell.row) : encodeRecord(at, cell.value as Uint8Array))
   }
 
   putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {
@@ -124,7 +123,7 @@ export class KvTables {
 
   putChunk ({ chunk, body }: EncodedHistoryChunk): StoreOp {
     const at = this.#chunkAt(chunk)
-    return this.#vault.put(at, markFreeable(encodeHistoryChunk(at, body)))
+    return this.#vault.put(at, encodeHistoryChunk(at, body))
   }
 
   /** Deletes chunks from the store. It uses several batches if there are many chunks, so it is not atomic. */

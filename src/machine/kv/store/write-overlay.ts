@@ -1,5 +1,4 @@
 import { nextTurn } from '../../../base/async/clock.js'
-import { free, freeIfMarked } from '../../../base/memory/free.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { KvMeta } from '../rows/kv-rows.js'
@@ -42,7 +41,6 @@ export async function writeOverlay (write: OverlayWrite): Promise<void> {
     const { ops, bytes } = takeChunks(tables, chunks, historyBatchBytes)
     if (ops.length === 0) break
     await store.batch(ops, { sync: true })
-    for (const op of ops) if (op.type === 'put') freeIfMarked(op.value)
     left -= bytes
   }
   const ops = lastBatch(write, chunks)
@@ -62,7 +60,6 @@ function takeChunks (tables: KvTables, chunks: Iterator<EncodedHistoryChunk>, mi
     if (done === true) break
     ops.push(tables.putChunk(encoded))
     bytes += encoded.body.length
-    free(encoded.body)
   }
   return { ops, bytes }
 }
