@@ -1,3 +1,4 @@
+import { serviceCapabilities } from '@libp2p/interface'
 import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 
 interface FrameSender { sendFrame?: (...frame: unknown[]) => unknown }
@@ -30,4 +31,36 @@ function guard (muxer: StreamMuxer, connection: MessageStream): StreamMuxer {
     }
   }
   return muxer
+}
+
+/**
+ * The same guard without a patch: it gives the muxer a view of the connection whose `send` does not throw once the connection closes.
+ * That is slower, and possible only for a muxer that raftmesh configures itself.
+ */
+export class GuardedMuxerFactory implements StreamMuxerFactory {
+  readonly protocol: string
+  readonly [serviceCapabilities] = ['@libp2p/stream-multiplexing']
+
+  constructor (private readonly stock: StreamMuxerFactory) { this.protocol = stock.protocol }
+
+  createStreamMuxer (connection: MessageStream): StreamMuxer {
+    const send: MessageStream['send'] = data => {
+      try {
+        return connection.send(data)
+      } catch (error) {
+        if (connection.status === 'open') throw error
+        muxer.abort(error as Error)
+        return false
+      }
+    }
+    const muxer = this.stock.createStreamMuxer(new Proxy(connection, {
+      get: (_, name) => {
+        if (name === 'send') return send
+        const value: unknown = Reflect.get(connection, name)
+        // Methods need the connection itself, which has private fields. `log` is a function with properties, not a method.
+        return typeof value === 'function' && name !== 'log' ? value.bind(connection) : value
+      }
+    }))
+    return muxer
+  }
 }

@@ -5,7 +5,7 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { gateInbound } from './inbound-gate.js'
-import { guardMuxers } from './guarded-muxers.js'
+import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
 
@@ -19,7 +19,12 @@ export interface Libp2pPatches {
 }
 
 const patched: Libp2pPatches = { noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer }
-const stock: Libp2pPatches = { noise, yamux, guardMuxers: () => {}, endAddressTimer: () => {} }
+const stock: Libp2pPatches = {
+  noise,
+  yamux: init => () => new GuardedMuxerFactory(yamux(init)()),
+  guardMuxers: () => {},
+  endAddressTimer: () => {}
+}
 
 /** Returns the patches, or replacements that leave the libraries as they are. */
 export function libp2pPatches (isOn: boolean): Libp2pPatches { return isOn ? patched : stock }

@@ -1,7 +1,7 @@
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { describe, expect, it, vi } from 'vitest'
-import { guardMuxers } from '../../src/libp2p/guarded-muxers.js'
+import { GuardedMuxerFactory, guardMuxers } from '../../src/libp2p/guarded-muxers.js'
 import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 
 type Sender = StreamMuxer & { sendFrame: (...frame: unknown[]) => unknown }
@@ -41,11 +41,11 @@ describe('guardMuxers', () => {
   })
 
   // Without the guard, yamux throws in a microtask, and that ends the process. Vitest reports it as an unhandled error.
-  it('resets a stream that the installed yamux opens while the connection closes', async () => {
+  it.each(['patch', 'wrapper'])('resets a stream that the installed yamux opens while the connection closes: by the %s', async way => {
     const [connection, remote] = multiaddrConnectionPair()
     const factory = yamux({ enableKeepAlive: false })()
-    guardMuxers([factory])
-    const muxer = factory.createStreamMuxer(connection)
+    if (way === 'patch') guardMuxers([factory])
+    const muxer = (way === 'patch' ? factory : new GuardedMuxerFactory(factory)).createStreamMuxer(connection)
     const opening = muxer.createStream()
     const closing = connection.close()
     const stream = await opening
