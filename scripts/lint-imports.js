@@ -10,9 +10,9 @@ const order = Object.keys(layers)
 /** Returns the layer of a file, and the position of its room there. The position is -1 if the file has no room. */
 function placeOf (/** @type {string} */ file) {
   const [layer = '', ...rest] = file.split('/')
-  const rooms = (layers[layer]?.rooms ?? (layer in layers ? ['.'] : [])).map(room => room.split('+'))
-  const own = rooms.findIndex(room => room.includes(rest.join('/')))
-  return { layer, room: own !== -1 ? own : rooms.findIndex(room => room.includes(posix.dirname(rest.join('/')))) }
+  const rooms = layers[layer]?.rooms ?? (layer in layers ? ['.'] : [])
+  const own = rooms.indexOf(rest.join('/'))
+  return { layer, room: own !== -1 ? own : rooms.indexOf(posix.dirname(rest.join('/'))) }
 }
 
 /**
