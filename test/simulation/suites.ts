@@ -22,7 +22,7 @@ const HANG_MS = 120_000
 export const suites: readonly Suite[] = [
   {
     name: 'core',
-    seeds: 60,
+    seeds: 200,
     longSeeds: 10_000,
     hangMs: HANG_MS,
     run: async seed => {
