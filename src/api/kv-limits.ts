@@ -41,6 +41,9 @@ export function checkKvCommand (command: Uint8Array, limits: Limits): KvCommand 
   return decoded
 }
 
+/** Begins the refusal of a command that cannot be decoded. Newer versions recognize an older member by it, so it never changes. */
+export const UNDECODABLE = 'Not a command of the KV'
+
 /** Number of items that a command may have even if `limits.batch` is lower. Recipes acknowledge many items at a time. */
 const LEAST_MAX_ITEMS = 10_000
 
@@ -55,7 +58,7 @@ function decode (command: Uint8Array, { batch }: Limits): KvCommand {
     if (cause instanceof TooManyItemsError) {
       throw new TooLargeError(`The command has ${cause.count} operations, at most ${cause.most} are allowed (limits.batch)`, { cause })
     }
-    throw new InvalidArgumentError(`Not a command of the KV: ${(cause as Error).message}`, { cause })
+    throw new InvalidArgumentError(`${UNDECODABLE}: ${(cause as Error).message}`, { cause })
   }
 }
 

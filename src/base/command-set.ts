@@ -8,11 +8,12 @@ import type { Configuration } from '../raft/types.js'
  * 1. The first one. It is in force in a configuration that names none.
  * 2. The command set in the configuration, and marks at which members compare their states.
  * 3. Appointed voters in the policy's record of members.
+ * 4. Further commands and operations of the key-value machine: see `neededSet`.
  */
-export const COMMAND_SET = 3
+export const COMMAND_SET = 4
 
 /** The first command set that has each of these features. */
-export const NEEDED_SETS = { marks: 2, appointedVoters: 3 } as const
+export const NEEDED_SETS = { marks: 2, appointedVoters: 3, kvCommands: 4 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
 export function commandSetOf ({ commandSet }: Pick<Configuration, 'commandSet'>): number { return commandSet ?? 1 }

@@ -1,6 +1,7 @@
 export { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from './kv/commands/bundle.js'
 export { decodeKvCommand, encodeKvCommand, KvCommandError } from './kv/commands/kv-command.js'
 export { TooManyItemsError } from './kv/commands/kv-bytes.js'
+export { neededSet } from './kv/commands/needed-set.js'
 export { KvBudgets } from './kv/kv-budgets.js'
 export { KvMachine } from './kv/kv-machine.js'
 export type { KvMachineOptions, ScrubAllowance } from './kv/kv-machine.js'

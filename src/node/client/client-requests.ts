@@ -82,9 +82,12 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly at?: PeerId | Multiaddr
   /** Called with the error of each attempt that fails. */
   readonly onFailedAttempt?: (error: Error) => void
+  /** Returns the error to use in place of that of a peer. */
+  readonly explain?: (error: unknown, peer: PeerId) => unknown
 }
 
-type AttemptOptions = AbortOptions & Required<Pick<ClientRequestOptions, 'write' | 'waitMs' | 'anyone'>> & Pick<ClientRequestOptions, 'at'>
+type AttemptOptions = AbortOptions & Required<Pick<ClientRequestOptions, 'write' | 'waitMs' | 'anyone'>> &
+  Pick<ClientRequestOptions, 'at' | 'explain'>
 
 /** Sends a client's requests: finds the peers, chooses one for each request, and tries again until one of them has served it. */
 export class ClientRequests {
@@ -119,7 +122,7 @@ export class ClientRequests {
 
   /** Sends a request, and tries again until it succeeds or the timeout has passed. `read` takes the result out of the response. */
   async request<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions = {}): Promise<T> {
-    const { signal, write = false, waitMs = 0, anyone = false, at } = options
+    const { signal, write = false, waitMs = 0, anyone = false, at, explain } = options
     const { formingNotice, options: { requestMs } } = this.init
     signal?.throwIfAborted()
     if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
@@ -128,7 +131,7 @@ export class ClientRequests {
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     const attempt = async (remainingMs: number): Promise<T> => {
       try {
-        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at })
+        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at, explain })
       } catch (error) {
         options.onFailedAttempt?.(error as Error)
         throw error
@@ -209,7 +212,7 @@ export class ClientRequests {
       if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)
       if (error instanceof BusyError && waitMs > 0) this.routing.busy(peer)
       this.#checkOpen()
-      throw error
+      throw options.explain?.(error, peer) ?? error
     }
   }
 

@@ -15,6 +15,7 @@ import { printableName } from '../../api/node-name.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy } from '../access/policy-edits.js'
+import { explainError, explainRefused } from '../protocol/outdated.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
 import { openSession } from '../handle/session.js'
@@ -98,9 +99,13 @@ export class Client extends KvHandle implements ClientApi {
 
   /** Sends a command for the log. `kv`: it is one for the key-value store. */
   async send (what: string, command: Uint8Array, kv: boolean, options?: ProposeOptions): Promise<Proposed> {
-    const read: Read<Proposed> = (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
+    const { namespace } = this
+    const read: Read<Proposed> = (response, peer) => {
+      return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), command, { namespace, peer })
+    }
     return await this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
-      signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, at: this.#chosen(options?.peer)
+      signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, at: this.#chosen(options?.peer),
+      explain: (error, peer) => explainError(error, command, { namespace, peer })
     })
   }
 

@@ -4,6 +4,7 @@ import { COMMAND_SET, commandSetOf } from '../../../base/command-set.js'
 import { InvalidArgumentError, MembershipError, messageOf } from '../../../errors.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
 import { allMembers, isMember } from '../../protocol/group-view.js'
+import { outdatedError } from '../../protocol/outdated.js'
 import type { MemberState } from '../member-state.js'
 import type { Log } from '../../../base/log.js'
 import type { Clock } from '../../../base/async/clock.js'
@@ -24,12 +25,6 @@ export interface CommandSetsInit {
 
 const RETRY = { minMs: 500, maxMs: 60_000 }
 
-/** Returns the refusal of a feature that needs a newer command set. Its class is one that all clients know, and do not retry. */
-export function outdatedError (feature: string, namespace: string, peers: readonly string[]): MembershipError {
-  return new MembershipError(`${feature} needs a newer version of raftmesh on all members of ${namespace}. These are too old for it, ` +
-    `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
-}
-
 /**
  * Moves a group to a newer command set once all its members know that. Each member tells the leader what it knows, and the leader requires
  * the set by a change of the configuration. So no member can join in between. A member that has said nothing counts as old.
@@ -45,12 +40,21 @@ export class CommandSets {
   #toldInTerm: number | undefined
   /** Time of this group's turn for the change. */
   #raiseAt: number | undefined
+  /** The change that is under way. All callers share it, because a second one would be refused. */
+  #raising: Promise<void> | undefined
+  #isComplete = false
 
   constructor (private readonly init: CommandSetsInit) {
     this.#known.set(init.group.self, COMMAND_SET)
     this.#backoff = new Backoff(RETRY, init.random)
     this.#repeater = new Repeater(init.clock, async () => await this.#step(), error => { init.log.error('%e', error) })
   }
+
+  /** The command set of the newest configuration. An entry that this leader appends now commits only after that configuration. */
+  get current (): number { return commandSetOf(this.init.group.status().configuration) }
+
+  /** Whether the group has the newest command set for good. */
+  get isComplete (): boolean { return this.#isComplete ||= commandSetOf(this.init.group.status().committedConfiguration) >= COMMAND_SET }
 
   /** Call it when the leader or the configuration has changed. */
   changed (): void { this.#repeater.kick() }
@@ -76,10 +80,8 @@ export class CommandSets {
    * @throws MembershipError with the members that hold it up
    */
   async require (commandSet: number, feature: string): Promise<void> {
-    await this.#raise()
-    const { group } = this.init
-    if (commandSetOf(group.status().configuration) >= commandSet) return
-    throw outdatedError(feature, group.namespace, this.lacking(commandSet))
+    if (this.current < commandSet && this.lacking(commandSet).length === 0) await this.#raise()
+    if (this.current < commandSet) throw outdatedError(feature, this.init.group.namespace, this.lacking(commandSet))
   }
 
   /** Does not wait for a request or a change that is under way. Those end with the group. */
@@ -117,10 +119,11 @@ export class CommandSets {
   }
 
   /** Requires the newest command set that all members know. */
-  async #raise (): Promise<void> {
+  async #raise (): Promise<void> { await (this.#raising ??= this.#change().finally(() => { this.#raising = undefined })) }
+
+  async #change (): Promise<void> {
     const { group, member } = this.init
     await member.configurationSettled()
-    // Read again, because another caller may have made the change meanwhile.
     const { configuration, configurationIndex } = group.status()
     const commandSet = this.#commonSet(configuration)
     if (commandSet > commandSetOf(configuration)) await group.changeMembers([], { expectedIndex: configurationIndex, commandSet })

@@ -7,13 +7,14 @@ import { peerOf, PolicyOp } from '../../../wire/index.js'
 import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
-import { outdatedError } from '../membership/command-sets.js'
+import { proposeKnown } from './command-gate.js'
 import { encodeChanges } from '../membership/member-changes.js'
 import { withOwner } from '../../access/kv-rights.js'
 import { applyEdit } from '../../access/policy-edits.js'
 import { parseAddresses } from '../../peers/addresses.js'
 import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
 import { mayRelay } from '../../protocol/leader-call.js'
+import { explainError, explainRefused, outdatedError } from '../../protocol/outdated.js'
 import { requireField } from '../../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../protocol/retry.js'
 import { verificationOf } from '../../protocol/verification.js'
@@ -109,18 +110,25 @@ export class MemberOperations {
   }
 
   async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
-    return await this.callLeader({
-      what: 'a write',
-      write: true,
-      here: async group => {
-        const { leaseOwner: owner } = options
-        const [done] = await group.propose([owner === undefined ? command : withOwner(command, owner)])
-        if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
-        return done
-      },
-      action: { propose: { command, kv } },
-      read: (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
-    }, options)
+    const { member, membership } = this.init
+    const { namespace } = member
+    try {
+      return await this.callLeader({
+        what: 'a write',
+        write: true,
+        here: group => {
+          const sets = membership.commandSets
+          if (!kv || sets === undefined || sets.isComplete) return append(group, command, options)
+          return proposeKnown(sets, command, async known => await append(group, known, options))
+        },
+        action: { propose: { command, kv } },
+        read: (response, peer) => {
+          return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), command, { namespace, peer })
+        }
+      }, options)
+    } catch (error) {
+      throw explainError(error, command, { namespace, peer: member.leader })
+    }
   }
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
@@ -324,6 +332,12 @@ export class MemberOperations {
     const { member } = this.init
     if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
   }
+}
+
+async function append (group: GroupHandle, command: Uint8Array, { leaseOwner }: RequestOptions): Promise<Proposed> {
+  const [done] = await group.propose([leaseOwner === undefined ? command : withOwner(command, leaseOwner)])
+  if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
+  return done
 }
 
 function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderError {

@@ -1,0 +1,35 @@
+import { NEEDED_SETS } from '../../../base/command-set.js'
+import { decodeKvCommand } from './kv-command.js'
+import type { KvCommand, TxnOp } from './kv-types.js'
+
+/**
+ * Returns the first command set that has a command with all its operations and fields. The leader proposes no command that needs a newer
+ * set than its group has. See docs/internals/versions.md.
+ *
+ * Only the commands and operations of set 1 are listed, so a new one cannot pass by mistake. A new field of an old one needs a case here.
+ *
+ * @throws KvCommandError if the command contains one that cannot be decoded
+ */
+export function neededSet (command: KvCommand): number {
+  switch (command.type) {
+    case 'session': case 'owned': return neededSet(decodeKvCommand(command.command))
+    case 'put': case 'delete': return setOfOperation(command)
+    case 'batch': return highest(command.ops, setOfOperation)
+    case 'txn': return highest([...command.then, ...command.else], setOfOperation)
+    case 'import': return highest([command.txn, ...command.pushes], neededSet)
+    case 'grant': case 'revoke': case 'compact': case 'raise': case 'require':
+    case 'queue-push': case 'queue-take': case 'queue-ack': case 'queue-release':
+    case 'queue-redrive': case 'queue-discard': case 'queue-configure':
+      return 1
+    default: return NEEDED_SETS.kvCommands
+  }
+}
+
+function setOfOperation (op: TxnOp): number {
+  switch (op.type) {
+    case 'put': case 'delete': case 'get': case 'delete-range': case 'append': return 1
+    default: return NEEDED_SETS.kvCommands
+  }
+}
+
+const highest = <T> (parts: readonly T[], setOf: (part: T) => number): number => parts.reduce((set, part) => Math.max(set, setOf(part)), 1)

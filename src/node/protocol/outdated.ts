@@ -1,0 +1,50 @@
+import { InvalidArgumentError, MembershipError } from '../../errors.js'
+import { UNDECODABLE } from '../../api/kv-limits.js'
+import { decodeBundle, decodeKvCommand, isBundle, KvCommandError, neededSet } from '../../machine/index.js'
+import { failureOf } from '../../wire/index.js'
+import type { KvCommand } from '../../machine/index.js'
+import type { Proposed } from './proposed.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** Returns the refusal of a feature that needs a newer command set. Its class is one that all clients know, and do not retry. */
+export function outdatedError (feature: string, namespace: string, peers: readonly string[]): MembershipError {
+  return new MembershipError(`${feature} needs a newer version of raftmesh on all members of ${namespace}. These are too old for it, ` +
+    `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
+}
+
+/** Names a command of a newer set in {@link outdatedError}. */
+export function featureOf (command: KvCommand): string {
+  if (command.type === 'session' || command.type === 'owned') return featureOf(decodeKvCommand(command.command))
+  return command.type === 'txn' || command.type === 'batch' ? 'An operation of this write' : `The command "${command.type}"`
+}
+
+/** The member that has refused a write. */
+export interface Refuser { readonly namespace: string, readonly peer: PeerId | undefined }
+
+/** An older member refuses a command of a newer set as invalid. Returns {@link outdatedError} for that refusal, and else `error`. */
+export function explainError (error: unknown, command: Uint8Array, refuser: Refuser): unknown {
+  return error instanceof InvalidArgumentError ? asOutdated(error.message, command, refuser) ?? error : error
+}
+
+/** Like {@link explainError}, for the commands of a bundle that were refused. */
+export function explainRefused (proposed: Proposed, bundle: Uint8Array, refuser: Refuser): Proposed {
+  if (proposed.refused === undefined || proposed.refused.length === 0 || !isBundle(bundle)) return proposed
+  const commands = decodeBundle(bundle)
+  const refused = proposed.refused.map(item => {
+    const error = asOutdated(item.failure?.message ?? '', commands.at(item.position), refuser)
+    return error === undefined ? item : { ...item, failure: failureOf(error) }
+  })
+  return { ...proposed, refused }
+}
+
+function asOutdated (message: string, bytes: Uint8Array | undefined, { namespace, peer }: Refuser): MembershipError | undefined {
+  if (bytes === undefined || !message.startsWith(UNDECODABLE)) return undefined
+  try {
+    const command = decodeKvCommand(bytes)
+    return neededSet(command) > 1 ? outdatedError(featureOf(command), namespace, [peer?.toString() ?? 'its leader']) : undefined
+  } catch (error) {
+    // The member is right: this version cannot decode the command either.
+    if (error instanceof KvCommandError) return undefined
+    throw error
+  }
+}
