@@ -99,6 +99,8 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
 
     await cluster.cron.add({ name: 'nightly', schedule: '@daily', delivery: 'at-most-once' })
     await page.getByRole('link', { name: 'Cron' }).click()
+    await page.getByRole('button', { name: 'Run now' }).click()
+    await expect.poll(async () => await cluster.cron.history('nightly'), wait).toMatchObject([{ state: 'waiting' }])
     await page.getByRole('button', { name: 'Pause' }).click()
     await expect.poll(async () => (await cluster.cron.get('nightly'))?.paused, wait).toBe(true)
   })

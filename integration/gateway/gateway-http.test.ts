@@ -96,7 +96,8 @@ describe('responses', () => {
     const job = { schedule: { every: '1h' }, delivery: 'at-least-once', retries: { max: 2 }, timeout: '1m', data: 'x' }
     await cluster.config('described').create('described', 'x', { metadata: { author: 'a program' } })
     for (const [method, path, body, query = ''] of [
-      ['put', '/v1/cron/{name}', job], ['get', '/v1/cron/{name}'], ['get', '/v1/cron'], ['post', '/v1/cron/{name}/pause'],
+      ['put', '/v1/cron/{name}', job], ['get', '/v1/cron/{name}'], ['get', '/v1/cron'],
+      ['post', '/v1/cron/{name}/trigger'], ['post', '/v1/cron/{name}/pause'],
       ['get', '/v1/config/{project}'], ['get', '/v1/config/{project}/{key}'], ['get', '/v1/config/{project}/{key}', undefined, '?version=1'],
       ['post', '/v1/queues/{name}', 'x'], ['get', '/v1/queues/{name}'], ['post', '/v1/queues/{name}/take'], ['get', '/v1/queues'],
       ['post', '/v1/locks/{name}'], ['get', '/v1/locks'], ['post', '/v1/leases'], ['get', '/v1/members'], ['get', '/v1/status']

@@ -29,6 +29,7 @@ beforeAll(async () => {
   await cluster.config('app').create('fixed', 'v')
   await cluster.queue('mail').configure({ maxAttempts: 1 })
   await cluster.cron.add({ name: 'idle', schedule: '0 3 1 1 *', delivery: 'at-most-once', paused: true })
+  await cluster.cron.add({ name: 'queued', schedule: '0 3 1 1 *', delivery: 'at-most-once', overlap: 'queue' })
   await cluster.cron.add({ name: 'yearly', schedule: '0 3 1 1 *', delivery: 'at-most-once' })
 })
 afterAll(async () => {
@@ -168,6 +169,7 @@ const cases: Record<string, Case[]> = {
   'PUT /v1/cron/{name}': [['write cron', 200, ['/v1/cron/new', { body: job }]], ['write cron', 200, ['/v1/cron/yearly', { body: job }]]],
   'DELETE /v1/cron/{name}': [['write cron', 204, ['/v1/cron/new']], ['write cron', 404, ['/v1/cron/none']]],
   'POST /v1/cron/{name}/pause': [['write cron', 200, ['/v1/cron/idle/pause']], ['write cron', 200, ['/v1/cron/yearly/pause']]],
+  'POST /v1/cron/{name}/trigger': [['write cron', 202, ['/v1/cron/queued/trigger']], ['write cron', 409, ['/v1/cron/idle/trigger']]],
   'POST /v1/cron/{name}/resume': [['write cron', 200, ['/v1/cron/yearly/resume']]],
 
   'GET /v1/config/{project}': [['read config', 200, ['/v1/config/app']], ['read others', 200, ['/v1/config/app%2Fprivate']]],

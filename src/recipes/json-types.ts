@@ -142,7 +142,7 @@ export interface JsonJob<T> extends Omit<Job, 'data'>, JsonData<T> {}
 export interface JsonRunContext<T> extends Omit<RunContext, 'data'> { readonly data: T }
 
 /** Scheduled jobs whose data is JSON. */
-export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history'> {
+export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history' | 'trigger'> {
   add: (job: Omit<NewJob, 'data'> & { readonly data: Input }, options?: AddOptions) => Promise<JsonJob<T>>
   update: (name: string, changes: Changes<Omit<JobOptions, 'data'> & { data: Input }>, options?: UpdateOptions) => Promise<JsonJob<T>>
   get: (name: string, options?: AbortOptions) => Promise<JsonJob<T> | undefined>

@@ -111,6 +111,14 @@ async function resumeJob (
   return 0
 }
 
+export async function triggerJob (
+  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const run = await client.cron.trigger(name, { signal })
+  output.out(json ? toJson(run) : `triggered ${name}, as the run of ${time(run.tick)}`)
+  return 0
+}
+
 /**
  * Subscribes to a job and runs a command for each run. The run succeeds if the command ends with 0. After a stop signal, no more runs are
  * taken, and the current ones continue to their end.
@@ -229,6 +237,12 @@ export const cronCommands = {
   'cron rm': { positionals: ['NS', 'NAME'], summary: 'remove a job', options: reach, run: withClient(removeJob) },
   'cron pause': { positionals: ['NS', 'NAME'], summary: 'start no more runs of a job', options: reach, run: withClient(pauseJob) },
   'cron resume': { positionals: ['NS', 'NAME'], summary: 'end the pause of a job', options: reach, run: withClient(resumeJob) },
+  'cron trigger': {
+    positionals: ['NS', 'NAME'],
+    summary: 'let a worker run a job now, in addition to its schedule',
+    options: reach,
+    run: withClient(triggerJob)
+  },
   'cron history': {
     positionals: ['NS', 'NAME'],
     summary: 'list the runs of a job with their results',

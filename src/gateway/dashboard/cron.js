@@ -51,6 +51,7 @@ function drawJob (app, job) {
     job.runs.length > 0 && el('p', { class: 'note' }, `${job.runs.filter(({ state }) => state === 'done').length} of the last ${plural(job.runs.length, 'run')} succeeded`),
     job.runs.length > 0 && el('ol', { class: 'runs', 'aria-label': 'Latest runs, newest last' }, [...job.runs].reverse().map(drawRun)),
     app.mayChange && el('menu', null,
+      !job.paused && el('button', { type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs as soon as a worker is free`) }, 'Run now'),
       job.paused
         ? el('button', { type: 'button', onclick: send('POST', `${path}/resume`, `${job.name} continues`) }, 'Resume')
         : el('button', { type: 'button', onclick: send('POST', `${path}/pause`, `${job.name} is paused`) }, 'Pause'),

@@ -115,6 +115,16 @@ export const cronEndpoints: readonly Endpoint[] = [
       return new Response(null, { status: 204 })
     }
   }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/cron/{name}/trigger',
+    tag,
+    summary: 'Run a job now, in addition to its schedule',
+    answers: { 202: { description: 'The run, which waits for a worker', body: run } },
+    handle: async call => {
+      return Response.json(toRunJson(await call.client.cron.trigger(jobToChange(call), { signal: call.signal })), { status: 202 })
+    }
+  }),
   ...(['pause', 'resume'] as const).map(action => namespaceEndpoint({
     method: 'POST',
     path: `/v1/cron/{name}/${action}`,

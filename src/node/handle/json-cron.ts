@@ -13,6 +13,7 @@ export function jsonCron<T, Input> (codec: JsonCodec<T>, cron: CronApi): JsonCro
   return {
     remove: cron.remove.bind(cron),
     history: cron.history.bind(cron),
+    trigger: cron.trigger.bind(cron),
     add: async (job, options) => await toJob(await cron.add({ ...job, data: await toText(job?.name, job?.data) }, options)),
     update: async (name, changes, options) => {
       const data = changes?.data === undefined ? undefined : await toText(name, changes.data)

@@ -1,11 +1,12 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
 import { checkName } from '../shared/names.js'
+import { checkExtraRun, extraTick } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
-import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runsPrefix, seen, viewRun } from './rows.js'
+import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun } from './rows.js'
 import { Worker } from './worker.js'
 import type { Definition, Progress } from './job.js'
-import type { Seen } from './rows.js'
+import type { RunRecord, Seen } from './rows.js'
 import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, Run, RunHandler, RunOptions, Subscription, UpdateOptions
 } from './types.js'
@@ -15,6 +16,8 @@ import type { AbortOptions } from '../../base/async/signals.js'
 
 const MAX_CONCURRENCY = 10_000
 const TRIES = 20
+/** Maximum number of runs to read in one request. */
+const PAGE = 1_000
 
 interface Known { readonly job: Seen<Definition>, readonly progress: Seen<Progress> }
 
@@ -113,16 +116,41 @@ export class Cron implements CronApi {
 
   async history (name: string, options: HistoryOptions = {}): Promise<Run[]> {
     checkOptions(options, ['limit', 'signal'], 'the options of history')
-    const prefix = runsPrefix(checkName(name, 'The name of a job'))
+    checkName(name, 'The name of a job')
     const limit = checkInteger(options.limit ?? 100, 1, 10_000, 'limit')
     const runs: Run[] = []
-    for await (const row of this.context.kv.rows({ prefix, reverse: true, limit: Math.min(limit, 1_000), signal: options.signal })) {
-      const key = parseKey(row.key)
-      const run = seen('run', row)
-      if (key?.type === 'run' && run !== undefined) runs.push(viewRun(name, key.tick, run.record))
+    for await (const [tick, run] of this.#runs(name, Math.min(limit, PAGE), options.signal)) {
+      runs.push(viewRun(name, tick, run))
       if (runs.length === limit) break
     }
     return runs
+  }
+
+  async trigger (name: string, options: AbortOptions = {}): Promise<Run> {
+    checkOptions(options, ['signal'], 'the options of trigger')
+    checkName(name, 'The name of a job')
+    const { signal } = options
+    for (let tries = 0; tries < TRIES; tries++) {
+      const found = await this.#known(name, signal)
+      if (found === undefined) throw noJob(name)
+      const { job, progress } = found
+      const runs = new Map<number, RunRecord>()
+      for await (const [tick, run] of this.#runs(name, PAGE, signal)) runs.set(tick, run)
+      const rows = { definition: job.record, progress: progress.record, runs }
+      checkExtraRun(name, rows)
+      const tick = extraTick(rows, this.context.clock.wall())
+      const run: RunRecord = { state: 'waiting', failures: 0, losses: 0 }
+      // Every transaction that adds a run compares and writes the progress. So a concurrent step of the scheduler fails, or this one does.
+      const { succeeded } = await this.context.kv.txn({
+        compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
+        then: [
+          { type: 'set', key: progressKey(name), value: encodeRecord(progress.record) },
+          { type: 'set', key: runKey(name, tick), value: encodeRecord(run) }
+        ]
+      }, { signal })
+      if (succeeded) return viewRun(name, tick, run)
+    }
+    throw contended(name)
   }
 
   async run (name: string, handler: RunHandler, options: RunOptions = {}): Promise<Subscription> {
@@ -162,7 +190,7 @@ export class Cron implements CronApi {
         ]
       }, { signal })
       if (succeeded) return viewJob(name, definition, job.version + 1, moved, now)
-      if (tries === TRIES) throw new ConflictError(`The job "${name}" was changed by others during ${TRIES} attempts: try again later`)
+      if (tries === TRIES) throw contended(name)
     }
   }
 
@@ -173,6 +201,15 @@ export class Cron implements CronApi {
     ])
     const [job, progress] = [seen('job', first), seen('progress', second)]
     return job === undefined || progress === undefined ? undefined : { job, progress }
+  }
+
+  /** Iterates over the runs of a job with their ticks, newest first. */
+  async * #runs (name: string, pageSize: number, signal: AbortSignal | undefined): AsyncGenerator<readonly [number, RunRecord]> {
+    for await (const row of this.context.kv.rows({ prefix: runsPrefix(name), reverse: true, limit: pageSize, signal })) {
+      const key = parseKey(row.key)
+      const run = seen('run', row)
+      if (key?.type === 'run' && run !== undefined) yield [key.tick, run.record]
+    }
   }
 
   #view (name: string, { job, progress }: Known): Job {
@@ -198,6 +235,10 @@ function nameOf (row: Row): string {
 }
 
 function noJob (name: string): NotFoundError { return new NotFoundError(`There is no job "${name}"`) }
+
+function contended (name: string): ConflictError {
+  return new ConflictError(`The job "${name}" was changed by others during ${TRIES} attempts: try again later`)
+}
 
 function otherVersion (name: string, wanted: number | undefined, found: number): ConflictError {
   return new ConflictError(`The job "${name}" is at version ${found}, not ${wanted}: read it again`)

@@ -204,6 +204,14 @@ export interface CronApi {
   pause: (name: string, options?: UpdateOptions) => Promise<Job>
   /** Ends a pause. Ticks of the paused time are not run. */
   resume: (name: string, options?: UpdateOptions) => Promise<Job>
+  /**
+   * Runs a job now, in addition to its schedule. Resolves with the waiting run when it is committed, not when it has ended. The job's
+   * options apply to it as to any other run.
+   *
+   * @throws NotFoundError if there is no such job
+   * @throws ConflictError if the job is paused, has 100 waiting runs, or has an unfinished run and its `overlap` is `skip`
+   */
+  trigger: (name: string, options?: AbortOptions) => Promise<Run>
   /** Starts a worker for a job. Resolves when the group knows the worker. The job may be added later. */
   run: (name: string, handler: RunHandler, options?: RunOptions) => Promise<Subscription>
 }

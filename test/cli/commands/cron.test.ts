@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
 import { UsageError } from '../../../src/cli/usage-error.js'
-import { addJob, jobHistory, listJobs } from '../../../src/cli/commands/cron.js'
+import { addJob, jobHistory, listJobs, triggerJob } from '../../../src/cli/commands/cron.js'
 import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import { encodeRecord, progressKey, runKey } from '../../../src/recipes/cron/rows.js'
@@ -77,4 +77,15 @@ it('cron history fails for a job that does not exist', async () => {
   await world.run(client.cron.add({ name: 'j', schedule: '@daily', delivery: 'at-most-once' }))
   expect(await history()).toBe(0)
   expect(said).toEqual([])
+})
+
+it('cron trigger adds a run and prints its tick', async () => {
+  const parsed = parseCommand(['cron', 'trigger', '/raft/simulated', 'j'])
+  if (!('command' in parsed)) throw new Error('not a command')
+  const context = { signal: new AbortController().signal, json: false, output: { out: (line: string) => { said.push(line) }, err: () => {} } }
+  await expect(world.run(triggerJob(client, parsed, context))).rejects.toThrow(NotFoundError)
+  await add('--every', '5000', '--delivery', 'at-most-once')
+  expect(await world.run(triggerJob(client, parsed, context))).toBe(0)
+  const [run] = await world.run(client.cron.history('j'))
+  expect(said.at(-1)).toBe(`triggered j, as the run of ${run.tick.toISOString()}`)
 })

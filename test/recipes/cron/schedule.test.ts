@@ -21,6 +21,20 @@ const CHANGES: Array<[timeZone: string, at: string]> = [
 const H = 3_600_000
 
 describe('cron expressions', () => {
+  it.each([
+    ['0 0 13 * FRI', ['01-02', '01-09', '01-13', '01-16']],
+    ['0 0 13 * +FRI', ['02-13', '03-13', '11-13']],
+    ['0 0 * * FRI', ['01-02', '01-09', '01-16']],
+    ['0 0 ? * FRI', ['01-02', '01-09', '01-16']],
+    ['0 0 13 * *', ['01-13', '02-13']],
+    ['0 0 13 * ?', ['01-13', '02-13']],
+    ['0 0 */2 * FRI', ['01-02', '01-03', '01-05', '01-07']],
+    ['0 0 * * FRI#1', ['01-02', '02-06', '03-06']]
+  ])('combine the day of month and the day of week in %s', (expression, days) => {
+    checkCron(expression, 'UTC')
+    expect(take(cron(expression), '2026-01-01T00:00:00Z', days.length)).toEqual(days.map(day => `2026-${day}T00:00:00Z`))
+  })
+
   it('support seconds, names and time zones', () => {
     expect(take(cron('*/20 * * * * *'), '2025-09-06T05:00:00.5Z', 3)).toEqual(['2025-09-06T05:00:20Z', '2025-09-06T05:00:40Z', '2025-09-06T05:01:00Z'])
     expect(take(cron('*/5 * * * *'), '2025-09-06T05:00:00Z', 2)).toEqual(['2025-09-06T05:05:00Z', '2025-09-06T05:10:00Z'])

@@ -1,0 +1,32 @@
+import { ConflictError } from '../../errors.js'
+import { isOver } from './rows.js'
+import { ticksOf } from './schedule.js'
+import { MAX_WAITING } from './types.js'
+import type { Definition, Progress } from './job.js'
+import type { RunRecord } from './rows.js'
+
+/** The rows of a job that an extra run depends on. */
+export interface JobRows {
+  readonly definition: Definition
+  readonly progress: Progress
+  readonly runs: ReadonlyMap<number, RunRecord>
+}
+
+/** Throws ConflictError if the job would not run a tick of its schedule now. */
+export function checkExtraRun (name: string, { definition: { paused, overlap }, runs }: JobRows): void {
+  if (paused) throw new ConflictError(`The job "${name}" is paused: resume it first`)
+  const open = [...runs.values()].filter(run => !isOver(run))
+  if (overlap === 'skip' && open.length > 0) {
+    throw new ConflictError(`The job "${name}" has an unfinished run, and its overlap is "skip": try again when that run has ended`)
+  }
+  if (open.filter(({ state }) => state === 'waiting').length >= MAX_WAITING) {
+    throw new ConflictError(`The job "${name}" has ${MAX_WAITING} waiting runs already: start a worker, or try again later`)
+  }
+}
+
+/** Returns the tick of an extra run: the first time from `now` on that follows all earlier runs and is not a tick of the schedule. */
+export function extraTick ({ definition, progress, runs }: JobRows, now: number): number {
+  const tick = Math.max(now, progress.cursor + 1, ...[...runs.keys()].map(earlier => earlier + 1))
+  // The scheduler leaves out a tick that has a run already. Ticks are at least a second apart, so the next ms is free.
+  return ticksOf(definition.schedule, progress.from).next(tick - 1) === tick ? tick + 1 : tick
+}
