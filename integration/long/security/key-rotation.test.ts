@@ -3,9 +3,9 @@ import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { generateEncryptionKey, KeyRing } from '../../src/index.js'
-import { RestartableGroup } from '../support/restartable-group.js'
+import { programPath } from '../../../test/support/program.js'
+import { generateEncryptionKey, KeyRing } from '../../../src/index.js'
+import { RestartableGroup } from '../../support/restartable-group.js'
 
 const NS = '/raft/orders'
 const VALUES = 600

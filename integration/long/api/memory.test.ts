@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { TIMEOUTS } from '../../bench/scenarios/bench.js'
-import { RaftmeshSystem } from '../../bench/systems/raftmesh-system.js'
-import { watchUsage } from '../../bench/support/usage.js'
+import { programPath } from '../../../test/support/program.js'
+import { TIMEOUTS } from '../../../bench/scenarios/bench.js'
+import { RaftmeshSystem } from '../../../bench/systems/raftmesh-system.js'
+import { watchUsage } from '../../../bench/support/usage.js'
 
 const SMALL = { keys: 10_000, valueBytes: 256, concurrency: 1_024, limitMb: 250 }
 const LOADS = [

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { claimRemoval } from '../membership/false-removal.js'
+import { claimRemoval } from '../../membership/false-removal.js'
 
 it('a member whose group may be gone advises its operator, but only after the others have been unreachable for long', async () => {
   await claimRemoval(async left => {

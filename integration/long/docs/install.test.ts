@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { checkQuickStart, firstProgram, killPrograms, readme } from '../api/readme-programs.js'
+import { checkQuickStart, firstProgram, killPrograms, readme } from '../../api/readme-programs.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = fileURLToPath(new URL('../../..', import.meta.url))
 /** Without the variables that `npm run` sets, which describe this project and not the new one. */
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_(package|lifecycle|config_local)_|INIT_CWD$)/.test(name)))
 

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { Mesh } from '../../test/support/mesh.js'
-import { createNode } from '../../src/index.js'
-import type { Client, RaftNode } from '../../src/index.js'
+import { Mesh } from '../../../test/support/mesh.js'
+import { createNode } from '../../../src/index.js'
+import type { Client, RaftNode } from '../../../src/index.js'
 
 /** Long enough for a group to become quiet, and to rest five seconds later. */
 const IDLE_MS = 15_000

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { findFreePorts } from '../../examples/shared/free-ports.js'
-import { killPrograms, start } from '../api/readme-programs.js'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { killPrograms, start } from '../../api/readme-programs.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = fileURLToPath(new URL('../../..', import.meta.url))
 const CUSTOMERS = ['ada', 'bob', 'cleo']
 
 let project: string

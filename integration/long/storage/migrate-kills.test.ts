@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { migrateNode, migrationReport } from '../../src/offline/migrate.js'
-import { APP, expected, LIST, recordsOf, SECRET, stateOf, useFixtures } from '../../test/offline/format-1.js'
+import { programPath } from '../../../test/support/program.js'
+import { migrateNode, migrationReport } from '../../../src/offline/migrate.js'
+import { APP, expected, LIST, recordsOf, SECRET, stateOf, useFixtures } from '../../../test/offline/format-1.js'
 
 const fixtures = useFixtures()
 
@@ -20,7 +20,7 @@ describe('a migration whose process is killed', () => {
 
     for (let at = 0; at < reports; at++) {
       const dataDir = await fixtures.copy('a')
-      const argv = [programPath('integration/long/migrate-process.js'), JSON.stringify({ ...options, dataDir }), `${at}`]
+      const argv = [programPath('integration/long/storage/migrate-process.js'), JSON.stringify({ ...options, dataDir }), `${at}`]
       expect(await once(spawn(process.execPath, argv, { stdio: 'inherit' }), 'exit')).toEqual([null, 'SIGKILL'])
       for (const { namespace, state } of (await migrationReport({ dataDir, encryptionKey })).namespaces) {
         if (state === 'waiting') await expect(stateOf(dataDir, namespace)).rejects.toThrow('raftmesh migrate')

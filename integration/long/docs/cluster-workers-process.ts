@@ -1,6 +1,6 @@
 import cluster from 'node:cluster'
 import { once } from 'node:events'
-import { createNode } from '../../src/index.js'
+import { createNode } from '../../../src/index.js'
 
 /** The addresses of a worker's node, or the name of the error with which it did not start. */
 export interface WorkerReport { readonly address?: string, readonly error?: string }

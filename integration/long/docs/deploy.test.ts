@@ -7,14 +7,14 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { LocalNode } from '../../src/cli/local-node.js'
-import { createNode, generateEncryptionKey } from '../../src/index.js'
+import { programPath } from '../../../test/support/program.js'
+import { LocalNode } from '../../../src/cli/local-node.js'
+import { createNode, generateEncryptionKey } from '../../../src/index.js'
 import type { WorkerReport } from './cluster-workers-process.js'
 import type { ChildProcessByStdio, SpawnOptions } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 
-const page = await readFile(new URL('../../docs/operations.md', import.meta.url), 'utf8')
+const page = await readFile(new URL('../../../docs/operations.md', import.meta.url), 'utf8')
 const block = (start: string): string => page.slice(page.indexOf(start)).split('```')[0]
 const CLI = programPath('src/cli/main.js')
 const NOBODY = 65_534
@@ -36,7 +36,7 @@ async function launch (
 
 describe('workers of node:cluster', () => {
   const startWorkers = async (names: string[]): ReturnType<typeof launch> => await launch(
-    [programPath('integration/long/cluster-workers-process.js'), ...names.map(name => join(directory, name))], {}, child => { child.stdin.end() })
+    [programPath('integration/long/docs/cluster-workers-process.js'), ...names.map(name => join(directory, name))], {}, child => { child.stdin.end() })
 
   it('have a port and a control socket each', async () => {
     // Longer than the path of a socket may be, so each worker reaches its directory by a descriptor of its own.

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { Mesh } from '../../test/support/mesh.js'
-import { Writer } from './writer.js'
-import type { NodeProcess } from '../../test/support/node.js'
-import type { RemoteJoinOptions } from '../../test/support/node-api.js'
+import { Mesh } from '../../../test/support/mesh.js'
+import { Writer } from '../writer.js'
+import type { NodeProcess } from '../../../test/support/node.js'
+import type { RemoteJoinOptions } from '../../../test/support/node-api.js'
 
 const NS = '/raft/redeploy'
 const ROUNDS = 5

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = fileURLToPath(new URL('../../..', import.meta.url))
 const guide = await readFile(join(root, 'docs/guide/testing-your-program.md'), 'utf8')
 /** The first line of each example is a comment with the name of its file. */
 const examples = [...guide.matchAll(/^```(?:ts|js)\n(\/\/ (\S+)\n[^]*?)^```$/mg)].map(([, code, name]) => ({ name, code }))

@@ -4,9 +4,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { findFreePorts } from '../../examples/shared/free-ports.js'
-import { programPath } from '../../test/support/program.js'
-import { diskFaultsMissing, leaveRoom } from '../faults/disk.js'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { programPath } from '../../../test/support/program.js'
+import { diskFaultsMissing, leaveRoom } from '../../faults/disk.js'
 
 const wait = { timeout: 60_000, interval: 100 }
 

@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Mesh } from '../../test/support/mesh.js'
-import type { NodeProcess } from '../../test/support/node.js'
+import { Mesh } from '../../../test/support/mesh.js'
+import type { NodeProcess } from '../../../test/support/node.js'
 
 let mesh: Mesh | undefined
 const workers: Worker[] = []

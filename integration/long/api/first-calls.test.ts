@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNode, ExactlyOnce, MembershipError, NoLeaderError, NotAuthorizedError, openCommandSession, UnavailableError } from '../../src/index.js'
-import { LocalNodes } from '../support/local-nodes.js'
-import type { Client, Cluster, JoinOptions, RaftNode, StateMachine } from '../../src/index.js'
+import { createNode, ExactlyOnce, MembershipError, NoLeaderError, NotAuthorizedError, openCommandSession, UnavailableError } from '../../../src/index.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+import type { Client, Cluster, JoinOptions, RaftNode, StateMachine } from '../../../src/index.js'
 
 const ttl = 4_000
 /** The third founder is later than the ttl, the members' request timeout and the clients' default one. */

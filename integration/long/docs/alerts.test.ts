@@ -3,15 +3,15 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { serveHttp } from '../../src/gateway/index.js'
-import { createNode } from '../../src/index.js'
-import { evaluate, parseMetrics } from '../support/promql.js'
-import type { HttpServer } from '../../src/gateway/index.js'
-import type { Cluster, JoinOptions, RaftNode, StateMachine } from '../../src/index.js'
-import type { Scrape } from '../support/promql.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import { createNode } from '../../../src/index.js'
+import { evaluate, parseMetrics } from '../../support/promql.js'
+import type { HttpServer } from '../../../src/gateway/index.js'
+import type { Cluster, JoinOptions, RaftNode, StateMachine } from '../../../src/index.js'
+import type { Scrape } from '../../support/promql.js'
 
 const wait = { timeout: 60_000, interval: 100 }
-const file = readFileSync(new URL('../../examples/monitoring/alerts.yml', import.meta.url), 'utf8')
+const file = readFileSync(new URL('../../../examples/monitoring/alerts.yml', import.meta.url), 'utf8')
 const rules = [...file.matchAll(/- alert: (\w+)\n +expr: (.+)/g)].map(([, name, expression]) => ({ name, expression }))
 
 interface Target { readonly instance: string, readonly node: RaftNode, readonly web: HttpServer }

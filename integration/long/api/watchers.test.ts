@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { createNode } from '../../src/index.js'
-import { serveHttp } from '../../src/gateway/index.js'
-import type { Cluster, RaftNode } from '../../src/index.js'
-import type { HttpServer } from '../../src/gateway/index.js'
+import { programPath } from '../../../test/support/program.js'
+import { createNode } from '../../../src/index.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import type { Cluster, RaftNode } from '../../../src/index.js'
+import type { HttpServer } from '../../../src/gateway/index.js'
 
 const WATCHERS = 1_000
 const WRITES = 100
@@ -35,7 +35,7 @@ afterAll(async () => {
 
 /** Starts watchers in a process of their own. `events` returns how many events they have got together. */
 async function watch (prefix: string): Promise<{ events: () => number, stop: () => Promise<void> }> {
-  const program = programPath('integration/long/watchers-process.js')
+  const program = programPath('integration/long/api/watchers-process.js')
   const child = spawn(process.execPath, [program, new URL(server.url).port, String(WATCHERS), prefix], { stdio: ['ignore', 'pipe', 'inherit'] })
   let last = ''
   createInterface({ input: child.stdout }).on('line', line => { last = line })

@@ -1,11 +1,11 @@
 import { readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { generateEncryptionKey, RaftMeshError, StoreCorruptError } from '../../src/index.js'
-import { Random } from '../../test/simulation/random.js'
-import { text } from '../../test/storage/support.js'
-import { RestartableGroup } from '../support/restartable-group.js'
-import type { Cluster, JoinOptions } from '../../src/index.js'
+import { generateEncryptionKey, RaftMeshError, StoreCorruptError } from '../../../src/index.js'
+import { Random } from '../../../test/simulation/random.js'
+import { text } from '../../../test/storage/support.js'
+import { RestartableGroup } from '../../support/restartable-group.js'
+import type { Cluster, JoinOptions } from '../../../src/index.js'
 
 /** A place to flip a bit: the names of its files, and the part of a file to choose from. */
 interface Target { readonly files: RegExp, readonly part?: (size: number) => [from: number, to: number] }
