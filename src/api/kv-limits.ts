@@ -1,6 +1,7 @@
 import { InvalidArgumentError, TooLargeError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { decodeKvCommand, TooManyItemsError } from '../machine/index.js'
+import { numberedKey } from '../recipes/shared/names.js'
 import type { LimitOptions } from './api.js'
 import type { KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
 import type { InNumbers } from '../base/values.js'
@@ -79,6 +80,11 @@ function check (command: KvCommand, limits: Limits): void {
       if (command.id !== undefined) checkSize('The id of the item', command.id, 'key', limits)
       checkValue(command.value, limits)
       return
+    case 'line-join':
+      checkKey(numberedKey(command.prefix, 0), limits)
+      checkValue(command.value, limits)
+      return
+    case 'line-cancel': return
     case 'grant': case 'revoke': case 'compact': return
     case 'import': case 'raise': throw new InvalidArgumentError('Only a leader can import the state of another group: use a transaction')
     case 'require': throw new InvalidArgumentError('Only a leader can require a version of the members')

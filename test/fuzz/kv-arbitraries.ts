@@ -41,6 +41,8 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('txn'), compare: fc.array(compare, { maxLength: 4 }), then: fc.array(txnOp, { maxLength: 6 }), else: fc.array(txnOp, { maxLength: 4 }) }),
   fc.record({ type: type('grant'), ttl: count }),
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.boolean() }),
+  fc.record({ type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'), prefix: key.map(rest => Uint8Array.of(0, ...rest)), value }),
+  fc.record({ type: type('line-cancel'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count }),
   fc.record({ type: type('compact'), revision: count }),
   fc.record({ type: type('raise'), revision: count }),
   fc.record({ type: type('require'), version: count }),

@@ -27,6 +27,11 @@ export class MemoryView implements View {
 
   leasesOf (owner: string): number { return [...this.tables.lease.values()].filter(value => decodeLease(value).owner === owner).length }
 
+  leaseOfClaim (claim: string): number | undefined {
+    const [name] = [...this.tables.lease].find(([, value]) => decodeLease(value).claim === claim) ?? []
+    return name === undefined ? undefined : leaseIdOf(bytesOf(name))
+  }
+
   rowMetadata (key: Uint8Array): KvRow | undefined { return this.row(key) }
 
   row (key: Uint8Array): KvRow | undefined {

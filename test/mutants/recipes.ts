@@ -128,8 +128,8 @@ export const recipes = [
     {
       name: 'one-ahead-is-none',
       bug: 'A lock is given to the next in line while it is still held',
-      find: 'if (tickets.length < permits) return\n',
-      replace: 'if (tickets.length <= permits) return\n',
+      find: 'view.tickets.length >= permits;',
+      replace: 'view.tickets.length > permits;',
       caughtBy: 'nodes',
       seeds: 60
     }

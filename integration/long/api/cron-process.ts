@@ -65,6 +65,8 @@ const methods: CronMethods = {
   add: async job => { await cluster().cron.add(job) },
   subscribe: async ({ job, stopAt }) => {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
+      newId: () => { throw new Error('Cron makes no ids') },
+      keepLease: async () => { throw new Error('Cron gets its leases from kv') },
       self: node?.peerId.toString(),
       kv: stopsAtClaim(cluster()),
       live: cluster(),

@@ -5,7 +5,7 @@ import { namespaceEndpoint } from '../endpoint.js'
 import { HttpError } from '../http-errors.js'
 import { listNames } from '../names.js'
 import { durationSchema, waitSchema } from '../schemas.js'
-import { ownPrefix } from '../../recipes/shared/names.js'
+import { numberOfKey, ownPrefix } from '../../recipes/shared/names.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Lock } from '../../recipes/lock/lock.js'
@@ -31,11 +31,13 @@ async function lockState (client: Client, name: string, signal: AbortSignal): Pr
 async function handOver (call: NamespaceCall, lock: Lock): Promise<number> {
   const { client, signal } = call
   checkStillValid(call)
-  const { row } = await client.read(lock.key, { signal })
-  if (row === undefined) throw new LeaseNotFoundError(`The lock "${lock.name}" was lost as soon as it was acquired: use a longer ttl`)
+  const id = numberOfKey(lock.key)
   // From here on, the caller renews the lease. This process stops doing so when the client is closed, after the response.
-  await client.leases.keepAlive(row.lease, { signal })
-  return row.lease
+  await client.leases.keepAlive(id, { signal }).catch((cause: unknown) => {
+    if (!(cause instanceof LeaseNotFoundError)) throw cause
+    throw new LeaseNotFoundError(`The lock "${lock.name}" was lost as soon as it was acquired: use a longer ttl`, { cause })
+  })
+  return id
 }
 
 const state = z.object({

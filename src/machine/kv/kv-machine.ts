@@ -499,6 +499,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   leasesOf (owner: string): number { return this.#leases.ownedBy(owner) }
 
+  leaseOfClaim (claim: string): number | undefined { return this.#leases.withClaim(claim) }
+
   cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
     const pending = this.#pendingCell(name, key)
     if (pending !== undefined) return pending

@@ -26,6 +26,10 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
     }
     case 'grant': return [{ role: 'write', some: 'grant leases' }]
     case 'revoke': return [{ role: 'write', some: 'revoke leases' }]
+    // The result shows the other tickets. A role that may write may also read.
+    case 'line-join': return [{ role: 'write', span: toSpan({ prefix: command.prefix }) }]
+    // Only the peer that has joined knows the claim.
+    case 'line-cancel': return [{ role: 'write', some: 'leave a line' }]
     case 'compact': return [{ role: 'admin', what: 'compact history' }]
     case 'import': case 'raise': return [{ role: 'admin', what: 'import the state of another group' }]
     case 'require': return [{ role: 'admin', what: 'require a version of the members' }]
@@ -83,6 +87,7 @@ export function leasesGivenUp (command: KvCommand): readonly number[] | undefine
 /** Returns whether the command may grant a lease. The lease then counts for the client that sent the command. */
 export function grantsLease (command: KvCommand): boolean {
   if (command.type === 'session') return grantsLease(decodeKvCommand(command.command))
+  if (command.type === 'line-join' || command.type === 'line-cancel') return true
   return command.type === 'grant' || command.type === 'queue-take'
 }
 

@@ -64,10 +64,10 @@ export class Client extends KvHandle implements ClientApi {
 
   constructor (private readonly init: ClientInit) {
     super()
-    const { clock, random, log, self } = init
+    const { clock, random, newId, log, self } = init
     this.namespace = init.namespace
     this.#requests = new ClientRequests(init)
-    this.context = { self, clock, random, log, signal: this.#requests.signal, checkPeer: peer => { this.#chosen(peer) } }
+    this.context = { self, clock, random, newId, log, signal: this.#requests.signal, checkPeer: peer => { this.#chosen(peer) } }
     const { namespace } = this
     this.#writes = new GatheredWrites({
       namespace, clock, send: async (what, command, options) => await this.send(what, command, true, options)
@@ -146,8 +146,8 @@ export class Client extends KvHandle implements ClientApi {
   async session (options?: SessionOptions): Promise<Session> {
     const { requestMs, attemptMs } = this.init.options
     const send: SessionInit['send'] = async (what, command, options) => await this.propose(what, command, options)
-    const { context, pollMs, init: { newId } } = this
-    return await openSession({ handle: this, context, newId, pollMs, requestMs, attemptMs, send }, options)
+    const { context, pollMs } = this
+    return await openSession({ handle: this, context, pollMs, requestMs, attemptMs, send }, options)
   }
 
   async barrier (options?: CallOptions): Promise<number> {

@@ -10,7 +10,7 @@ import { formatJson, parseJson } from '../../api/json.js'
 import { readResult, readResultOf } from '../protocol/kv-results.js'
 import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'
-import { holdLease } from './lease.js'
+import { holdLease, keepLease } from './lease.js'
 import type { KeptLeases } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
@@ -55,6 +55,8 @@ export interface HandleContext {
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number
+  /** Returns 16 random hex digits, which nobody can guess. */
+  readonly newId: () => string
   readonly log: Log
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
@@ -286,6 +288,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
       ...this.context,
       kv: this,
       live: this.#live,
+      keepLease: async (grant, options) => {
+        return await keepLease({ ...this.context, namespace: this.namespace, leases: this.leases }, grant, options)
+      },
       run: async (command, options) => {
         const alone = command.type === 'queue-take'
         return readResult((await this.propose(command.type, encode(command), alone ? { ...options, alone } : options)).result)

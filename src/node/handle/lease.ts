@@ -1,15 +1,14 @@
 import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../errors.js'
-import { checkDuration, checkOptions } from '../../base/arguments.js'
-import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
+import { checkOptions } from '../../base/arguments.js'
 import { pause } from '../../base/async/signals.js'
 import { startOfLease } from '../../recipes/shared/late-grant.js'
+import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Grant } from '../../recipes/shared/late-grant.js'
+import type { Grant, KeepOptions } from '../../recipes/shared/late-grant.js'
 import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
 
-const DEFAULT_TTL_MS = 10_000
 /** Number of keep-alives within one ttl, and of tries for a request whose response was lost. */
 const TRIES = 3
 const TRY_AGAIN_MS = 250
@@ -29,10 +28,6 @@ export interface LeaseContext {
   readonly log: Log
 }
 
-export function resolveTtl (ttl: unknown): number {
-  return checkDuration(ttl, DEFAULT_TTL_MS, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
-}
-
 /** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
 export async function holdLease (context: LeaseContext, options: LeaseOptions = {}): Promise<HeldLease> {
   checkOptions(options, ['ttl', 'signal'], 'the options of lease')
@@ -40,8 +35,13 @@ export async function holdLease (context: LeaseContext, options: LeaseOptions = 
   return await retryHarmless(options.signal, async () => {
     const sentAt = context.clock.now()
     const { id, ttl } = await context.leases.grant({ signal: options.signal, ttl: requested })
-    return new HeldLease(context, { id, ttl, sentAt: await startOfLease(context, { id, ttl, sentAt }, options.signal) })
+    return await keepLease(context, { id, ttl, sentAt }, options)
   })
+}
+
+/** Keeps a lease alive that a command has just granted. */
+export async function keepLease (context: LeaseContext, grant: Grant, { signal, end }: KeepOptions): Promise<HeldLease> {
+  return new HeldLease(context, { ...grant, sentAt: await startOfLease(context, grant, signal) }, end)
 }
 
 /** Retries an operation whose outcome is unknown. Use it only for operations that may happen twice. */
@@ -70,7 +70,7 @@ export class HeldLease implements Lease {
   #timer: Timer | undefined
   #revoking: Promise<void> | undefined
 
-  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant) {
+  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
     this.id = id
     this.ttl = ttl
     this.#until = sentAt + ttl
@@ -114,7 +114,7 @@ export class HeldLease implements Lease {
 
   async #revokeOnce (options: AbortOptions | undefined): Promise<void> {
     try {
-      await retryHarmless(options?.signal, async () => { await this.context.leases.revoke(this.id, options) })
+      await retryHarmless(options?.signal, async () => { await (this.end?.(options) ?? this.context.leases.revoke(this.id, options)) })
     } catch (error) {
       if (!(error instanceof LeaseNotFoundError)) throw error
     }

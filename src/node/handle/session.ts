@@ -16,8 +16,6 @@ import type { AbortOptions } from '../../base/async/signals.js'
 export interface SessionInit {
   readonly handle: KvHandle
   readonly context: HandleContext
-  /** Returns 16 random hex digits. */
-  readonly newId: () => string
   readonly pollMs: number
   readonly requestMs: number
   readonly attemptMs: number
@@ -52,7 +50,7 @@ class Session extends KvHandle implements SessionApi {
       ...init.context,
       namespace: this.namespace,
       lease: held.id,
-      secret: newSecret(init.newId),
+      secret: newSecret(init.context.newId),
       onOver: error => { this.#onOver(error) }
     })
     const { signal } = held

@@ -89,8 +89,8 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   protected get context (): HandleContext {
-    const { member: { signal }, node: { clock, random, self }, log } = this.host
-    return { self: self.toString(), clock, random, log, signal }
+    const { member: { signal }, node: { clock, random, newId, self }, log } = this.host
+    return { self: self.toString(), clock, random, newId, log, signal }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }
@@ -157,7 +157,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     const { requestMs } = this.host.options
     const send: SessionInit['send'] = async (what, command, options) => await this.propose(what, command, options)
     return await openSession({
-      handle: this, context: this.context, newId: this.host.node.newId, pollMs: this.pollMs, requestMs, send,
+      handle: this, context: this.context, pollMs: this.pollMs, requestMs, send,
       attemptMs: requestMs / SESSION_TRIES
     }, options)
   }

@@ -1,4 +1,4 @@
-import { encodeText, ownPrefix } from '../shared/names.js'
+import { encodeText, numberOfKey, ownPrefix } from '../shared/names.js'
 import type { Row } from '../key-value.js'
 
 /**
@@ -84,5 +84,5 @@ export function isMetadata (value: unknown): value is ConfigMetadata {
 
 /** Returns the version of a history row. */
 export function versionOf ({ key }: Row): number {
-  return Number(new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(key.byteLength - 8))
+  return numberOfKey(key)
 }

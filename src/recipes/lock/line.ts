@@ -1,15 +1,17 @@
 import { ConflictError, LockLostError } from '../../errors.js'
-import { byteString, equalBytes } from '../../base/bytes.js'
+import { byteString, equalBytes, keyAfter } from '../../base/bytes.js'
 import { numberedKey } from '../shared/names.js'
+import { enterLine } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import type { LineView } from './ticket.js'
 import type { LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
-/** The tickets in a line, in the order of their arrival, as of a revision. */
-export interface LineView { readonly tickets: readonly Row[], readonly revision: number }
+/** A new ticket, and those ahead of it if they are known without a read. */
+export interface Place { readonly ticket: Ticket, readonly ahead: LineView | undefined }
 
 /** Checks other tickets in the line, and throws if this participant does not match them. */
 export type CheckTickets = (others: readonly Row[]) => void
@@ -25,7 +27,15 @@ export class Line {
   /** @param what - names the line in messages, for example `The lock "backup"` */
   constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array) {}
 
-  /** Takes a ticket at the end of the line. If that fails, revokes the lease again. */
+  /** Takes a ticket at the end of the line, with one log entry if the group can. `withValues`: those ahead are needed with their values. */
+  async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<Place> {
+    const entry = await enterLine(this.context, { prefix: this.prefix, value, withValues }, options)
+    if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
+    const { lease, own, ahead } = entry
+    return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision), ahead }
+  }
+
+  /** Takes a ticket with a grant and a transaction, which every group knows. If that fails, revokes the lease again. */
   async join (value: Uint8Array, options: LeaseOptions): Promise<Ticket> {
     const lease = await this.context.kv.lease(options).catch((error: unknown) => {
       options.signal?.throwIfAborted()
@@ -86,13 +96,13 @@ export class Line {
     return rows.length < permits
   }
 
-  /** Returns whether fewer than `permits` participants are ahead of the ticket. */
-  async isTurn (ticket: Ticket, permits: number, caller: AbortSignal | undefined, check?: CheckTickets): Promise<boolean> {
-    using linked = new LinkedSignal([caller, ticket.signal])
-    const { tickets } = await retryTransient(this.context, linked.signal, async () => await this.#readAhead(ticket, linked.signal, check))
-    // See `waitForTurn`.
+  /** Returns the tickets ahead of a place, the nearest one last. Reads them if they are not known. `check` may reject them. */
+  async ahead ({ ticket, ahead: known }: Place, caller: AbortSignal | undefined, check?: CheckTickets): Promise<LineView> {
+    const ahead = known ?? await this.#readAhead(ticket, caller)
+    check?.(ahead.tickets)
+    // If the process was paused while it waited for the response, the lease may have ended in the meantime.
     if (ticket.signal.aborted) throw ticket.signal.reason
-    return tickets.length < permits
+    return ahead
   }
 
   /** Waits for any change after the given revision. */
@@ -100,42 +110,51 @@ export class Line {
     await watchUntil(this.context, { prefix: this.prefix }, revision, signal, () => true)
   }
 
-  /** Returns the tickets ahead of a ticket, the nearest one last. `check` may reject them. */
-  async #readAhead (ticket: Ticket, signal: AbortSignal, check?: CheckTickets): Promise<LineView> {
-    const { tickets, revision } = await this.read({ signal })
+  async #readAhead (ticket: Ticket, caller: AbortSignal | undefined): Promise<LineView> {
+    using linked = new LinkedSignal([caller, ticket.signal])
+    const { signal } = linked
+    const { tickets, revision } = await retryTransient(this.context, signal, async () => await this.read({ signal }))
     const mine = tickets.findIndex(row => row.createRevision === ticket.token && equalBytes(row.key, ticket.key))
-    if (mine === -1) throw new LockLostError(`${this.what}: the place in the line is lost, because its lease has ended`)
-    const ahead = tickets.slice(0, mine)
-    check?.(ahead)
-    return { tickets: ahead, revision }
-  }
-
-  /** Waits until fewer than `permits` participants are ahead. Rejects when the signal aborts or the place is lost. */
-  async waitForTurn (ticket: Ticket, permits: number, signal: AbortSignal, check?: CheckTickets): Promise<void> {
-    using linked = new LinkedSignal([signal, ticket.signal])
-    for (;;) {
-      // Read the line again after each departure: the participant that left may have been a waiter, not a holder.
-      const read = async (): Promise<LineView> => await this.#readAhead(ticket, linked.signal, check)
-      const { tickets, revision } = await retryTransient(this.context, linked.signal, read)
-      // If the process was paused while it waited for the response, the lease may have ended in the meantime.
-      if (ticket.signal.aborted) throw ticket.signal.reason
-      if (tickets.length < permits) return
-      await this.#waitForDepartures(tickets, permits, revision, linked.signal)
-    }
+    if (mine === -1) throw this.#lost()
+    return { tickets: tickets.slice(0, mine), revision }
   }
 
   /**
-   * Waits until enough participants have left that it may be this one's turn. With one permit, only the key next ahead is watched, so a
-   * release wakes one waiter and not all. With more permits, any of those ahead may be the one that leaves.
+   * Waits until fewer than `permits` of the tickets `ahead` are left. Rejects when the signal aborts or the place is lost.
+   *
+   * Far back in the line of a lock, a participant watches only the ticket that is two places ahead, and reads the line when that goes. So a
+   * release wakes two waiters and not all, and the first of them needs no read.
    */
-  async #waitForDepartures (ahead: readonly Row[], permits: number, revision: number, signal: AbortSignal): Promise<void> {
-    const awaited = permits === 1 ? ahead.slice(-1) : ahead
-    const staying = new Set(awaited.map(({ key }) => byteString(key)))
-    const [last] = awaited
-    const range = permits === 1 && last !== undefined ? { key: last.key } : { prefix: this.prefix }
-    await watchUntil(this.context, range, revision, signal, batch => {
-      for (const event of batch) if (event.type === 'delete') staying.delete(byteString(event.key))
+  async waitForTurn (ticket: Ticket, ahead: LineView, permits: number, caller: AbortSignal): Promise<void> {
+    using linked = new LinkedSignal([caller, ticket.signal])
+    const { signal } = linked
+    for (let view = ahead; view.tickets.length >= permits; view = await this.#readAhead(ticket, signal)) {
+      const { tickets, revision } = view
+      if (permits === 1 && tickets.length > 2) {
+        const { key } = tickets[tickets.length - 2]
+        await watchUntil(this.context, { key }, revision, signal, batch => batch.some(({ type }) => type === 'delete'))
+      } else if (await this.#follow(ticket, view, permits, signal)) break
+    }
+    // See `ahead`.
+    if (ticket.signal.aborted) throw ticket.signal.reason
+  }
+
+  /**
+   * Follows the tickets ahead and this one in one watch, because its lease may be revoked without its knowing. Returns true once it is this
+   * ticket's turn, and false after a gap in the history.
+   */
+  async #follow (ticket: Ticket, { tickets, revision }: LineView, permits: number, signal: AbortSignal): Promise<boolean> {
+    const staying = new Set(tickets.map(({ key }) => byteString(key)))
+    const keys = [ticket.key, ...tickets.map(({ key }) => key)].sort((a, b) => Buffer.compare(a, b))
+    return await watchUntil(this.context, { from: keys[0], to: keyAfter(keys[keys.length - 1]) }, revision, signal, batch => {
+      for (const { type, key } of batch) {
+        if (type !== 'delete') continue
+        if (equalBytes(key, ticket.key)) throw this.#lost()
+        staying.delete(byteString(key))
+      }
       return staying.size < permits
     })
   }
+
+  #lost (): LockLostError { return new LockLostError(`${this.what}: the place in the line is lost, because its lease has ended`) }
 }

@@ -1,6 +1,6 @@
 import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
-import type { Comparison, Lease } from '../key-value.js'
+import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -25,6 +25,9 @@ export interface Held extends AsyncDisposable {
    */
   fence: () => Comparison
 }
+
+/** The tickets in a line, in the order of their arrival, as of a revision. */
+export interface LineView { readonly tickets: readonly Row[], readonly revision: number }
 
 /** A participant's position in a line: a key and the lease that it is deleted with. */
 export class Ticket {
@@ -101,11 +104,16 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
 }
 
 /** Revokes a lease. Waits for a second at most and never rejects. */
-export async function revokeSoon ({ clock, log }: RecipeContext, lease: Lease): Promise<void> {
+export async function revokeSoon (context: RecipeContext, lease: Lease): Promise<void> {
+  await endSoon(context, `lease ${lease.id}`, lease.revoke())
+}
+
+/** Waits for the end of something that also ends after its ttl. Waits for a second at most and never rejects. */
+export async function endSoon ({ clock, log }: RecipeContext, what: string, ending: Promise<void>): Promise<void> {
   await new Promise<void>(resolve => {
     const timer = clock.setTimer(REVOKE_TIMEOUT_MS, resolve)
-    lease.revoke().catch((error: unknown) => {
-      log('lease %d was not revoked and ends after its ttl: %s', lease.id, describe(error))
+    ending.catch((error: unknown) => {
+      log('%s was not revoked and ends after its ttl: %s', what, describe(error))
     }).finally(() => {
       timer.cancel()
       resolve()

@@ -43,13 +43,14 @@ export async function takeTurn (
   limit(joining, Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => new UnavailableError(
     `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
   ))
-  const ticket = await line.join(value, { ttl, signal: joining.signal })
-  const isFirst = async (): Promise<boolean> => await line.isTurn(ticket, permits, joining.signal, check)
-  if (wait !== undefined && await giveUpOnError(ticket, joining.signal, isFirst)) return ticket
+  const place = await line.enter(value, check !== undefined, { ttl, signal: joining.signal })
+  const { ticket } = place
+  const ahead = await giveUpOnError(ticket, joining.signal, async () => await line.ahead(place, joining.signal, check))
+  if (ahead.tickets.length < permits) return ticket
 
   using waiting = new LinkedSignal([signal])
   limit(waiting, wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
-  await giveUpOnError(ticket, waiting.signal, async () => { await line.waitForTurn(ticket, permits, waiting.signal, check) })
+  await giveUpOnError(ticket, waiting.signal, async () => { await line.waitForTurn(ticket, ahead, permits, waiting.signal) })
   return ticket
 }
 
@@ -58,9 +59,10 @@ export async function takeIfFree (line: Line, turn: TurnRequest, { ttl, signal }
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
   if (!await line.hasRoom(turn.permits, { signal }, turn.check)) return undefined
-  const ticket = await line.join(turn.value, { ttl, signal })
-  const first = await giveUpOnError(ticket, signal, async () => await line.isTurn(ticket, turn.permits, signal, turn.check))
-  if (first) return ticket
+  const place = await line.enter(turn.value, turn.check !== undefined, { ttl, signal })
+  const { ticket } = place
+  const ahead = await giveUpOnError(ticket, signal, async () => await line.ahead(place, signal, turn.check))
+  if (ahead.tickets.length < turn.permits) return ticket
   await ticket.giveUp()
   return undefined
 }

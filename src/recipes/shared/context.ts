@@ -1,18 +1,23 @@
-import type { KeyValue, WriteOptions } from '../key-value.js'
+import type { Grant, KeepOptions } from './late-grant.js'
+import type { KeyValue, Lease, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
+import type { KvAnswer, LineCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
 
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext {
   readonly kv: KeyValue
-  /** Proposes a queue command, for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
-  readonly run: (command: QueueCommand, options?: WriteOptions) => Promise<KvAnswer>
+  /** Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
+  readonly run: (command: LineCommand | QueueCommand, options?: WriteOptions) => Promise<KvAnswer>
   /**
    * `publish` and `subscribe` for topics of recipes. Such a topic is an `ownPrefix`, so the access rights for the recipe's keys apply to
    * it, and it never collides with a program's own topic.
    */
   readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
+  /** Keeps a lease alive that a command has just granted. */
+  readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<Lease>
+  /** Returns 16 random hex digits, which nobody can guess. */
+  readonly newId: () => string
   /** Peer id of this node, if known. */
   readonly self?: string
   readonly clock: Clock

@@ -1,11 +1,18 @@
 import { RaftMeshError } from '../../errors.js'
 import type { LeaseOperations } from '../key-value.js'
-import type { RecipeContext } from './context.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { Log } from '../../base/log.js'
 
 /** A lease that the group has granted, and the time at which its holder asked for it. */
 export interface Grant { readonly id: number, readonly ttl: number, readonly sentAt: number }
 
-type GrantContext = Pick<RecipeContext, 'clock' | 'log'> & { readonly leases: Pick<LeaseOperations, 'keepAlive'> }
+export interface KeepOptions extends AbortOptions {
+  /** Ends the lease in place of a revocation. It may be called again if its outcome is unknown. */
+  readonly end?: ((options?: AbortOptions) => Promise<void>) | undefined
+}
+
+interface GrantContext { readonly clock: Clock, readonly log: Log, readonly leases: Pick<LeaseOperations, 'keepAlive'> }
 
 /**
  * Returns the time from which the holder of a new lease counts its ttl. The leader always starts to count later.

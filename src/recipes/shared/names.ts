@@ -39,3 +39,8 @@ export function numberedKey (prefix: Uint8Array, number: number): Uint8Array {
   new DataView(key.buffer).setBigUint64(prefix.byteLength, BigInt(number))
   return key
 }
+
+/** Returns the number at the end of a key that {@link numberedKey} has made. */
+export function numberOfKey (key: Uint8Array): number {
+  return Number(new DataView(key.buffer, key.byteOffset).getBigUint64(key.byteLength - 8))
+}

@@ -19,9 +19,8 @@ afterEach(() => {
 
 class SessionClient extends SimClient {
   async session (): Promise<Session> {
-    let id = 0
     return await openSession({
-      handle: this, context: this.context, newId: () => String(++id).padStart(16, '0'), pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000, send: async (what, command, options) => await this.propose(what, command, options)
+      handle: this, context: this.context, pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000, send: async (what, command, options) => await this.propose(what, command, options)
     })
   }
 }

@@ -54,7 +54,7 @@ export class CronWorld extends World {
 
   scheduler (client: SimClient, sight?: NodePresence): CronScheduler {
     const signal = new AbortController().signal
-    const context: RecipeContext = { kv: client, live: client, clock: client.process, random: () => this.random.next(), log: silentLog, signal, run: async () => { throw new Error('not for cron') } }
+    const context: RecipeContext = { kv: client, live: client, clock: client.process, random: () => this.random.next(), log: silentLog, signal, newId: () => '0'.repeat(16), keepLease: async () => { throw new Error('not for a scheduler') }, run: async () => { throw new Error('not for cron') } }
     const scheduler = new CronScheduler(context, sight)
     this.schedulers.push(scheduler)
     return scheduler

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { InvalidArgumentError, LockLostError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
+import { CANCELLED_MS } from '../../../src/recipes/lock/entry.js'
 import { settled } from '../support/pending.js'
 import { Register } from '../support/register.js'
 import { World } from '../support/world.js'
@@ -51,7 +52,7 @@ describe('lock', () => {
     expect(a.sent.size).toBe(0)
   })
 
-  it('wakes only the next waiting client', async () => {
+  it('wakes only the next two waiting clients', async () => {
     const clients = Array.from({ length: 30 }, () => world.client())
     const holder = await world.run(world.client().lock('x'))
     const waiting = clients.map(async client => await client.lock('x'))
@@ -61,7 +62,7 @@ describe('lock', () => {
     await world.run(holder.release())
     await world.run(Promise.race(waiting))
     await world.advance(1_000)
-    expect(world.group.wakeUps).toBe(1)
+    expect(world.group.wakeUps).toBe(2)
   })
 })
 
@@ -111,9 +112,9 @@ describe('a client that waits for a lock', () => {
       await world.advance(ms)
       giving.abort(new Error('enough'))
       await expect(world.run(given)).rejects.toThrow('enough')
-      // The group may have granted a lease whose answer nobody waited for. It ends after its ttl.
-      await world.advance(5_000)
       expect(world.group.keys()).toHaveLength(1)
+      // A join whose answer nobody waited for is cancelled, and a lease keeps its claim.
+      await world.advance(CANCELLED_MS + 1_000)
       expect(world.group.kv.leases().size).toBe(1)
     }
   })
@@ -205,11 +206,10 @@ describe('a holder whose process was paused', () => {
 
   it('does not get the lock from tryLock if its lease ended before the answer arrived', async () => {
     const a = world.client()
-    const asked = (): number => a.sent.get('rows') ?? 0
     const trying = a.tryLock('x', { ttl: 3_000 })
     const refused = expect(trying).rejects.toBeInstanceOf(LockLostError)
-    // The process is paused while its second read is in flight.
-    await world.until(() => asked() === 2)
+    // The process is paused while its write is in flight.
+    await world.until(() => a.sent.has('line-join'))
     a.process.pause()
     await world.advance(10_000)
     a.process.resume()
@@ -222,10 +222,9 @@ describe('a holder whose process was paused', () => {
     const waiting = b.lock('x', { ttl: 3_000 })
     await world.until(() => world.group.keys().length === 2)
     await world.advance(500)
-    // The process is paused while its read is in flight.
-    const looks = b.sent.get('rows') ?? 0
-    await world.run(holder.release())
-    await world.until(() => (b.sent.get('rows') ?? 0) > looks)
+    // The process is paused while the change that frees the lock is in flight.
+    void holder.release()
+    await world.until(() => world.group.keys().length === 1)
     b.process.pause()
     await world.until(() => world.group.keys().length === 0)
     b.process.resume()
@@ -247,12 +246,13 @@ describe('a holder whose process was paused', () => {
   })
 })
 
-describe('a lock whose requests or answers are lost', () => {
+describe('a lock with the old commands whose requests or answers are lost', () => {
   const fates: Fate[] = ['refused', 'lost', 'unanswered', 'late']
   for (const fate of fates) {
     it(`takes one ticket, and removes it: ${fate} transactions`, async () => {
       const [a, b] = [world.client(), world.client()]
       let left = 2
+      a.joinsLines = false
       a.fate = what => what === 'txn' && left-- > 0 ? fate : 'done'
       const lock = await world.run(a.lock('x'))
       const next = b.lock('x')
@@ -266,6 +266,7 @@ describe('a lock whose requests or answers are lost', () => {
 
     it(`leaves no ticket behind if the caller gives up: ${fate} transactions`, async () => {
       const a = world.client()
+      a.joinsLines = false
       a.fate = what => what === 'txn' ? fate : 'done'
       await expect(world.run(a.lock('x', { wait: 300 }))).rejects.toBeInstanceOf(UnavailableError)
       await world.advance(20_000)
@@ -286,6 +287,7 @@ describe('a lock whose requests or answers are lost', () => {
 
   it('leaves a lease whose grant was not answered to its ttl', async () => {
     const a = world.client()
+    a.joinsLines = false
     let left = 2
     a.fate = what => what === 'grant' && left-- > 0 ? 'unanswered' : 'done'
     await world.run(a.lock('x'))
@@ -296,6 +298,7 @@ describe('a lock whose requests or answers are lost', () => {
 
   it('requests a lease at most three times', async () => {
     const a = world.client()
+    a.joinsLines = false
     a.fate = what => what === 'grant' ? 'unanswered' : 'done'
     await expect(world.run(a.lock('x'))).rejects.toBeInstanceOf(UnknownOutcomeError)
     expect(a.sent.get('grant')).toBe(3)

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { ClosedError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
+import { ClosedError, MembershipError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/node/handle/handle.js'
 import { ProcessClock } from './process-clock.js'
 import { silentLog } from '../../../src/base/log.js'
@@ -35,12 +35,16 @@ export interface ClientInit {
 /** Delay of a `late` write in ms. */
 export const LATE_MS = 700
 
+let ids = 0
+
 /** A client of the namespace, in a simulated process of its own. */
 export class SimClient extends KvHandle {
   readonly namespace = '/raft/simulated'
   readonly process: ProcessClock
   /** `what`: the operation, such as `txn`, `grant`, `revoke`. */
   fate: (what: string, command: Uint8Array) => Fate = () => 'done'
+  /** False: it gets the refusal of a group with an older member for `line-join`, and so uses the old commands for locks. */
+  joinsLines = true
   /** Returns whether a query of this type fails. */
   failing: (type: QueryType) => boolean = () => false
   /** Number of writes and queries sent, by name. */
@@ -53,7 +57,7 @@ export class SimClient extends KvHandle {
     super()
     this.process = new ProcessClock(init.clock)
     setMaxListeners(0, this.closing.signal)
-    this.context = { self: init.self, clock: this.process, random: init.random, log: silentLog, signal: this.closing.signal }
+    this.context = { self: init.self, clock: this.process, random: init.random, newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal }
   }
 
   override async propose (what: string, command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
@@ -87,6 +91,7 @@ export class SimClient extends KvHandle {
     const { clock, group } = this.init
     const fate = this.fate(what, command)
     await this.travel()
+    if (what === 'line-join' && !this.joinsLines) throw await this.told(new MembershipError(`${what}: a member is too old`))
     if (fate === 'refused') throw await this.told(new NoLeaderError(`${what}: there is no leader`))
     if (fate === 'late') clock.setTimer(LATE_MS, () => { group.apply(command) })
     const answer = fate === 'done' || fate === 'unanswered' ? group.apply(command) : undefined

@@ -1,3 +1,4 @@
+import { CANCELLED_MS } from '../../../src/recipes/lock/entry.js'
 import { LockLostError } from '../../../src/errors.js'
 import { Register } from './register.js'
 import { World } from './world.js'
@@ -40,8 +41,8 @@ export class Contention {
     const contenders = Array.from({ length: this.random.int(2, 6) }, () => this.contender(troubled))
     await this.world.run(Promise.all(contenders.map(async contender => { await this.live(contender, this.random.int(2, 6)) })))
     for (const { client } of contenders) client.fate = () => 'done'
-    // Wait for the leases of dead processes, and of grants whose answer was lost.
-    await this.world.advance(20_000)
+    // Wait for the leases of dead processes, of grants whose answer was lost, and of cancelled joins.
+    await this.world.advance(20_000 + CANCELLED_MS)
     const left = this.world.group.keys().filter(key => key.startsWith('\0'))
     if (left.length > 0 || this.world.group.kv.leases().size > 0) throw new Error(`left behind: ${JSON.stringify(left)}, ${this.world.group.kv.leases().size} leases`)
     this.world.close()
@@ -50,6 +51,7 @@ export class Contention {
   private contender (troubled: boolean): Contender {
     const client = this.world.client()
     const random = this.random.fork()
+    client.joinsLines = random.chance(0.7)
     if (troubled) {
       client.fate = () => random.chance(0.1) ? random.pick<Fate>(['refused', 'lost', 'unanswered', 'late']) : 'done'
       client.failing = () => random.chance(0.1)

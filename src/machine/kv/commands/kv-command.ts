@@ -2,6 +2,7 @@ import { varintSize, writeVarint } from '../../../base/varint.js'
 import { allocateShared } from '../../../base/bytes.js'
 import { PutCommand } from './applied-change.js'
 import { Input, Output } from './kv-bytes.js'
+import { LINE, readLineCommand, writeLineCommand } from './line-codec.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
 import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET } from './kv-types.js'
 import { readOp, readTxn, writeOp, writeTxn } from './txn-codec.js'
@@ -25,6 +26,7 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *   owned    11, owner length, owner, command to the end
  *   raise    13, revision
  *   require  14, version
+ *   lines    64, see line-codec.ts
  *   queues   from 16 on, see queue-codec.ts
  *
  * Lengths and numbers are LEB128. Every member must always read a command the same way, so these encodings never change their meaning. An
@@ -86,6 +88,7 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
     case 'import':
       out.byte(IMPORT).list(command.pushes, push => { out.bytes(encodeKvCommand(push)) })
       return writeTxn(out, command.txn).finish()
+    case 'line-join': case 'line-cancel': return writeLineCommand(out, command).finish()
     case 'owned': return out.byte(OWNED).text(command.owner).raw(command.command).finish()
     default: return writeQueueCommand(out, command).finish()
   }
@@ -140,6 +143,7 @@ function readCommand (input: Input, tag: number): KvCommand {
     case REQUIRE: return { type: 'require', version: input.number() }
     case SESSION: return readSession(input)
     case IMPORT: return { type: 'import', pushes: input.list(LEAST_PUSH, () => readPush(input)), txn: readTxn(input) }
+    case LINE: return readLineCommand(input)
     case OWNED: return readOwned(input)
     case BUNDLE: throw malformed('a bundle is damaged, or within another command')
     default: throw new KvCommandError(`this version does not know command ${tag}`, Refused.unknownCommand)

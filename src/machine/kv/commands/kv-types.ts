@@ -100,7 +100,22 @@ export type KvCommand = KvOp
    * leader creates this command, because a client could name any owner.
    */
   | { readonly type: 'owned', readonly owner: string, readonly command: Uint8Array }
+  | LineCommand
   | QueueCommand
+
+/** A command of a waiting line, the basis of locks. `claim`: 16 random bytes that name one ticket. See rules/line.ts. */
+export type LineCommand =
+  /**
+   * Grants a lease for `ttl` milliseconds, and attaches a ticket to it: the key `prefix` and the lease's id, with `value`. If a lease has
+   * this claim already, it changes nothing. The result is that of a transaction with gets: the ticket, then those ahead of it. `succeeded`
+   * says that these are all. Values are empty, except for those ahead with `withValues`. `peer` is what the sender calls itself, or empty.
+   */
+  | {
+    readonly type: 'line-join', readonly claim: Uint8Array, readonly ttl: number, readonly withValues: boolean, readonly peer: string,
+    readonly prefix: Uint8Array, readonly value: Uint8Array
+  }
+  /** Ends the lease with this claim, if there is one. A new lease without keys keeps the claim for `ttl`, so a delayed join is refused. */
+  | { readonly type: 'line-cancel', readonly claim: Uint8Array, readonly ttl: number }
 
 export type QueuePush = Extract<QueueCommand, { type: 'queue-push' }>
 
@@ -228,6 +243,8 @@ export interface View {
   readonly leases: number
   /** Returns the number of leases that `owner` had before this command. */
   leasesOf: (owner: string) => number
+  /** Returns the lease that had this claim before this command. */
+  leaseOfClaim: (claim: string) => number | undefined
   /** The last compacted revision. */
   compacted: number
   /** The revision before this command. */

@@ -42,6 +42,7 @@ function rangeName ({ table, from, to, withoutValues }: RangeRequest): string {
 export interface BaseState {
   readonly leaseCount: number
   leasesOf: (owner: string) => number
+  leaseOfClaim: (claim: string) => number | undefined
   readonly compacted: number
   readonly revision: number
   cell: (name: string, table: Cell['table'], key: Uint8Array) => Cell | undefined
@@ -81,6 +82,8 @@ export class BufferedView implements View {
   get leases (): number { return this.#leases }
 
   leasesOf (owner: string): number { return this.#base.leasesOf(owner) }
+
+  leaseOfClaim (claim: string): number | undefined { return this.#base.leaseOfClaim(claim) }
 
   row (key: Uint8Array): KvRow | undefined { return this.#cell('row', key)?.row }
 

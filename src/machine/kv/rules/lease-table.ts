@@ -5,11 +5,13 @@ interface Owner { readonly name: string, leases: number }
 
 const NONE: ReadonlyMap<number, number> = new Map()
 
-/** Keeps the time to live and the owner of all leases in memory. It is built from their records, so every member counts the same. */
+/** Keeps the ttl, the owner and the claim of all leases in memory. It is built from their records, so every member counts the same. */
 export class LeaseTable {
   #ttls: Map<number, number> | undefined
   readonly #owners = new LazyMap<string, Owner>()
   readonly #ownerOf = new LazyMap<number, Owner>()
+  readonly #byClaim = new LazyMap<string, number>()
+  readonly #claimOf = new LazyMap<number, string>()
 
   /** Time to live in milliseconds by id, in the order of the ids. */
   get ttls (): ReadonlyMap<number, number> { return this.#ttls ?? NONE }
@@ -17,9 +19,13 @@ export class LeaseTable {
   has (id: number): boolean { return this.ttls.has(id) }
 
   /** Adds a lease that is not in the table yet. */
-  add (id: number, { ttl, owner: name }: LeaseRecord): void {
+  add (id: number, { ttl, owner: name, claim }: LeaseRecord): void {
     this.#ttls ??= new Map()
     this.#ttls.set(id, ttl)
+    if (claim !== undefined) {
+      this.#byClaim.set(claim, id)
+      this.#claimOf.set(id, claim)
+    }
     if (name === undefined) return
     const owner = this.#owners.get(name) ?? { name, leases: 0 }
     owner.leases++
@@ -29,6 +35,12 @@ export class LeaseTable {
 
   /** Removes a lease. Returns whether it was in the table. */
   delete (id: number): boolean {
+    const claim = this.#claimOf.get(id)
+    if (claim !== undefined) {
+      this.#claimOf.delete(id)
+      // One command may pass a claim on to a new lease.
+      if (this.#byClaim.get(claim) === id) this.#byClaim.delete(claim)
+    }
     const owner = this.#ownerOf.get(id)
     if (owner !== undefined) {
       this.#ownerOf.delete(id)
@@ -36,6 +48,8 @@ export class LeaseTable {
     }
     return this.#ttls?.delete(id) ?? false
   }
+
+  withClaim (claim: string): number | undefined { return this.#byClaim.get(claim) }
 
   ownerOf (id: number): string | undefined { return this.#ownerOf.get(id)?.name }
 

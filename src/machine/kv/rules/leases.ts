@@ -11,6 +11,10 @@ export interface LeaseRecord {
   readonly keys: number
   /** The client that the lease counts for. Undefined for leases of members, and for those that an earlier version granted. */
   readonly owner?: string
+  /** Names the ticket that the lease was granted for, in hex. See line.ts. */
+  readonly claim?: string
+  /** Only with a claim: the peer id that the sender of the command has named. It is shown to people, and decides nothing. */
+  readonly peer?: string
 }
 
 /** Returns the lease's key in the table `lease`. The keys of its records in the table `attached` begin with the same bytes. */
@@ -22,8 +26,9 @@ export const keyOfAttached = (key: Uint8Array): Uint8Array => key.subarray(8)
 
 const NOTHING = new Uint8Array(0)
 
-export function encodeLease ({ ttl, keys, owner }: LeaseRecord): Uint8Array {
+export function encodeLease ({ ttl, keys, owner, claim, peer }: LeaseRecord): Uint8Array {
   const out = new Writer().u64(ttl).u32(keys)
+  if (claim !== undefined) return out.text(owner ?? '').text(claim).text(peer ?? '').finish()
   return (owner === undefined ? out : out.text(owner)).finish()
 }
 
@@ -33,8 +38,10 @@ export function decodeLease (value: Uint8Array): LeaseRecord {
   const lease = { ttl: input.u64(), keys: input.u32() }
   if (input.left === 0) return lease
   const owner = input.text()
+  if (input.left === 0) return { ...lease, owner }
+  const [claim, peer] = [input.text(), input.text()]
   input.end()
-  return { ...lease, owner }
+  return { ...lease, ...(owner === '' ? {} : { owner }), claim, ...(peer === '' ? {} : { peer }) }
 }
 
 /** Returns the lease with this id, or undefined if there is none. */
@@ -56,9 +63,11 @@ function grantRefusal (view: View, ttl: number, owner: string | undefined): Refu
  * Grants a lease. Its id is the revision, which no other command has. So a command can grant only one lease. Returns the reason if it is
  * refused.
  */
-export function grant (view: View, ttl: number, { revision, owner }: CommandContext): RefusalReason | undefined {
+export function grant (
+  view: View, ttl: number, { revision, owner }: CommandContext, ticket?: Pick<LeaseRecord, 'claim' | 'peer'>
+): RefusalReason | undefined {
   const refusal = grantRefusal(view, ttl, owner)
-  if (refusal === undefined) putLease(view, revision, { ttl, keys: 0, owner })
+  if (refusal === undefined) putLease(view, revision, { ttl, keys: 0, owner, ...ticket })
   return refusal
 }
 

@@ -2,6 +2,7 @@ import { checkCommandSet } from '../../../base/command-set.js'
 import { decodeKvCommand, KvCommandError } from '../commands/kv-command.js'
 import { decodeKvResult, encodeKvRefused, encodeKvResult } from '../commands/kv-result.js'
 import { grant } from './leases.js'
+import { runLineCommand } from './line.js'
 import { runQueueCommand } from './queue.js'
 import { revoke } from './revoke.js'
 import { runSession } from './sessions.js'
@@ -66,6 +67,7 @@ function runMany (view: View, command: Exclude<KvCommand, { type: Plain }>, cont
   switch (command.type) {
     case 'batch': return runBatch(view, command.ops, context)
     case 'txn': return runTxn(view, command, context)
+    case 'line-join': case 'line-cancel': return runLineCommand(view, command, context)
     case 'import': return runImport(view, command, context)
     default: return runQueueCommand(view, command, context)
   }

@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { proposeKnown } from '../../../../src/node/member/requests/command-gate.js'
 import { decodeBundle, encodeBundle, encodeKvCommand, isBundle } from '../../../../src/machine/index.js'
-import { outdatedError } from '../../../../src/node/protocol/outdated.js'
+import { InvalidArgumentError, MembershipError } from '../../../../src/errors.js'
+import { failureOf } from '../../../../src/wire/index.js'
+import { explainError, explainRefused, outdatedError } from '../../../../src/node/protocol/outdated.js'
+import type { PeerId } from '@libp2p/interface'
 import type { Proposed } from '../../../../src/node/protocol/proposed.js'
 
 const OLD = encodeKvCommand({ type: 'grant', ttl: 1_000 })
+const NEW = encodeKvCommand({ type: 'line-cancel', claim: new Uint8Array(16), ttl: 1_000 })
+const IN_SESSION = encodeKvCommand({ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: NEW })
 const echo = async (result: Uint8Array): Promise<Proposed> => ({ index: 1, result })
 const behind = { current: 1, require: async (_set: number, feature: string) => { throw outdatedError(feature, '/raft/test', ['B']) } }
 
@@ -17,5 +22,38 @@ describe('a leader whose group lacks the newest command set', () => {
     }))
     expect(proposed.map(bytes => isBundle(bytes) ? decodeBundle(bytes) : bytes)).toEqual([OLD, [OLD, OLD]])
     await Promise.all(done)
+  })
+
+  it.each([NEW, IN_SESSION])('refuses a new command, and names the old members', async command => {
+    await expect(proposeKnown(behind, command, echo)).rejects.toThrow(/^The command "line-cancel" needs a newer version .*: B\. Upgrade/)
+  })
+
+  it('proposes the other commands of a bundle', async () => {
+    const { result, refused } = await proposeKnown(behind, encodeBundle([NEW, OLD, IN_SESSION]), echo)
+    expect(decodeBundle(result)).toEqual([OLD])
+    expect(refused).toMatchObject([0, 2].map(position => ({ position, failure: { name: 'MembershipError' } })))
+    expect((await proposeKnown(behind, encodeBundle([NEW, NEW]), echo)).index).toBe(0)
+  })
+
+  it('proposes a new command once the group has moved to its set', async () => {
+    const required: number[] = []
+    expect((await proposeKnown({ current: 3, require: async set => { required.push(set) } }, NEW, echo)).result).toBe(NEW)
+    expect(required).toEqual([4])
+  })
+})
+
+describe('the refusal of a member that cannot decode a command', () => {
+  const refusal = new InvalidArgumentError('Not a command of the KV: this version does not know command 64')
+  const refuser = { namespace: '/raft/test', peer: 'B' as unknown as PeerId }
+
+  it('names that member if the command is new', () => {
+    expect(explainError(refusal, NEW, refuser)).toEqual(outdatedError('The command "line-cancel"', '/raft/test', ['B']))
+    const refused = [0, 1].map(position => ({ position, failure: failureOf(refusal) }))
+    const explained = explainRefused({ index: 0, result: encodeBundle([]), refused }, encodeBundle([OLD, NEW]), refuser)
+    expect(explained.refused?.map(({ failure }) => failure?.name)).toEqual([InvalidArgumentError.name, MembershipError.name])
+  })
+
+  it('stays as it is if no version knows the command', () => {
+    expect(explainError(refusal, Uint8Array.of(250), refuser)).toBe(refusal)
   })
 })

@@ -1,0 +1,74 @@
+import { hex } from '../../../base/bytes.js'
+import { concat, prefixEnd, u64 } from '../../../storage/index.js'
+import { grant } from './leases.js'
+import { revoke } from './revoke.js'
+import { putKey } from './write-row.js'
+import type { CommandContext, KvResult, KvRow, LineCommand, View } from '../commands/kv-types.js'
+
+type Join = Extract<LineCommand, { type: 'line-join' }>
+
+/** Maximum number of other tickets that a join looks at, and of the bytes of a value that it returns. */
+export const MAX_LISTED_TICKETS = 64
+export const MAX_LISTED_VALUE = 16
+
+const NOTHING = new Uint8Array(0)
+
+/** Returns the key of the ticket that belongs to a lease. */
+const ticketKey = (prefix: Uint8Array, lease: number): Uint8Array => concat(prefix, u64(lease))
+
+/** Runs a command of a waiting line. The caller undoes the changes of one that is refused. */
+export function runLineCommand (view: View, command: LineCommand, context: CommandContext): KvResult {
+  const claim = hex(command.claim)
+  return command.type === 'line-join' ? join(view, command, claim, context) : cancel(view, claim, command.ttl, context)
+}
+
+function join (view: View, command: Join, claim: string, context: CommandContext): KvResult {
+  const { prefix, ttl, value, peer } = command
+  // Read before any change, because the command starts again if the range is not in memory. One more tells whether the list is complete.
+  const line = view.rows({ from: prefix, to: prefixEnd(prefix), limit: MAX_LISTED_TICKETS + 1, withoutValues: true })
+  const known = view.leaseOfClaim(claim)
+  const lease = known ?? context.revision
+  const key = ticketKey(prefix, lease)
+  if (known === undefined) {
+    // A program has written this key itself. Its create revision would put the ticket ahead of others.
+    if (view.rowMetadata(key) !== undefined) return { ok: false, reason: 'not-held' }
+    const reason = grant(view, ttl, context, { claim, peer }) ?? putKey(view, { key, value, lease }, context)
+    if (reason !== undefined) return { ok: false, reason }
+  }
+  const own = view.rowMetadata(key)
+  if (own?.lease !== lease || own.createRevision !== lease) return { ok: false, reason: 'not-held' }
+  const ahead = line.slice(0, MAX_LISTED_TICKETS).filter(row => row.createRevision < lease)
+  const listed = command.withValues ? withShortValues(view, ahead) : ahead.map(row => listedRow(row, row.key, NOTHING))
+  return {
+    ok: true,
+    type: 'txn',
+    revision: context.revision,
+    succeeded: line.length <= MAX_LISTED_TICKETS && listed.length === ahead.length,
+    results: [listedRow(own, key, NOTHING), ...listed].map(row => ({ type: 'get', row }))
+  }
+}
+
+/** Stops at the first long value, so that a join reads at most one of them. */
+function withShortValues (view: View, rows: readonly KvRow[]): KvRow[] {
+  const listed: KvRow[] = []
+  for (const row of rows) {
+    const value = view.row(row.key)?.value ?? NOTHING
+    if (value.length > MAX_LISTED_VALUE) break
+    listed.push(listedRow(row, row.key, value))
+  }
+  return listed
+}
+
+/** Whether a row has its value depends on the member's cache, and a result must not. */
+function listedRow ({ createRevision, modRevision, version, lease }: KvRow, key: Uint8Array, value: Uint8Array): KvRow {
+  return { key, value, createRevision, modRevision, version, lease }
+}
+
+function cancel (view: View, claim: string, ttl: number, context: CommandContext): KvResult {
+  const known = view.leaseOfClaim(claim)
+  if (known !== undefined) revoke(view, [known], context)
+  const reason = grant(view, ttl, context, { claim })
+  // Without room for a lease, the ticket must still go.
+  if (reason !== undefined && known === undefined) return { ok: false, reason }
+  return { ok: true, type: 'written', revision: context.revision }
+}

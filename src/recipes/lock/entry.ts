@@ -1,0 +1,130 @@
+import { MembershipError, NotAuthorizedError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
+import { backoffMs } from '../../base/async/backoff.js'
+import { pause } from '../../base/async/signals.js'
+import { resolveTtl } from '../shared/lease-ttl.js'
+import { isTransient } from '../shared/waiting.js'
+import { endSoon } from './ticket.js'
+import type { LineView } from './ticket.js'
+import type { Lease, LeaseOptions, Row } from '../key-value.js'
+import type { RecipeContext } from '../shared/context.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { KvAnswer } from '../../machine/kv/commands/kv-types.js'
+
+/** Minimum number of attempts of a command whose response is lost. */
+const TRIES = 3
+const RETRY = { minMs: 20, maxMs: 1_000 }
+/** How long the group refuses a delayed copy of a join that was cancelled. A later copy leaves a ticket, which ends after its ttl. */
+export const CANCELLED_MS = 60_000
+/** How long a handle uses the old commands after its group has refused the new one. */
+export const OLD_WAY_MS = 60_000
+
+/** For each handle whose group lacks the command: the time from which it is tried again. */
+const refusedUntil = new WeakMap<RecipeContext['kv'], number>()
+
+export interface EntryRequest { readonly prefix: Uint8Array, readonly value: Uint8Array, readonly withValues: boolean }
+
+/** A new ticket. */
+export interface Entry {
+  readonly lease: Lease
+  readonly own: Row
+  /** The tickets ahead of it. Undefined if there were too many for the response. */
+  readonly ahead: LineView | undefined
+}
+
+/**
+ * Gets a lease and a ticket with one log entry. Resolves with undefined if the group lacks the command for that.
+ *
+ * All attempts carry the same random claim, by which the group recognizes a repetition for as long as the lease lives. If a response was
+ * lost, a copy may still be on its way when the ticket ends. So such a ticket ends with a cancellation, which keeps the claim for a while.
+ */
+export async function enterLine (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<Entry | undefined> {
+  const { kv, clock } = context
+  const ttl = resolveTtl(options.ttl)
+  if (clock.now() < (refusedUntil.get(kv) ?? -Infinity)) return undefined
+  const join = new Join(context, request, ttl)
+  try {
+    return await join.run(options.signal)
+  } catch (error) {
+    if (join.mayHaveTicket) await endSoon(context, `a ticket of ${kv.namespace}`, join.cancel())
+    options.signal?.throwIfAborted()
+    if (!(error instanceof MembershipError)) throw error
+    refusedUntil.set(kv, clock.now() + OLD_WAY_MS)
+    return undefined
+  }
+}
+
+/** The attempts to get one ticket. */
+class Join {
+  readonly #claim: Uint8Array
+  /** When the first attempt was sent that may have been applied. */
+  #firstSentAt: number | undefined
+  /** Whether a response was lost. */
+  #isDoubtful = false
+
+  constructor (private readonly context: RecipeContext, private readonly request: EntryRequest, private readonly ttl: number) {
+    this.#claim = Buffer.from(context.newId() + context.newId(), 'hex')
+  }
+
+  get mayHaveTicket (): boolean { return this.#firstSentAt !== undefined }
+
+  async run (signal: AbortSignal | undefined): Promise<Entry> {
+    const { answer, sentAt } = await this.#send(signal)
+    const [own, ...others] = answer.type === 'txn' ? answer.results.flatMap(one => one.type === 'get' ? one.row ?? [] : []) : []
+    if (answer.type !== 'txn' || own === undefined) {
+      throw new UnknownOutcomeError('The result of joining a line has no ticket: the peer may run an incompatible version')
+    }
+    const end = this.#isDoubtful ? async (options?: AbortOptions) => { await this.#cancelOnce(own.lease, options) } : undefined
+    const lease = await this.context.keepLease({ id: own.lease, ttl: this.ttl, sentAt }, { signal, end })
+    const tickets = others.sort((a, b) => a.createRevision - b.createRevision)
+    return { lease, own, ahead: answer.succeeded ? { tickets, revision: answer.revision } : undefined }
+  }
+
+  /** Removes the ticket, if there is one. */
+  async cancel (): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      try {
+        await this.context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS })
+        return
+      } catch (error) {
+        if (tries === TRIES || !isTransient(error)) throw error
+      }
+    }
+  }
+
+  async #cancelOnce (lease: number, options: AbortOptions | undefined): Promise<void> {
+    try {
+      await this.context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS }, options)
+    } catch (error) {
+      if (!(error instanceof NotAuthorizedError)) throw error
+      // A peer that has lost its role may still revoke its own lease.
+      await this.context.kv.leases.revoke(lease, options)
+    }
+  }
+
+  /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the line for as long. */
+  async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer, sentAt: number }> {
+    const { context: { clock, random, log, run, self = '' }, ttl } = this
+    for (let tries = 1; ; tries++) {
+      const now = clock.now()
+      try {
+        const answer = await run({ type: 'line-join', claim: this.#claim, ttl, peer: self, ...this.request }, { signal })
+        return { answer, sentAt: this.#firstSentAt ??= now }
+      } catch (error) {
+        if (error instanceof RaftMeshError && error.outcome === 'unknown') {
+          this.#isDoubtful = true
+          this.#firstSentAt ??= now
+        }
+        const first = this.#firstSentAt
+        if (first === undefined || !isTransient(error) || signal?.aborted === true) throw error
+        if (tries >= TRIES && clock.now() - first >= ttl) throw unknownAfter(error)
+        log('joins the line again after: %s', error.message)
+        await pause(clock, backoffMs(tries - 1, RETRY, random), signal)
+      }
+    }
+  }
+}
+
+function unknownAfter (cause: RaftMeshError): RaftMeshError {
+  if (cause.outcome === 'unknown') return cause
+  return new UnknownOutcomeError(`It is unknown whether the line was joined: ${cause.message}. A ticket ends after its ttl`, { cause })
+}
