@@ -27,7 +27,7 @@ export class InvalidArgumentError extends RaftMeshError { static override readon
 export class InvalidNamespaceError extends InvalidArgumentError { static override readonly name: string = 'InvalidNamespaceError' }
 /**
  * A JSON view found a value that is not JSON or does not match the schema. The message names the key, item, job or topic. If the schema
- * refused the value, `cause` is the list of its issues.
+ * refused the value, `cause` is the list of its issues. `increment` throws it for a value that is no integer, or would become too large.
  */
 export class InvalidValueError extends InvalidArgumentError { static override readonly name: string = 'InvalidValueError' }
 /** A key or value is larger than its limit. */

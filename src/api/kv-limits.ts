@@ -2,6 +2,7 @@ import { InvalidArgumentError, TooLargeError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { decodeKvCommand, TooManyItemsError } from '../machine/index.js'
 import { numberedKey } from '../recipes/shared/names.js'
+import { CLOCK_ROWS } from '../machine/kv/rules/clock.js'
 import type { LimitOptions } from './api.js'
 import type { KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
 import type { InNumbers } from '../base/values.js'
@@ -81,12 +82,14 @@ function check (command: KvCommand, limits: Limits): void {
       checkValue(command.value, limits)
       return
     case 'line-join':
+      checkNotOfClock(command.prefix)
       checkKey(numberedKey(command.prefix, 0), limits)
       checkValue(command.value, limits)
       return
     case 'line-cancel': return
     case 'grant': case 'revoke': case 'compact': return
     case 'import': case 'raise': throw new InvalidArgumentError('Only a leader can import the state of another group: use a transaction')
+    case 'stamped': case 'tick': throw new InvalidArgumentError('Only a leader can advance the clock: send the command without a time')
     case 'require': throw new InvalidArgumentError('Only a leader can require a version of the members')
     case 'owned': throw new InvalidArgumentError('Only a leader can add the owner of a lease to a command: send the command without it')
     default: checkName(command.queue)
@@ -103,8 +106,10 @@ const APPENDED = 10
 
 function checkOp (op: TxnOp, limits: Limits): void {
   switch (op.type) {
-    case 'delete-range': return
+    case 'scan': case 'count': return
+    case 'delete-range': checkNotOfClock(op.from); return
     case 'append':
+      checkNotOfClock(op.prefix)
       if (op.prefix.byteLength + APPENDED > limits.key) {
         throw new TooLargeError(`The prefix has ${op.prefix.byteLength} bytes, at most ${limits.key - APPENDED} are allowed (limits.key)`)
       }
@@ -112,8 +117,15 @@ function checkOp (op: TxnOp, limits: Limits): void {
       return
     default:
       checkKey(op.key, limits)
+      if (op.type !== 'get') checkNotOfClock(op.key)
       if (op.type === 'put') checkValue(op.value, limits)
   }
+}
+
+/** A program that could write the replicated clock could expire all keys, or stop time for good. */
+function checkNotOfClock (key: Uint8Array): void {
+  if (key[0] !== 0 || Buffer.compare(key.subarray(0, CLOCK_ROWS.length), CLOCK_ROWS) !== 0) return
+  throw new InvalidArgumentError('Keys that begin with "\\0clock/" hold the clock of the namespace, and cannot be written: use another key')
 }
 
 function checkValue (value: Uint8Array, limits: Limits): void { checkSize('The value', value, 'value', limits) }

@@ -54,7 +54,9 @@ export interface JsonRow<T> extends Omit<Row, 'key' | 'value'>, JsonKey, JsonCon
 export interface JsonReadResult<T> extends Omit<ReadResult, 'row'> { readonly row: JsonRow<T> | undefined }
 export interface JsonPage<T> extends Omit<Page, 'rows'> { readonly rows: ReadonlyArray<JsonRow<T>> }
 export type JsonScanOptions = Omit<ScanOptions, 'keysOnly'>
-export type JsonBatchOperation<T> = { type: 'set', key: Key, value: T, lease?: number | undefined } | { type: 'delete', key: Key }
+export type JsonBatchOperation<T> =
+  | { type: 'set', key: Key, value: T, lease?: number | undefined, ttl?: SetOptions['ttl'] }
+  | { type: 'delete', key: Key }
 
 export type JsonWatchEvent<T> = JsonKey & (
   | { readonly type: 'set', readonly revision: number, readonly row: JsonRow<T> }
@@ -80,6 +82,8 @@ export interface JsonUpdateOptions extends WriteOptions {
   maxAttempts?: number | undefined
   /** Id of a lease to attach the key to. Default: the key keeps the lease that it has. */
   lease?: number | undefined
+  /** Time to live in ms, from this update on. Default: the key becomes permanent, as with `set`. */
+  ttl?: SetOptions['ttl']
 }
 
 /**
@@ -89,7 +93,7 @@ export interface JsonUpdateOptions extends WriteOptions {
  * A write throws InvalidValueError and writes nothing if the value does not match the schema, or if JSON would change it, as it does with
  * undefined, NaN, a bigint, a Date or a Map.
  */
-export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'keys'> {
+export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys'> {
   set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>
   /**
    * Returns the value, or undefined if there is no such key.

@@ -112,7 +112,18 @@ export interface SetOptions extends WriteOptions {
   version?: number | undefined
   /** Id of a lease: the key is deleted when the lease ends. A set without `lease` detaches the key from its lease. */
   lease?: number | undefined
+  /**
+   * Time to live in ms, from 1 to 100 years: the key is deleted after it, and never earlier. A set without `ttl` makes the key permanent.
+   * A key cannot have both a ttl and a lease.
+   */
+  ttl?: Duration | undefined
 }
+export interface IncrementOptions extends WriteOptions {
+  /** Time to live in ms, for a key that has neither a ttl nor a lease yet. So only the first increment starts the time. */
+  ttl?: Duration | undefined
+}
+/** Result of an increment. `value` is the new number. */
+export interface Incremented extends Written { readonly value: number }
 export interface DeleteOptions extends WriteOptions { version?: number | undefined }
 export interface DeleteRangeOptions extends WriteOptions, KeyRange {
   /**
@@ -122,7 +133,9 @@ export interface DeleteRangeOptions extends WriteOptions, KeyRange {
   limit?: number | undefined
 }
 
-export type BatchOperation = { type: 'set', key: Key, value: Value, lease?: number | undefined } | { type: 'delete', key: Key }
+export type BatchOperation =
+  | { type: 'set', key: Key, value: Value, lease?: number | undefined, ttl?: Duration | undefined }
+  | { type: 'delete', key: Key }
 
 /** An exact number, or limits for it, which must all hold. */
 export type Condition = number | { is?: number, not?: number, above?: number, below?: number }
@@ -140,6 +153,12 @@ export interface Comparison {
 
 export type TxnOperation = BatchOperation
   | { type: 'get', key: Key }
+  /** See {@link KeyValue.increment}. If it fails, the whole transaction does. */
+  | { type: 'increment', key: Key, by?: number | undefined, ttl?: Duration | undefined }
+  /** Reads the first `limit` rows of a range (default 1,000). It ends earlier when the transaction has read 4 MiB. */
+  | { type: 'scan', limit?: number | undefined, keysOnly?: boolean | undefined } & KeyRange
+  /** Counts the keys of a range, up to `limit`. All ranges of a transaction together can have 10,000 keys. */
+  | { type: 'count', limit?: number | undefined } & KeyRange
   | { type: 'deleteRange', limit?: number | undefined } & KeyRange
   /**
    * Creates a key that sorts after all keys that were appended under `prefix` before. The key is `prefix`, the revision (8 bytes) and the
@@ -149,6 +168,10 @@ export type TxnOperation = BatchOperation
 
 export type TxnOperationResult =
   | { readonly type: 'set' }
+  | { readonly type: 'increment', readonly value: number }
+  /** `more`: whether the range has further rows. */
+  | { readonly type: 'scan', readonly rows: readonly Row[], readonly more: boolean }
+  | { readonly type: 'count', readonly count: number }
   | { readonly type: 'delete' | 'deleteRange', readonly deleted: number }
   | { readonly type: 'get', readonly row: Row | undefined }
   | { readonly type: 'append', readonly key: Uint8Array }
@@ -249,6 +272,13 @@ export interface KeyValue {
    * @throws InvalidArgumentError if JSON has no form for the value, as for undefined, a function, a bigint or a cycle
    */
   setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>
+  /**
+   * Adds an integer (default 1) to the number in a key, atomically. The value is decimal text, and a missing key counts as 0. The key keeps
+   * its ttl or lease.
+   *
+   * @throws InvalidValueError if the value is no integer, or if the result would not be a safe integer
+   */
+  increment: (key: Key, by?: number, options?: IncrementOptions) => Promise<Incremented>
   /** Returns the value as bytes, or undefined if there is no such key. The read is linearizable by default. */
   get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>
   /** Returns the value decoded as UTF-8, or undefined if there is no such key. */

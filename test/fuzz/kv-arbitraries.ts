@@ -12,10 +12,14 @@ const lease = fc.oneof(some, fc.maxSafeNat().map(id => id + 1 > Number.MAX_SAFE_
 const type = <T extends string>(name: T): fc.Arbitrary<T> => fc.constant(name)
 
 const op: fc.Arbitrary<KvOp> = fc.oneof(
+  fc.record({ type: type('put'), key, value, ttl: some }),
   fc.record({ type: type('put'), key, value }), fc.record({ type: type('put'), key, value, lease }), fc.record({ type: type('delete'), key }))
 
 const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   op,
+  fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some }, { requiredKeys: ['type', 'key', 'by'] }),
+  fc.record({ type: type('scan'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count, withoutValues: fc.constant(true) }, { requiredKeys: ['type', 'from', 'limit'] }),
+  fc.record({ type: type('count'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count }, { requiredKeys: ['type', 'from'] }),
   fc.record({ type: type('get'), key, withoutValue: fc.constant(true) }, { requiredKeys: ['type', 'key'] }),
   fc.record({ type: type('delete-range'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count }, { requiredKeys: ['type', 'from'] }),
   fc.record({ type: type('append'), prefix: key, value, lease }, { requiredKeys: ['type', 'prefix', 'value'] }))
@@ -43,6 +47,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.boolean() }),
   fc.record({ type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'), prefix: key.map(rest => Uint8Array.of(0, ...rest)), value }),
   fc.record({ type: type('line-cancel'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count }),
+  fc.record({ type: type('tick') }),
   fc.record({ type: type('compact'), revision: count }),
   fc.record({ type: type('raise'), revision: count }),
   fc.record({ type: type('require'), version: count }),
@@ -64,12 +69,15 @@ const notOwned: fc.Arbitrary<KvCommand> = fc.oneof(
 /** Commands of all kinds that can be encoded. */
 export const kvCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   { arbitrary: notOwned, weight: 9 },
+  { weight: 3, arbitrary: fc.record({ type: type('stamped'), stamp: fc.record({ now: fc.nat(2_000), wall: count, term: count }), command: notOwned.map(encodeKvCommand) }) },
   { weight: 1, arbitrary: fc.tuple(fc.string({ minLength: 1, maxLength: 40 }), notOwned).map(([owner, command]): KvCommand => ({ type: 'owned', owner, command: encodeKvCommand(command) })) })
 
 const row: fc.Arbitrary<KvRow> = fc.record({ key, value, createRevision: count, modRevision: count, version: count, lease: count })
 
 const opResult: fc.Arbitrary<TxnOpResult> = fc.oneof(
   fc.record({ type: type('put') }), fc.record({ type: type('delete'), deleted: count }), fc.record({ type: type('append'), key }),
+  fc.record({ type: type('increment'), value: fc.maxSafeInteger() }), fc.record({ type: type('count'), count }),
+  fc.record({ type: type('scan'), rows: fc.array(row, { maxLength: 3 }), more: fc.boolean() }),
   fc.record({ type: type('get'), row: fc.option(row, { nil: undefined }) }))
 
 const item: fc.Arbitrary<QueueItem> = fc.record({ sequence: count, attempts: count, id: bytesUpTo(20), value }, { requiredKeys: ['sequence', 'attempts', 'value'] })
@@ -77,7 +85,7 @@ const ok = fc.constant(true as const)
 
 export const refusals: readonly RefusalReason[] = [
   'unknown-command', 'malformed', 'no-such-lease', 'no-such-session', 'too-many-leases', 'lease-full', 'too-many-keys', 'session-full', 'answer-forgotten',
-  'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases'
+  'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases', 'not-a-number', 'overflow'
 ]
 
 export const kvResult: fc.Arbitrary<KvResult> = fc.oneof(

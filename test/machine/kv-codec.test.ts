@@ -106,7 +106,7 @@ describe('KV results', () => {
   })
 
   it('are refused if they are invalid', () => {
-    for (const raw of [[], [0], [0, 1, 2], [2], [1], [1, 0], [1, 16], [1, 1, 1], [0, 0xff, 0, 0, 0, 0, 0, 0, 0], [0, 0, 0, 0, 0, 0, 0, 0, 1, 1]]) expect(() => decodeKvResult(Uint8Array.from(raw))).toThrow(CodecError)
+    for (const raw of [[], [0], [0, 1, 2], [2], [1], [1, 0], [1, 250], [1, 1, 1], [0, 0xff, 0, 0, 0, 0, 0, 0, 0], [0, 0, 0, 0, 0, 0, 0, 0, 1, 1]]) expect(() => decodeKvResult(Uint8Array.from(raw))).toThrow(CodecError)
   })
 })
 

@@ -108,13 +108,30 @@ export class KvModel {
         this.#put(key, op.value, op.lease)
         return { type: 'append', key }
       }
+      case 'increment': {
+        const before = this.state.rows.get(byteString(op.key))
+        const text = before === undefined ? '0' : byteString(before.value)
+        if (!Number.isInteger(Number(text)) || String(Number(text)) !== text) throw new Refusal('not-a-number')
+        const value = Number(text) + op.by
+        this.#put(op.key, new TextEncoder().encode(String(value)), before?.lease)
+        return { type: 'increment', value }
+      }
+      case 'count': return { type: 'count', count: this.#names(op).slice(0, op.limit).length }
+      case 'scan': {
+        const rows = this.#names(op).map(name => this.state.rows.get(name) as KvRow)
+        const read = (row: KvRow): KvRow => ({ ...row, ...(op.withoutValues === true ? { value: new Uint8Array(0) } : {}), modTime: undefined })
+        return { type: 'scan', rows: rows.slice(0, op.limit).map(read), more: rows.length > op.limit }
+      }
       case 'delete-range': {
-        const inside = (name: string): boolean => name >= byteString(op.from) && (op.to === undefined || name < byteString(op.to))
-        const names = [...this.state.rows.keys()].filter(inside).sort().slice(0, op.limit)
+        const names = this.#names(op).slice(0, op.limit)
         for (const name of names) this.#delete(name)
         return { type: 'delete', deleted: names.length }
       }
     }
+  }
+
+  #names ({ from, to }: { from: Uint8Array, to?: Uint8Array }): string[] {
+    return [...this.state.rows.keys()].filter(name => name >= byteString(from) && (to === undefined || name < byteString(to))).sort()
   }
 
   #put (key: Uint8Array, value: Uint8Array, lease = 0): void {

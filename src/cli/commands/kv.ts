@@ -12,8 +12,15 @@ import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/ke
 
 const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
   const bytes = await valueOrInput(value)
-  const { revision } = await client.set(key, bytes, { signal, version: parsed.number('version'), lease: parsed.number('lease') })
+  const options = { signal, version: parsed.number('version'), lease: parsed.number('lease'), ttl: parsed.number('ttl') }
+  const { revision } = await client.set(key, bytes, options)
   output.out(json ? toJson({ key, revision }) : `set ${key} at revision ${revision}`)
+  return 0
+}
+
+const incrementKey: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
+  const { revision, value } = await client.increment(key, parsed.number('by'), { signal, ttl: parsed.number('ttl') })
+  output.out(json ? toJson({ key, value, revision }) : String(value))
   return 0
 }
 
@@ -88,11 +95,14 @@ function parseTxn (json: string): Txn {
 
 function plainResult (result: TxnOperationResult): object {
   if (result.type === 'append') return { type: result.type, ...textField('key', result.key) }
+  if (result.type === 'scan') return { ...result, rows: result.rows.map(plainRow) }
   if (result.type !== 'get') return result
-  const { row } = result
-  if (row === undefined) return { type: 'get', value: null }
+  return { type: 'get', ...(result.row === undefined ? { value: null } : plainRow(result.row)) }
+}
+
+function plainRow (row: Row): object {
   const { value, ...meta } = metaOf(row)
-  return { type: 'get', ...meta, ...textField('key', row.key), ...textField('value', value) }
+  return { ...meta, ...textField('key', row.key), ...textField('value', value) }
 }
 
 const grantLease: Handler = async (client, parsed, { signal, output, json }) => {
@@ -147,8 +157,23 @@ export const kvCommands = {
   set: {
     positionals: ['NS', 'KEY', 'VALUE'],
     summary: 'set a key (VALUE - reads standard input)',
-    options: { ...onVersion, lease: { type: 'string', value: 'ID', help: 'delete the key when this lease ends' }, ...reach },
+    options: {
+      ...onVersion,
+      lease: { type: 'string', value: 'ID', help: 'delete the key when this lease ends' },
+      ttl: { type: 'string', value: 'MS', least: 1, help: 'delete the key after this time' },
+      ...reach
+    },
     run: withClient(setKey)
+  },
+  increment: {
+    positionals: ['NS', 'KEY'],
+    summary: 'add to the integer in a key, and print the result',
+    options: {
+      by: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'the amount (default 1). Subtract with --by=-1' },
+      ttl: { type: 'string', value: 'MS', least: 1, help: 'delete the key after this time, unless it already has a ttl or a lease' },
+      ...reach
+    },
+    run: withClient(incrementKey)
   },
   get: {
     positionals: ['NS', 'KEY'],

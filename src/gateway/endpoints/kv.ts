@@ -6,7 +6,8 @@ import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
 import {
-  bytesSchema, checkOpenKey, json, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson, writtenSchema
+  bytesSchema, checkOpenKey, durationSchema, json, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson,
+  writtenSchema
 } from '../schemas.js'
 import { showKey } from '../../api/validate.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
@@ -14,6 +15,7 @@ import type { Preconditions } from '../preconditions.js'
 import type { Comparison, Row, TxnOperation, TxnResult } from '../../api/api.js'
 
 const tag = 'Keys'
+const ttl = durationSchema(z.int().min(1)).optional()
 const conflict = { description: 'Another revision is current. Nothing was written' }
 
 /**
@@ -77,15 +79,30 @@ export const kvEndpoints: readonly Endpoint[] = [
     path: '/v1/kv/{key*}',
     tag,
     summary: 'Write a key. "If-Match" with an ETag changes only that revision, and "If-None-Match: *" only creates',
-    query: z.strictObject({ lease: queryNumber(1).optional().describe('Delete the key when this lease ends') }),
+    query: z.strictObject({
+      lease: queryNumber(1).optional().describe('Delete the key when this lease ends'),
+      ttl: ttl.describe('Delete the key after this time: ms, or a duration such as 10s')
+    }),
     headers: writeConditions,
     body: 'bytes',
     answers: { 200: { description: 'The key is written', body: writtenSchema }, 412: conflict },
     handle: async call => {
       const key = keyOf(call)
-      const { revision } = await writeIf(call, key, { type: 'set', key, value: call.body, lease: call.query.lease })
+      const { revision } = await writeIf(call, key, { type: 'set', key, value: call.body, ...call.query })
       return json({ revision }, 200, { ETag: etagOf(revision) })
     }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/kv/{key*}',
+    tag,
+    summary: 'Add to the integer in a key, atomically. A missing key counts as 0',
+    query: z.strictObject({
+      increment: queryNumber(-Number.MAX_SAFE_INTEGER).describe('The amount, which may be negative'),
+      ttl: ttl.describe('Delete the key after this time, unless it already has a ttl or a lease')
+    }),
+    answers: { 200: { description: 'The key is written', body: writtenSchema.extend({ value: z.int().describe('The new number') }) } },
+    handle: async call => await call.client.increment(keyOf(call), call.query.increment, { ttl: call.query.ttl, signal: call.signal })
   }),
   namespaceEndpoint({
     method: 'DELETE',

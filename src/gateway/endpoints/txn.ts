@@ -2,13 +2,14 @@ import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
 import { BODY_SHAPE } from '../body.js'
 import {
-  bytesSchema, checkOpenKey, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
+  bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
 } from '../schemas.js'
 import type { Endpoint } from '../endpoint.js'
 import type { JsonShape } from '../../base/json-limits.js'
 import type { Comparison, TxnOperation, TxnOperationResult } from '../../api/api.js'
 
 const key = bytesSchema('key', 'The key')
+const ttl = durationSchema(z.int().min(1)).optional()
 const condition = z.union([
   z.int().min(0),
   z.strictObject({ is: z.int(), not: z.int(), above: z.int(), below: z.int() }).partial()
@@ -25,7 +26,13 @@ const comparison = z.strictObject({
 })
 
 const operation = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional() }),
+  z.strictObject({ type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional(), ttl }),
+  z.strictObject({ type: z.literal('increment'), ...key, by: z.int().optional(), ttl }),
+  z.strictObject({
+    type: z.literal('scan'), ...bytesSchema('prefix', 'Read keys that begin with this'), limit: z.int().optional(),
+    keysOnly: z.boolean().optional()
+  }),
+  z.strictObject({ type: z.literal('count'), ...bytesSchema('prefix', 'Count keys that begin with this'), limit: z.int().optional() }),
   z.strictObject({ type: z.literal('delete'), ...key }),
   z.strictObject({ type: z.literal('get'), ...key }),
   z.strictObject({
@@ -43,6 +50,10 @@ const result = z.object({
   type: z.string(),
   deleted: z.int().optional(),
   row: rowSchema.optional(),
+  rows: z.array(rowSchema).optional(),
+  more: z.boolean().optional().describe('Whether the range of a scan has further rows'),
+  count: z.int().optional(),
+  value: z.int().optional().describe('The number after an increment'),
   ...bytesSchema('key', 'Key that was appended')
 })
 
@@ -64,13 +75,18 @@ function toComparison (given: z.output<typeof comparison>): Comparison {
 }
 
 function toOperation (given: z.output<typeof operation>): TxnOperation {
+  if (given.type === 'scan' || given.type === 'count') {
+    const range = { prefix: openKey(requiredBytes(given, 'prefix')), limit: given.limit }
+    return given.type === 'scan' ? { type: 'scan', ...range, keysOnly: given.keysOnly } : { type: 'count', ...range }
+  }
   if (given.type === 'deleteRange' || given.type === 'append') {
     const prefix = openKey(requiredBytes(given, 'prefix'))
     if (given.type === 'deleteRange') return { type: 'deleteRange', prefix, limit: given.limit }
     return { type: 'append', prefix, value: requiredBytes(given, 'value'), lease: given.lease }
   }
   const key = openKey(requiredBytes(given, 'key'))
-  return given.type === 'set' ? { type: 'set', key, value: requiredBytes(given, 'value'), lease: given.lease } : { type: given.type, key }
+  if (given.type === 'set') return { type: 'set', key, value: requiredBytes(given, 'value'), lease: given.lease, ttl: given.ttl }
+  return given.type === 'increment' ? { type: 'increment', key, by: given.by, ttl: given.ttl } : { type: given.type, key }
 }
 
 function openKey (bytes: Uint8Array): Uint8Array {
@@ -79,6 +95,7 @@ function openKey (bytes: Uint8Array): Uint8Array {
 }
 
 function toResultJson (found: TxnOperationResult): z.output<typeof result> {
+  if (found.type === 'scan') return { ...found, rows: found.rows.map(row => toRowJson(row)) }
   if (found.type === 'get') return { type: 'get', ...(found.row === undefined ? {} : { row: toRowJson(found.row) }) }
   return found.type === 'append' ? { type: 'append', ...toBytesFields('key', found.key) } : found
 }

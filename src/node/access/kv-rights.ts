@@ -33,6 +33,7 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
     case 'compact': return [{ role: 'admin', what: 'compact history' }]
     case 'import': case 'raise': return [{ role: 'admin', what: 'import the state of another group' }]
     case 'require': return [{ role: 'admin', what: 'require a version of the members' }]
+    case 'stamped': case 'tick': return [{ role: 'admin', what: 'advance the clock' }]
     case 'session': return rightsForCommand(decodeKvCommand(command.command))
     case 'owned': return [{ role: 'admin', what: 'grant leases for another peer' }]
     default: return [{ role: 'write', span: toSpan({ prefix: queueKeys(command.queue).prefix }) }]
@@ -117,6 +118,7 @@ export function rightsForQuery (query: Query): RequiredRight[] {
 function rightForOperation (op: TxnOp): RequiredRight {
   switch (op.type) {
     case 'get': return { role: 'read', key: op.key }
+    case 'scan': case 'count': return { role: 'read', span: op }
     case 'delete-range': return { role: 'write', span: op }
     // With an empty prefix, the new key begins with a zero byte, and `toSpan` leaves such keys out.
     case 'append': return { role: 'write', span: op.prefix.byteLength === 0 ? { from: op.prefix } : toSpan({ prefix: op.prefix }) }

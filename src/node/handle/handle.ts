@@ -4,10 +4,10 @@ import { singleUse } from '../../wire/index.js'
 import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
-  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toText, toTxn
+  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn
 } from './kv-operations.js'
 import { formatJson, parseJson } from '../../api/json.js'
-import { readResult, readResultOf } from '../protocol/kv-results.js'
+import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'
 import { holdLease, keepLease } from './lease.js'
@@ -29,6 +29,7 @@ import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
   ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
 } from '../../recipes/key-value.js'
+import type { Incremented, IncrementOptions } from '../../api/api.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 import type { NamedBarrier } from '../../recipes/lock/barrier.js'
 import type { CronApi } from '../../recipes/cron/types.js'
@@ -118,6 +119,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return await this.set(key, formatJson(value, 'The value', 'lenient'), options)
   }
 
+  async increment (key: Key, by?: number, options?: IncrementOptions): Promise<Incremented> {
+    const { revision, results: [result] } = await this.#transact('increment', toIncrement(key, by, options), options)
+    if (result?.type !== 'increment') throw unreadableResult('it has no number')
+    return { revision, value: result.value }
+  }
+
   async delete (key: Key, options?: DeleteOptions): Promise<Deleted> {
     const own = toKey(key)
     const done = await this.#transact('delete', toDelete(own, options), options)
@@ -138,7 +145,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
     checkWrite(options, 'txn')
     const command = toTxn(txn)
-    const reads = [...command.then, ...command.else].some(({ type }) => type === 'get')
+    const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
     return await this.#transact('txn', command, reads ? { ...options, alone: true } : options)
   }
 

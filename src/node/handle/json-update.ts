@@ -25,9 +25,9 @@ export async function updateJson<T> (
   context: RecipeContext, codec: JsonCodec<T>, key: Uint8Array, change: (current: T | undefined) => unknown, options: JsonUpdateOptions = {}
 ): Promise<T> {
   checkFunction(change, 'The second argument of update')
-  checkOptions(options, ['maxAttempts', 'lease', 'forward', 'peer', 'signal'], 'the options of update')
+  checkOptions(options, ['maxAttempts', 'lease', 'ttl', 'forward', 'peer', 'signal'], 'the options of update')
   const { kv, clock, random } = context
-  const { signal, forward, peer } = options
+  const { signal, forward, peer, ttl } = options
   const maxAttempts = checkInteger(options.maxAttempts ?? DEFAULT_ATTEMPTS, 1, MAX_ATTEMPTS, 'maxAttempts')
   const lease = options.lease === undefined ? undefined : checkLease(options.lease)
   const compute = async (row: Row | undefined): Promise<Encoded<T>> => {
@@ -42,7 +42,7 @@ export async function updateJson<T> (
     const { succeeded } = await kv.txn({
       // Not the version: it begins at 1 again when the key is deleted and created anew.
       compare: [{ key, modRevision: row?.modRevision ?? 0 }],
-      then: [{ type: 'set', key, value: text, lease: lease ?? (row?.lease === 0 ? undefined : row?.lease) }]
+      then: [{ type: 'set', key, value: text, ttl, lease: lease ?? (ttl === undefined ? row?.lease : undefined) }]
     }, { signal, forward, peer })
     if (succeeded) return value
     if (attempt === maxAttempts) {

@@ -26,6 +26,7 @@ export function jsonView<T, Input> (
   return {
     delete: kv.delete.bind(kv),
     deleteRange: kv.deleteRange.bind(kv),
+    increment: kv.increment.bind(kv),
     keys: kv.keys.bind(kv),
     set: async (key, value, options) => {
       const own = toKey(key)

@@ -2,7 +2,7 @@ import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, viewBytes } from '../../base/arguments.js'
 import { encodeKvCommand } from '../../machine/index.js'
-import { MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
+import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
 import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
@@ -10,8 +10,8 @@ import { keyAfter } from '../../base/bytes.js'
 import { toSpan } from '../protocol/spans.js'
 import { showKey } from '../../api/validate.js'
 import type {
-  BatchOperation, Comparison, Condition, Consistency, DeleteOptions, DeleteRangeOptions, KeysOptions, ReadOptions, ScanOptions, SetOptions,
-  Txn, TxnOperation, TxnOperationResult, TxnResult, WriteOptions
+  BatchOperation, Comparison, Condition, Consistency, DeleteOptions, DeleteRangeOptions, IncrementOptions, KeyRange, KeysOptions,
+  ReadOptions, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, WriteOptions
 } from '../../api/api.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
 import type { Compare, KvCommand, KvOp, KvRow, TxnCommand, TxnOp, TxnOpResult } from '../../machine/kv/commands/kv-types.js'
@@ -48,10 +48,15 @@ export function toKey (key: unknown): Uint8Array {
 
 /** With a version, the else branch reads the row's version for the error. */
 export function toSet (key: unknown, value: unknown, options: SetOptions = {}): KvCommand {
-  checkOptions(options, ['version', 'lease', ...writeKeys], 'the options of set')
-  const { lease, version } = options
-  const put: KvOp = { type: 'put', key: toKey(key), value: viewBytes(value, 'The value'), ...leaseOf(lease) }
+  checkOptions(options, ['version', 'lease', 'ttl', ...writeKeys], 'the options of set')
+  const { version } = options
+  const put: KvOp = { type: 'put', key: toKey(key), value: viewBytes(value, 'The value'), ...lifetimeOf(options) }
   return version === undefined ? put : ifVersion(put, version)
+}
+
+export function toIncrement (key: unknown, by: unknown, options: IncrementOptions = {}): TxnCommand {
+  checkOptions(options, ['ttl', ...writeKeys], 'the options of increment')
+  return { type: 'txn', compare: [], then: [increment(key, by, options.ttl)], else: [] }
 }
 
 /** Returns a transaction even if nothing is compared, because its result tells whether the key existed. */
@@ -213,11 +218,11 @@ function ifVersion (op: KvOp, version: unknown): TxnCommand {
 function batchOp (operation: BatchOperation | undefined, what: string, kinds: string): KvOp {
   const type: unknown = operation?.type
   if (operation === undefined || (type !== 'set' && type !== 'delete')) throw new InvalidArgumentError(`${kinds}, got ${describe(type)}`)
-  checkOptions(operation, type === 'set' ? ['type', 'key', 'value', 'lease'] : ['type', 'key'], what)
+  checkOptions(operation, type === 'set' ? ['type', 'key', 'value', 'lease', 'ttl'] : ['type', 'key'], what)
   const key = toBytes(operation.key, `The key of ${what}`)
   if (key.byteLength === 0) throw new InvalidArgumentError(`The key of ${what} is empty: a key has at least one byte`)
   if (operation.type === 'delete') return { type: 'delete', key }
-  return { type: 'put', key, value: viewBytes(operation.value, `The value of ${what}`), ...leaseOf(operation.lease) }
+  return { type: 'put', key, value: viewBytes(operation.value, `The value of ${what}`), ...lifetimeOf(operation) }
 }
 
 function txnOp (op: TxnOperation, what: string): TxnOp {
@@ -225,6 +230,17 @@ function txnOp (op: TxnOperation, what: string): TxnOp {
     case 'get':
       checkOptions(op, ['type', 'key'], what)
       return { type: 'get', key: toKey(op.key) }
+    case 'increment':
+      checkOptions(op, ['type', 'key', 'by', 'ttl'], what)
+      return increment(op.key, op.by, op.ttl)
+    case 'scan': {
+      checkOptions(op, ['type', ...rangeKeys, 'limit', 'keysOnly'], what)
+      const withoutValues = checkBoolean(op.keysOnly, false, `keysOnly of ${what}`)
+      return { type: 'scan', ...spanOf(op), limit: PAGE, ...limitOf(op.limit), withoutValues }
+    }
+    case 'count':
+      checkOptions(op, ['type', ...rangeKeys, 'limit'], what)
+      return { type: 'count', ...spanOf(op), ...limitOf(op.limit) }
     case 'deleteRange':
       checkOptions(op, ['type', ...rangeKeys, 'limit'], what)
       return deleteRange(op, what)
@@ -237,7 +253,7 @@ function txnOp (op: TxnOperation, what: string): TxnOp {
         ...leaseOf(op.lease)
       }
     default:
-      return batchOp(op, what, `${what} must be of type "set", "delete", "get", "deleteRange" or "append"`)
+      return batchOp(op, what, `${what} must be of type "set", "delete", "get", "scan", "count", "increment", "deleteRange" or "append"`)
   }
 }
 
@@ -246,9 +262,18 @@ function deleteRange ({ key, prefix, from, to, limit }: DeleteRangeOptions, what
   if ([key, prefix, from, to].every(bound => bound === undefined)) {
     throw new InvalidArgumentError(`${what} needs a range: key, prefix, or from and to; { prefix: '' } is all keys`)
   }
-  const span = toSpan({ key, prefix, from, to })
-  if (limit === undefined) return { type: 'delete-range', ...span }
-  return { type: 'delete-range', ...span, limit: checkNumber(limit, 0, 'limit', { min: 1, max: MAX_RANGE_DELETE, integer: true }) }
+  return { type: 'delete-range', ...toSpan({ key, prefix, from, to }), ...limitOf(limit) }
+}
+
+const spanOf = ({ key, prefix, from, to }: KeyRange): KeySpan => toSpan({ key, prefix, from, to })
+
+function limitOf (limit: unknown): { limit?: number } {
+  return limit === undefined ? {} : { limit: checkNumber(limit, 0, 'limit', { min: 1, max: MAX_RANGE_DELETE, integer: true }) }
+}
+
+function increment (key: unknown, by: unknown, ttl: unknown): TxnOp {
+  const amount = checkNumber(by, 1, 'The amount of an increment', { min: -MAX_INDEX, max: MAX_INDEX, integer: true })
+  return { type: 'increment', key: toKey(key), by: amount, ...ttlOf(ttl) }
 }
 
 const targets = { version: 'version', createRevision: 'create', modRevision: 'mod', lease: 'lease' } as const
@@ -287,6 +312,8 @@ function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
   if (result.type !== (op.type === 'delete-range' ? 'delete' : op.type)) throw unreadableResult(`"${result.type}" for "${op.type}"`)
   switch (result.type) {
     case 'put': return { type: 'set' }
+    case 'increment': case 'count': return result
+    case 'scan': return { ...result, rows: result.rows.map(copyOfRow) }
     case 'delete': return { type: op.type === 'delete-range' ? 'deleteRange' : 'delete', deleted: result.deleted }
     case 'get': return { type: 'get', row: result.row === undefined ? undefined : copyOfRow(result.row) }
     case 'append': return { type: 'append', key: new Uint8Array(result.key) }
@@ -302,6 +329,17 @@ function index (value: unknown, what: string): number {
 }
 
 function leaseOf (lease: unknown): { lease?: number } { return lease === undefined || lease === 0 ? {} : { lease: checkLease(lease) } }
+
+/** Rounds up, so that a computed ttl with a fraction is accepted and never ends early. */
+function ttlOf (ttl: unknown): { ttl?: number } {
+  return ttl === undefined ? {} : { ttl: Math.ceil(checkDuration(ttl, 0, 'ttl', { min: 1, max: MAX_KEY_TTL })) }
+}
+
+function lifetimeOf ({ lease, ttl }: Pick<SetOptions, 'lease' | 'ttl'>): { lease?: number, ttl?: number } {
+  if (ttl === undefined) return leaseOf(lease)
+  if (lease !== undefined && lease !== 0) throw new InvalidArgumentError('A key cannot have both a ttl and a lease: give only one of them')
+  return ttlOf(ttl)
+}
 
 function list (value: unknown, what: string): unknown[] {
   if (value === undefined) return []

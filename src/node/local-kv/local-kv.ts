@@ -1,7 +1,9 @@
 import { InvalidArgumentError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand } from '../../machine/index.js'
 import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
+import { ClockKeeper } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
@@ -59,6 +61,7 @@ interface OpenKv {
   readonly state: KvState
   readonly feed: ChangeFeed
   readonly cron: CronOnDemand
+  readonly time: ClockKeeper
   /** Created when this member first leads. */
   leader?: LeaderServices
   /**
@@ -100,11 +103,19 @@ export class LocalKv {
     }
   }
 
+  /** Adds the time to the commands that need it. Call this on a member that leads, in the same turn as the proposal. */
+  stamp (command: Uint8Array): Uint8Array { return this.#open?.time.stamp(command) ?? command }
+
   open (group: GroupHandle, state: KvState): void {
-    const { log, makeScheduler } = this.init
+    const { clock, log, makeScheduler } = this.init
     const feed = new ChangeFeed(state)
     const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
-    const open = this.#open = { group, state, feed, cron, readableFrom: 0 }
+    const term = (): number | undefined => {
+      const status = group.status()
+      return commandSetOf(status.configuration) >= NEEDED_SETS.kvCommands ? status.term : undefined
+    }
+    const time = new ClockKeeper({ state, clock, log, term, propose: async command => await group.propose([command]) })
+    const open = this.#open = { group, state, feed, cron, time, readableFrom: 0 }
     if (isMember(group.status().configuration, group.self)) return
     open.readableFrom = Infinity
     const onConfiguration = (): void => {
@@ -125,6 +136,7 @@ export class LocalKv {
     services?.leases.update(leads)
     services?.live.lead(term)
     services?.history.update(leads)
+    open.time.update(leads)
     if (leads) open.cron.start()
     else open.cron.stop()
   }
@@ -134,7 +146,8 @@ export class LocalKv {
 
   close (): void {
     if (this.#open === undefined) return
-    const { cron, leader, feed } = this.#open
+    const { cron, leader, feed, time } = this.#open
+    time.close()
     cron.stop()
     leader?.leases.close()
     leader?.live.close()
@@ -176,9 +189,10 @@ export class LocalKv {
   }
 }
 
-function makeLeaderServices ({ group, state }: OpenKv, { member: { namespace }, clock, options, log }: LocalKvInit): LeaderServices {
+function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit): LeaderServices {
+  const { member: { namespace }, clock, options, log } = init
   const propose = async (command: Uint8Array): Promise<{ result: Uint8Array }> => {
-    const [done] = await group.propose([command])
+    const [done] = await group.propose([time.stamp(command)])
     if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
     return done
   }

@@ -100,6 +100,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     this.membership = new Membership({
       member, node, options, log,
+      stamp: command => this.kv.stamp(command),
       ownRow: async (key, signal) => {
         const { kv } = await this.kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })
         return await kv.row(key)
@@ -109,7 +110,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     this.operations = new MemberOperations({
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
-      scrubber: () => this.scrubber
+      scrubber: () => this.scrubber, stamp: command => this.kv.stamp(command)
     })
     this.kv = new LocalKv({
       member, clock, options, log,

@@ -13,6 +13,10 @@ export interface ImportPart {
   readonly progress: KvRow | undefined
   /** A queue of this group was full, so the items go to quarantine. */
   readonly queuesAreFull: boolean
+  /** The ms that are left for the rows that have a ttl. */
+  readonly ttls?: ReadonlyMap<KvRow, number>
+  /** Whether this group has the replicated clock. Without it, rows with a ttl go to quarantine. */
+  readonly hasClock?: boolean
 }
 
 type Import = Extract<KvCommand, { type: 'import' }>
@@ -23,6 +27,7 @@ const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging)\//
 const QUEUE_ROW = /^\0queue\/([^\0]+)\/\0(.)/s
 const LOG_ROW = /^(\0log\/[^\0]+\0)(.)/s
 const CONFIG_HISTORY = /^\0config\/[^\0]+\0h/
+const CLOCK = /^\0clock\//
 const CRON_STATE = /^\0cron\/(?:progress|run|worker)\//
 
 /** Prefix of the values of another group that lost a conflict: `\0merged/<cluster id>\0`, followed by the key. */
@@ -56,14 +61,15 @@ export async function planImport (
   const then: TxnOp[] = []
   const pushes: QueuePush[] = []
   for (const row of rows) {
-    const kind = kindOf(row, queuesAreFull)
+    const ttl = part.ttls?.get(row)
+    const kind: Kind = ttl !== undefined && part.hasClock !== true ? { type: 'quarantine' } : kindOf(row, queuesAreFull)
     if (kind.type === 'push') pushes.push(kind.push)
     else if (kind.type === 'event') then.push(...appended(kind, row))
     else if (kind.type === 'quarantine') then.push(quarantined(source, row))
     else if (kind.type === 'row') {
       const here = await own(row.key)
       if (here !== undefined && Buffer.compare(here.value, row.value) === 0) continue
-      const { ops, holdsForLaterWrites } = here === undefined ? takenOver(row) : await settle(source, here, row, onSplit)
+      const { ops, holdsForLaterWrites } = here === undefined ? takenOver(row, ttl) : await settle(source, here, row, onSplit, ttl)
       // If a later write does not change the decision, it must not stop the import, or a key that is written all the time would block it.
       if (holdsForLaterWrites) compare.push({ target: 'version', key: row.key, relation: '>', operand: 0 })
       else compare.push({ target: 'mod', key: row.key, relation: '=', operand: here?.modRevision ?? 0 })
@@ -85,10 +91,12 @@ const appended = ({ prefix, count }: Extract<Kind, { type: 'event' }>, { value }
  */
 interface Settled { readonly ops: readonly TxnOp[], readonly holdsForLaterWrites: boolean }
 
-const takenOver = ({ key, value }: KvRow): Settled => ({ ops: [{ type: 'put', key, value }], holdsForLaterWrites: false })
+const takenOver = ({ key, value }: KvRow, ttl: number | undefined): Settled => ({
+  ops: [{ type: 'put', key, value, ...(ttl === undefined ? {} : { ttl }) }], holdsForLaterWrites: false
+})
 
 /** Decides what happens to a key that has different values in the two groups. */
-async function settle (source: string, own: KvRow, other: KvRow, onSplit: OnSplit): Promise<Settled> {
+async function settle (source: string, own: KvRow, other: KvRow, onSplit: OnSplit, ttl: number | undefined): Promise<Settled> {
   if (typeof onSplit === 'function') {
     const value = await onSplit({ key: new Uint8Array(other.key), own: new Uint8Array(own.value), other: new Uint8Array(other.value) })
     const lease = own.lease === 0 ? {} : { lease: own.lease }
@@ -98,7 +106,7 @@ async function settle (source: string, own: KvRow, other: KvRow, onSplit: OnSpli
   switch (onSplit === 'last-writer' ? lastWriter(own, other) : onSplit) {
     case 'keep-both': return { ops: [quarantined(source, other)], holdsForLaterWrites: true }
     case 'winner': return { ops: [], holdsForLaterWrites: true }
-    case 'loser': return takenOver(other)
+    case 'loser': return takenOver(other, ttl)
   }
 }
 
@@ -119,7 +127,7 @@ function kindOf (row: KvRow, queuesAreFull: boolean): Kind {
   const text = Buffer.from(key).toString('latin1')
   const [, queue, table] = QUEUE_ROW.exec(text) ?? []
   if (queue !== undefined) return queueKind(row, Buffer.from(queue, 'latin1').toString(), table, queuesAreFull)
-  if (lease !== 0 || LOCKS.test(text) || CRON_STATE.test(text)) return { type: 'ended' }
+  if (lease !== 0 || LOCKS.test(text) || CRON_STATE.test(text) || CLOCK.test(text)) return { type: 'ended' }
   if (CONFIG_HISTORY.test(text)) return { type: 'quarantine' }
   const [, log, letter] = LOG_ROW.exec(text) ?? []
   if (log === undefined) return { type: 'row' }

@@ -1,13 +1,16 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { planImport, progressKey, readProgress } from './import-plan.js'
+import { readOtherClock, readRemainingTtls } from './other-expiries.js'
+import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow } from '../../machine/kv/commands/kv-types.js'
 
 export interface ImporterPorts {
   /** Cluster id of the other group, hex. */
   readonly source: string
-  /** Reads the rows behind a key from the other group's final state. */
-  readonly read: (after: Uint8Array | undefined) => Promise<{ readonly rows: readonly KvRow[], readonly more: boolean }>
+  readonly read: ReadRows
+  /** Whether this group's command set has the replicated clock. `propose` must stamp the commands then. Default: false. */
+  readonly hasClock?: boolean
   /** Reads a row of this group as this leader has applied it. */
   readonly own: (key: Uint8Array) => Promise<KvRow | undefined>
   /** Appends commands to this group's log. Resolves with their results once they are applied. Rejects if this member no longer leads. */
@@ -18,7 +21,8 @@ export interface ImporterPorts {
 const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
-export async function importState ({ source, read, own, propose }: ImporterPorts, onSplit: OnSplit): Promise<void> {
+export async function importState ({ source, read, own, propose, hasClock }: ImporterPorts, onSplit: OnSplit): Promise<void> {
+  const now = await readOtherClock(read)
   let queuesAreFull = false
   let maxRows = MAX_ROWS
   for (;;) {
@@ -28,7 +32,8 @@ export async function importState ({ source, read, own, propose }: ImporterPorts
     const page = await read(after)
     const rows = page.rows.slice(0, maxRows)
     const more = page.more || rows.length < page.rows.length
-    const command = await planImport({ source, rows, more, progress, queuesAreFull }, own, onSplit)
+    const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
+    const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, hasClock }, own, onSplit)
     const result = await run(propose, command)
     if (!result.ok && result.reason !== 'queue-full') {
       throw new Error(`this group refused to import a part of the state of cluster ${source}: ${result.reason}`)

@@ -1,6 +1,7 @@
 import { fromString } from 'uint8arrays/from-string'
 import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
 import { factsAfterImport, nextMergeFacts, nextStep, noMerge, WILLINGNESS } from '../../formation/index.js'
 import { importState, raiseRevision } from './importer.js'
@@ -38,6 +39,8 @@ export interface MergerInit extends OtherGroupReaderInit {
   readonly otherGroups: () => readonly OtherGroup[]
   /** Returns a row of this group's KV as this member has applied it. */
   readonly ownRow: (key: Uint8Array, signal: AbortSignal) => Promise<KvRow | undefined>
+  /** Adds the time of the replicated clock to a command that needs it. */
+  readonly stamp: (command: Uint8Array) => Uint8Array
   readonly editPolicy: EditPolicy
   readonly onProgress: (detail: string) => void
   readonly log: Log
@@ -219,8 +222,9 @@ export class Merger {
   }
 
   async #import (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
-    const propose: ImporterPorts['propose'] = async commands => await group.propose(commands, { signal })
+    const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
     await importState({
+      hasClock: commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),

@@ -1,5 +1,6 @@
 import {
-  BusyError, InvalidArgumentError, LeaseNotFoundError, LockLostError, SessionExpiredError, TooLargeError, UnknownOutcomeError
+  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, SessionExpiredError, TooLargeError,
+  UnknownOutcomeError
 } from '../../errors.js'
 import { decodeKvResult } from '../../machine/index.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES } from '../../machine/kv/commands/kv-types.js'
@@ -21,8 +22,12 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
   'lease-full': () => new TooLargeError('The lease has the maximum number of keys: use another lease for more'),
   'too-many-keys': () => new TooLargeError(`The range has more than ${MAX_RANGE_DELETE} keys, the maximum for one command: ` +
     'set a limit, and repeat it until none are left'),
-  'too-many-ranges': () => new TooLargeError(`The transaction deletes more than ${MAX_TXN_RANGES} ranges: ` +
-    'split it, or delete the keys one by one'),
+  'too-many-ranges': () => new TooLargeError(`The transaction has more than ${MAX_TXN_RANGES} ranges: ` +
+    'split it, or name the keys one by one'),
+  'not-a-number': () => new InvalidValueError('Cannot increment a key whose value is not a decimal integer such as "42" or "-7": ' +
+    'nothing was written. Set the key to a number, or delete it'),
+  overflow: () => new InvalidValueError(`Cannot increment a key beyond ±${Number.MAX_SAFE_INTEGER}: ` +
+    'nothing was written. Set the key to a smaller number'),
   'too-large': () => new TooLargeError('The transaction reads more than fits into one response: read less at a time'),
   'session-full': () => new BusyError('The session has the maximum number of unfinished writes: wait for some of them'),
   'answer-forgotten': () => new UnknownOutcomeError('This write was received before, and its result is no longer stored: ' +

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
+import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
 import { lastWriter, progressKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
@@ -69,6 +70,38 @@ class Group {
 async function pair (): Promise<{ winner: Group, loser: Group }> { return { winner: await Group.open(), loser: await Group.open() } }
 
 const quarantined = async (group: Group, key: string): Promise<string | undefined> => text(await group.machine.get(Buffer.concat([quarantinePrefix(SOURCE), bytes(key)])))
+
+describe('the import of keys with a ttl', () => {
+  const at = (now: number, command: Uint8Array): Uint8Array => withStamp(command, () => ({ now, wall: 0, term: 1 }))
+  const TICK = encodeKvCommand({ type: 'tick' })
+  const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
+
+  /** 600 ms are left for all keys but `c`, which is permanent. */
+  async function expiring (): Promise<{ winner: Group, loser: Group }> {
+    const groups = await pair()
+    for (const key of KEYS) await groups.loser.run(at(90_000, encodeKvCommand({ type: 'put', key: bytes(key), value: bytes('v'), ttl: 1_000 })))
+    await groups.loser.run(kvPut('c', 'v'))
+    await groups.loser.run(at(90_400, TICK))
+    return groups
+  }
+
+  it('gives them the time that they had left, on the clock of this group', async () => {
+    const { winner, loser } = await expiring()
+    const { propose } = winner.ports(loser)
+    await importState(winner.ports(loser, { hasClock: true, propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
+    const left = async (now: number): Promise<string[]> => {
+      await winner.run(at(now, TICK))
+      return KEYS.filter(key => winner.machine.rowNow(bytes(key)) !== undefined)
+    }
+    expect([await left(650), await left(655)]).toEqual([KEYS, ['c']])
+  })
+
+  it('puts them in quarantine if this group has no clock yet', async () => {
+    const { winner, loser } = await expiring()
+    await importState(winner.ports(loser), 'keep-both')
+    expect([await winner.get('a'), await quarantined(winner, 'a'), await winner.get('c')]).toEqual([undefined, 'v', 'v'])
+  })
+})
 
 describe('the import of another group', () => {
   it('imports keys that only the other group has, and keeps both values of a key that both have', async () => {
@@ -227,6 +260,7 @@ describe('the import of another group', () => {
     for (let i = 0; i < 9; i++) await loser.run(kvPut(`k${i}`, 'v'))
     const asked: Array<string | undefined> = []
     const read = async (after: Uint8Array | undefined): ReturnType<ImporterPorts['read']> => {
+      if (after?.[0] === 0) return await loser.rows(after, 3)
       asked.push(text(after))
       if (asked.length === 3) throw new Error('this leader is gone')
       return await loser.rows(after, 3)

@@ -66,6 +66,7 @@ class Member {
       },
       otherGroups: () => [{ clusterId: OTHER, peers: others.slice(0, 1) }],
       access: { checkJoin: this.checkJoin, holdsAll: () => true },
+      stamp: command => command,
       ownRow: async () => undefined,
       editPolicy: async (group, edit) => { await editAsLeader(leader, group, edit) },
       onProgress: () => {}

@@ -72,7 +72,7 @@ export function commandsOf ({ kind, data }: Entry): Uint8Array[] {
 function decoded (bytes: Uint8Array): KvCommand | undefined {
   try {
     const command = decodeKvCommand(bytes)
-    return command.type === 'owned' ? decodeKvCommand(command.command) : command
+    return command.type === 'owned' || command.type === 'stamped' ? decoded(command.command) : command
   } catch (error) {
     if (error instanceof KvCommandError) return undefined
     throw error

@@ -27,6 +27,9 @@ export class Output {
     return this
   }
 
+  /** Writes a safe integer that may be negative: 1 if it is or else 0, then its magnitude. */
+  signed (value: number): this { return this.byte(value < 0 ? 1 : 0).number(Math.abs(value)) }
+
   bytes (value: Uint8Array): this { return this.number(value.length).raw(value) }
 
   text (value: string): this { return this.bytes(utf8Bytes(value)) }
@@ -96,6 +99,12 @@ export class Input {
     const byte = this.byte()
     if (byte > 1) throw this.fail(`a flag is ${byte}, not 0 or 1`)
     return byte === 1
+  }
+
+  signed (): number {
+    const [isNegative, magnitude] = [this.flag(), this.number()]
+    if (isNegative && magnitude === 0) throw this.fail('a number is -0')
+    return isNegative ? -magnitude : magnitude
   }
 
   bytes (): Uint8Array { return this.raw(this.number()) }

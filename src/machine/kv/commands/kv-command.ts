@@ -4,8 +4,8 @@ import { PutCommand } from './applied-change.js'
 import { Input, Output } from './kv-bytes.js'
 import { LINE, readLineCommand, writeLineCommand } from './line-codec.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
-import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET } from './kv-types.js'
-import { readOp, readTxn, writeOp, writeTxn } from './txn-codec.js'
+import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET, MAX_TIME } from './kv-types.js'
+import { readOp, readTtl, readTxn, writeOp, writeTxn } from './txn-codec.js'
 import type { KvCommand, QueuePush } from './kv-types.js'
 
 export type { KvCommand, KvOp } from './kv-types.js'
@@ -27,6 +27,9 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *   raise    13, revision
  *   require  14, version
  *   lines    64, see line-codec.ts
+ *   stamped  15, time of the replicated clock, time of day, term, command to the end
+ *   tick     65
+ *   put      66, ttl, key length, key, value to the end: a put with a ttl
  *   queues   from 16 on, see queue-codec.ts
  *
  * Lengths and numbers are LEB128. Every member must always read a command the same way, so these encodings never change their meaning. An
@@ -48,6 +51,9 @@ const OWNED = 11
 export const BUNDLE = 12
 const RAISE = 13
 const REQUIRE = 14
+const STAMPED = 15
+const TICK = 65
+const PUT_EXPIRING = 66
 
 const NO_SECRET = new Uint8Array(0)
 
@@ -69,11 +75,20 @@ export class KvCommandError extends Error {
 
 const malformed = (what: string): KvCommandError => new KvCommandError(`malformed command: ${what}`, Refused.malformed)
 
+/** Returns whether an encoded command is a put without a ttl, or a delete. */
+export const isPlainWrite = (bytes: Uint8Array): boolean => bytes[0] === PUT || bytes[0] === DELETE || bytes[0] === PUT_LEASED
+
 export function encodeKvCommand (command: KvCommand): Uint8Array {
-  if (command.type === 'put' && (command.lease ?? 0) === 0) return encodePut(command.key, command.value)
+  if (command.type === 'put' && (command.lease ?? 0) === 0 && command.ttl === undefined) return encodePut(command.key, command.value)
   const out = new Output()
   switch (command.type) {
-    case 'put': return out.byte(PUT_LEASED).number(command.lease as number).bytes(command.key).raw(command.value).finish()
+    case 'put':
+      if (command.ttl === undefined) out.byte(PUT_LEASED).number(command.lease as number)
+      else out.byte(PUT_EXPIRING).number(command.ttl)
+      return out.bytes(command.key).raw(command.value).finish()
+    case 'stamped':
+      return out.byte(STAMPED).number(command.stamp.now).number(command.stamp.wall).number(command.stamp.term).raw(command.command).finish()
+    case 'tick': return out.byte(TICK).finish()
     case 'delete': return out.byte(DELETE).raw(command.key).finish()
     case 'batch': return out.byte(BATCH).list(command.ops, op => { writeOp(out, op) }).finish()
     case 'txn': return writeTxn(out.byte(TXN), command).finish()
@@ -132,6 +147,9 @@ function readCommand (input: Input, tag: number): KvCommand {
       const lease = readLease(input)
       return { type: 'put', key: input.key(), value: input.rest(), lease }
     }
+    case PUT_EXPIRING: return { type: 'put', ttl: readTtl(input), key: input.key(), value: input.rest() }
+    case STAMPED: return readStamped(input)
+    case TICK: return { type: 'tick' }
     case TXN: return readTxn(input)
     case GRANT: return { type: 'grant', ttl: input.number() }
     case REVOKE: {
@@ -156,7 +174,7 @@ function readSession (input: Input): KvCommand {
   const secret = input.bytes()
   if (secret.length > MAX_SESSION_SECRET) throw malformed(`a secret has ${secret.length} bytes, more than ${MAX_SESSION_SECRET}`)
   const command = input.rest()
-  if (command.length === 0 || command[0] === SESSION || command[0] === OWNED) {
+  if (command.length === 0 || command[0] === SESSION || command[0] === OWNED || command[0] === STAMPED) {
     throw malformed('a session has no command, or one that a session cannot run')
   }
   return { type: 'session', lease, sequence, acknowledged, ...(secret.length === 0 ? {} : { secret }), command }
@@ -165,10 +183,18 @@ function readSession (input: Input): KvCommand {
 function readOwned (input: Input): KvCommand {
   const owner = input.text(MAX_OWNER_BYTES)
   const command = input.rest()
-  if (owner === '' || command.length === 0 || command[0] === OWNED) {
+  if (owner === '' || command.length === 0 || command[0] === OWNED || command[0] === STAMPED) {
     throw malformed('an owned command has no owner or no command, or two owners')
   }
   return { type: 'owned', owner, command }
+}
+
+function readStamped (input: Input): KvCommand {
+  const stamp = { now: input.number(), wall: input.number(), term: input.number() }
+  const command = input.rest()
+  if (stamp.now >= MAX_TIME) throw malformed(`a stamp has the time ${stamp.now}`)
+  if (command.length === 0 || command[0] === STAMPED) throw malformed('a stamped command has no command, or two stamps')
+  return { type: 'stamped', stamp, command }
 }
 
 function readPush (input: Input): QueuePush {

@@ -27,7 +27,8 @@ const TAKEN = 5
 /** The numbers of the reasons, from 1. Add new ones at the end. */
 const REASONS: readonly RefusalReason[] = [
   'unknown-command', 'malformed', 'no-such-lease', 'no-such-session', 'too-many-leases', 'lease-full', 'too-many-keys', 'session-full',
-  'answer-forgotten', 'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases'
+  'answer-forgotten', 'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases',
+  'not-a-number', 'overflow'
 ]
 
 const damaged = (what: string): CodecError => new CodecError(`a result is not valid: ${what}`)
@@ -96,9 +97,17 @@ const DELETE = 1
 const NOTHING = 2
 const ROW = 3
 const APPEND = 4
+const INCREMENT = 10
+const SCAN = 11
+const COUNT = 12
+
+const LEAST_ROW = 7
 
 function writeOpResult (out: Output, result: TxnOpResult): void {
   if (result.type === 'put') out.byte(PUT)
+  else if (result.type === 'increment') out.byte(INCREMENT).signed(result.value)
+  else if (result.type === 'scan') out.byte(SCAN).byte(result.more ? 1 : 0).list(result.rows, row => { writeRow(out, row) })
+  else if (result.type === 'count') out.byte(COUNT).number(result.count)
   else if (result.type === 'delete') out.byte(DELETE).number(result.deleted)
   else if (result.type === 'append') out.byte(APPEND).bytes(result.key)
   else if (result.row === undefined) out.byte(NOTHING)
@@ -110,6 +119,9 @@ function readOpResult (input: Input): TxnOpResult {
   switch (kind) {
     case PUT: return { type: 'put' }
     case DELETE: return { type: 'delete', deleted: input.number() }
+    case INCREMENT: return { type: 'increment', value: input.signed() }
+    case SCAN: return { type: 'scan', more: input.flag(), rows: input.list(LEAST_ROW, () => readRow(input)) }
+    case COUNT: return { type: 'count', count: input.number() }
     case NOTHING: return { type: 'get', row: undefined }
     case ROW: return { type: 'get', row: readRow(input) }
     case APPEND: return { type: 'append', key: input.key() }

@@ -30,7 +30,8 @@ export interface KvChange { readonly revision: number, readonly events: readonly
 
 /** An operation of a batch. */
 export type KvOp =
-  | { readonly type: 'put', readonly key: Uint8Array, readonly value: Uint8Array, readonly lease?: number }
+  /** `ttl`: the key is deleted after this many milliseconds. A put cannot have both a lease and a ttl. */
+  | { readonly type: 'put', readonly key: Uint8Array, readonly value: Uint8Array, readonly lease?: number, readonly ttl?: number }
   | { readonly type: 'delete', readonly key: Uint8Array }
 
 /** An operation of a transaction. */
@@ -42,6 +43,12 @@ export type TxnOp = KvOp
    * is refused if they are more than {@link MAX_RANGE_DELETE}.
    */
   | { readonly type: 'delete-range', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit?: number }
+  /** Adds `by` to the decimal integer in a key. `ttl` applies only if the key has neither a ttl nor a lease. */
+  | { readonly type: 'increment', readonly key: Uint8Array, readonly by: number, readonly ttl?: number }
+  /** Reads the first `limit` rows of a range, as far as they fit into {@link MAX_TXN_READ}. */
+  | { readonly type: 'scan', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number, readonly withoutValues?: boolean }
+  /** Counts the keys of a range, up to `limit`. It has the same limits as `delete-range`. */
+  | { readonly type: 'count', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit?: number }
   /** Puts the value under a new key: `prefix`, revision (8 bytes, big-endian), position of the operation in the command (2 bytes). */
   | { readonly type: 'append', readonly prefix: Uint8Array, readonly value: Uint8Array, readonly lease?: number }
 
@@ -57,6 +64,16 @@ export interface TxnCommand {
   readonly type: 'txn', readonly compare: readonly Compare[], readonly then: readonly TxnOp[], readonly else: readonly TxnOp[]
 }
 
+/** The time at which a leader has proposed a command. */
+export interface Stamp {
+  /** Time of the replicated clock, in milliseconds. See rules/clock.ts. */
+  readonly now: number
+  /** The leader's time of day, in milliseconds since 1970. It can jump both ways, so it only serves to convert a time of day. */
+  readonly wall: number
+  /** The leader's term. */
+  readonly term: number
+}
+
 /** A command as it is in the log. */
 export type KvCommand = KvOp
   | { readonly type: 'batch', readonly ops: readonly KvOp[] }
@@ -69,6 +86,10 @@ export type KvCommand = KvOp
    * holder.
    */
   | { readonly type: 'revoke', readonly leases: readonly number[], readonly expired: boolean }
+  /** Runs `command` at the time of `stamp`. Only the leader creates this command. */
+  | { readonly type: 'stamped', readonly stamp: Stamp, readonly command: Uint8Array }
+  /** Handles what is due by the replicated clock. Only the leader creates this command, and stamps it. */
+  | { readonly type: 'tick' }
   /** Compacts the history up to `revision`. */
   | { readonly type: 'compact', readonly revision: number }
   /**
@@ -146,6 +167,9 @@ export type QueueCommand =
 export type TxnOpResult =
   | { readonly type: 'put' }
   | { readonly type: 'delete', readonly deleted: number }
+  | { readonly type: 'increment', readonly value: number }
+  | { readonly type: 'scan', readonly rows: readonly KvRow[], readonly more: boolean }
+  | { readonly type: 'count', readonly count: number }
   | { readonly type: 'get', readonly row: KvRow | undefined }
   | { readonly type: 'append', readonly key: Uint8Array }
 
@@ -160,6 +184,7 @@ export type RefusalReason =
   | 'unknown-command' | 'malformed'
   | 'no-such-lease' | 'no-such-session' | 'too-many-leases' | 'lease-full' | 'too-many-keys' | 'session-full' | 'answer-forgotten'
   | 'future-revision' | 'queue-full' | 'not-held' | 'too-large' | 'too-many-ranges' | 'too-many-own-leases'
+  | 'not-a-number' | 'overflow'
 
 /** The result of a command. */
 export type KvResult =
@@ -199,7 +224,7 @@ export const MAX_REVOKED_LEASES = 100
 export const MAX_SESSION_ANSWERS = 1_024
 export const MAX_SESSION_BYTES = 8 * 1024 * 1024
 export const MAX_SESSION_SECRET = 32
-/** Maximum number of keys that ranges can delete in one command, and of ranges in it. */
+/** Maximum number of keys that ranges can delete, read and count in one command, and of ranges in it. */
 export const MAX_RANGE_DELETE = 10_000
 export const MAX_TXN_RANGES = 32
 /** Maximum bytes of keys and values that one transaction can read. The first key is always read. */
@@ -207,6 +232,10 @@ export const MAX_TXN_READ = 4 * 1024 * 1024
 /** Limits of a lease's time to live, in milliseconds. */
 export const MIN_LEASE_TTL = 100
 export const MAX_LEASE_TTL = 24 * 60 * 60 * 1_000
+/** The replicated clock never gets here, and all due times are capped here. So sums of times are safe integers. */
+export const MAX_TIME = 2 ** 50
+/** Longest time to live of a key, in milliseconds: 100 years. */
+export const MAX_KEY_TTL = 36_525 * 24 * 60 * 60 * 1_000
 
 /**
  * Tables other than the rows. Their keys are: the id of a lease; lease and key of an attached row; lease and sequence of a session's
@@ -264,4 +293,6 @@ export interface CommandContext {
   readonly time: number | undefined
   /** The client that a granted lease counts for. Undefined for members. */
   readonly owner?: string
+  /** Undefined unless the leader has stamped the command: see `needsTime`. */
+  readonly stamp?: Stamp
 }

@@ -27,7 +27,8 @@ export function neededSet (command: KvCommand): number {
 
 function setOfOperation (op: TxnOp): number {
   switch (op.type) {
-    case 'put': case 'delete': case 'get': case 'delete-range': case 'append': return 1
+    case 'put': return op.ttl === undefined ? 1 : NEEDED_SETS.kvCommands
+    case 'delete': case 'get': case 'delete-range': case 'append': return 1
     default: return NEEDED_SETS.kvCommands
   }
 }

@@ -1,13 +1,16 @@
 import { checkCommandSet } from '../../../base/command-set.js'
 import { decodeKvCommand, KvCommandError } from '../commands/kv-command.js'
 import { decodeKvResult, encodeKvRefused, encodeKvResult } from '../commands/kv-result.js'
+import { runStamped } from './clock.js'
+import { runPut } from './expiry.js'
 import { grant } from './leases.js'
 import { runLineCommand } from './line.js'
 import { runQueueCommand } from './queue.js'
 import { revoke } from './revoke.js'
 import { runSession } from './sessions.js'
+import { runTick } from './tick.js'
 import { runBatch, runTxn } from './txn.js'
-import { deleteKey, putKey } from './write-row.js'
+import { deleteKey } from './write-row.js'
 import type { CommandContext, KvCommand, KvResult, RefusalReason, View } from '../commands/kv-types.js'
 
 /**
@@ -30,6 +33,7 @@ export function runAndEncode (view: View, command: KvCommand, context: CommandCo
   switch (command.type) {
     case 'session': return runSession(view, command, inner => runEncoded(view, inner, context))
     case 'owned': return runEncoded(view, command.command, { ...context, owner: command.owner })
+    case 'stamped': return runStamped(view, command.stamp, context, timed => runEncoded(view, command.command, timed))
     default: {
       const before = view.writes
       const result = runCommand(view, command, context)
@@ -41,13 +45,14 @@ export function runAndEncode (view: View, command: KvCommand, context: CommandCo
 /** Runs a decoded command and returns its result. */
 export function runCommand (view: View, command: KvCommand, context: CommandContext): KvResult {
   switch (command.type) {
-    case 'session': case 'owned': return decodeKvResult(runAndEncode(view, command, context))
+    case 'session': case 'owned': case 'stamped': return decodeKvResult(runAndEncode(view, command, context))
     // Commands of one key check first and change afterwards, so they need no `attempt`. Most commands are of this kind.
-    case 'put': return written(putKey(view, command, context), context)
+    case 'put': return written(runPut(view, command, context), context)
     case 'delete':
       deleteKey(view, command.key)
       return written(undefined, context)
     case 'grant': return written(grant(view, command.ttl, context), context)
+    case 'tick': return runTick(view, context)
     case 'compact': return compact(view, command.revision, context)
     case 'raise':
       view.revision = Math.max(view.revision, command.revision)
@@ -61,7 +66,7 @@ export function runCommand (view: View, command: KvCommand, context: CommandCont
 }
 
 /** Commands that need no `attempt`, because they check before they change anything. */
-type Plain = 'session' | 'owned' | 'put' | 'delete' | 'grant' | 'compact' | 'raise' | 'require' | 'revoke'
+type Plain = 'session' | 'owned' | 'stamped' | 'tick' | 'put' | 'delete' | 'grant' | 'compact' | 'raise' | 'require' | 'revoke'
 
 function runMany (view: View, command: Exclude<KvCommand, { type: Plain }>, context: CommandContext): KvResult {
   switch (command.type) {

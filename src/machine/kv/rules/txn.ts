@@ -1,7 +1,11 @@
 import { concat, equalBytes, u64 } from '../../../storage/index.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
+import { runPut, setDueTime } from './expiry.js'
+import { increment } from './increment.js'
 import { deleteKey, dropRow, putKey } from './write-row.js'
-import type { CommandContext, Compare, KvOp, KvResult, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View } from '../commands/kv-types.js'
+import type {
+  CommandContext, Compare, KvOp, KvResult, KvRow, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View
+} from '../commands/kv-types.js'
 
 /**
  * Runs operations in order. Each sees the changes of those before it. If one is refused, all are: the caller then undoes the changes (see
@@ -11,7 +15,7 @@ export function runBatch (view: View, ops: readonly KvOp[], context: CommandCont
   for (const op of ops) {
     if (op.type === 'delete') deleteKey(view, op.key)
     else {
-      const reason = putKey(view, op, context)
+      const reason = runPut(view, op, context)
       if (reason !== undefined) return { ok: false, reason }
     }
   }
@@ -38,13 +42,14 @@ export function runTxn (view: View, { compare, then, else: otherwise }: TxnComma
  * cost 32 times its work. Ranges beyond the number of keys that a command may delete are not loaded.
  */
 function loadRanges (view: View, ops: readonly TxnOp[]): void {
-  const ranges = ops.filter(op => op.type === 'delete-range').slice(0, MAX_TXN_RANGES)
+  const ranges = ops.filter(op => op.type === 'delete-range' || op.type === 'scan' || op.type === 'count').slice(0, MAX_TXN_RANGES)
   // A single range can be loaded where it is needed.
   if (ranges.length < 2) return
   let found = 0
-  for (const { from, to, limit = Infinity } of ranges) {
+  for (const { type, from, to, limit = Infinity } of ranges) {
     if (found > MAX_RANGE_DELETE) return
-    found += view.rows({ from, to, limit: Math.min(limit, MAX_RANGE_DELETE + 1), withoutValues: true }).length
+    const wanted = type === 'scan' ? limit + 1 : limit
+    found += view.rows({ from, to, limit: Math.min(wanted, MAX_RANGE_DELETE + 1), withoutValues: true }).length
   }
 }
 
@@ -66,23 +71,39 @@ const NO_VALUE = new Uint8Array(0)
 class TxnRun {
   #place = 0
   #ranges = 0
-  #deleted = 0
+  #rangeKeys = 0
   #read = 0
+  #hasIncremented = false
 
   constructor (readonly view: View, readonly context: CommandContext) {}
 
   next (op: TxnOp): TxnOpResult | RefusalReason {
     const place = this.#place++
     switch (op.type) {
-      case 'put': return putKey(this.view, op, this.context) ?? { type: 'put' }
+      case 'put': return this.#put(op)
       case 'delete': return { type: 'delete', deleted: deleteKey(this.view, op.key) ? 1 : 0 }
       case 'get': return this.#get(op)
       case 'delete-range': return this.#deleteRange(op)
+      case 'increment':
+        this.#hasIncremented = true
+        return increment(this.view, op, this.context)
+      case 'scan': return this.#scan(op)
+      case 'count': {
+        const rows = this.#range(op)
+        return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
+      }
       case 'append': {
         const key = concat(op.prefix, u64(this.context.revision), Uint8Array.of(place >>> 8, place & 0xff))
         return putKey(this.view, { key, value: op.value, lease: op.lease }, this.context) ?? { type: 'append', key }
       }
     }
+  }
+
+  #put (op: Extract<TxnOp, { type: 'put' }>): TxnOpResult | RefusalReason {
+    const refusal = runPut(this.view, op, this.context)
+    // An increment may have moved the key's expiry to this revision, also in a command without a stamp.
+    if (this.#hasIncremented && op.ttl === undefined) setDueTime(this.view, op.key, undefined, this.context)
+    return refusal ?? { type: 'put' }
   }
 
   /**
@@ -97,14 +118,41 @@ class TxnRun {
     return this.#read > MAX_TXN_READ && !first ? 'too-large' : { type: 'get', row }
   }
 
-  /** The limits apply to all ranges of a command together. */
-  #deleteRange ({ from, to, limit = Infinity }: Extract<TxnOp, { type: 'delete-range' }>): TxnOpResult | RefusalReason {
-    if (++this.#ranges > MAX_TXN_RANGES) return 'too-many-ranges'
-    const left = MAX_RANGE_DELETE - this.#deleted
-    const rows = this.view.rows({ from, to, limit: Math.min(limit, left + 1), withoutValues: true })
-    if (rows.length > left) return 'too-many-keys'
+  #deleteRange (op: Extract<TxnOp, { type: 'delete-range' }>): TxnOpResult | RefusalReason {
+    const rows = this.#range(op)
+    if (typeof rows === 'string') return rows
     for (const { key, lease } of rows) dropRow(this.view, key, lease)
-    this.#deleted += rows.length
     return { type: 'delete', deleted: rows.length }
+  }
+
+  /** Reads the values one by one, because those of a whole range may not fit into memory. */
+  #scan (op: Extract<TxnOp, { type: 'scan' }>): TxnOpResult | RefusalReason {
+    const found = this.#range(op, 1)
+    if (typeof found === 'string') return found
+    const rows: KvRow[] = []
+    for (const listed of found.slice(0, op.limit)) {
+      const row = op.withoutValues === true ? { ...listed, value: NO_VALUE } : this.view.row(listed.key) as KvRow
+      const read = this.#read + row.key.length + row.value.length
+      if (read > MAX_TXN_READ && this.#read > 0) {
+        // An empty page would leave the caller no key to go on from.
+        if (rows.length === 0) return 'too-large'
+        break
+      }
+      this.#read = read
+      rows.push(row)
+    }
+    return { type: 'scan', rows, more: rows.length < found.length }
+  }
+
+  /**
+   * Returns the first `limit` rows of a range, and `ahead` further ones. They may lack their values. The limits apply to all ranges of a
+   * command together.
+   */
+  #range ({ from, to, limit = Infinity }: { from: Uint8Array, to?: Uint8Array, limit?: number }, ahead = 0): KvRow[] | RefusalReason {
+    if (++this.#ranges > MAX_TXN_RANGES) return 'too-many-ranges'
+    const left = MAX_RANGE_DELETE - this.#rangeKeys
+    const rows = this.view.rows({ from, to, limit: Math.min(limit + ahead, left + 1), withoutValues: true })
+    this.#rangeKeys += Math.min(rows.length, limit)
+    return this.#rangeKeys > MAX_RANGE_DELETE ? 'too-many-keys' : rows
   }
 }

@@ -41,6 +41,7 @@ export interface MembershipInit {
   readonly options: ResolvedJoinOptions
   readonly log: Log
   readonly ownRow: MergerInit['ownRow']
+  readonly stamp: MergerInit['stamp']
   readonly onProgress: (progress: FormationProgress) => void
   /** Called when another group of the same name comes into sight, or is gone. */
   readonly onOtherGroups: () => void
@@ -372,9 +373,9 @@ export class Membership {
   }
 
   #makeMerger (): Merger {
-    const { member, node: { clock, port, self }, options, log, ownRow } = this.init
+    const { member, node: { clock, port, self }, options, log, ownRow, stamp } = this.init
     return new Merger({
-      namespace: member.namespace, self: self.toString(), clock, port, options, log, ownRow,
+      namespace: member.namespace, self: self.toString(), clock, port, options, log, ownRow, stamp,
       access: this.access,
       group: () => member.group,
       groupId: () => member.groupId,

@@ -47,6 +47,8 @@ export interface MemberOperationsInit {
   readonly scrubber: () => Scrubber | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
+  /** Adds the time of the replicated clock to the commands of the KV that need it. */
+  readonly stamp: (command: Uint8Array) => Uint8Array
 }
 
 interface Latest { readonly index: number, readonly revision?: number | undefined }
@@ -112,14 +114,15 @@ export class MemberOperations {
   async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, membership } = this.init
     const { namespace } = member
+    const stamp = kv ? this.init.stamp : undefined
     try {
       return await this.callLeader({
         what: 'a write',
         write: true,
         here: group => {
           const sets = membership.commandSets
-          if (!kv || sets === undefined || sets.isComplete) return append(group, command, options)
-          return proposeKnown(sets, command, async known => await append(group, known, options))
+          if (!kv || sets === undefined || sets.isComplete) return append(group, command, options, stamp)
+          return proposeKnown(sets, command, async known => await append(group, known, options, stamp))
         },
         action: { propose: { command, kv } },
         read: (response, peer) => {
@@ -334,8 +337,11 @@ export class MemberOperations {
   }
 }
 
-async function append (group: GroupHandle, command: Uint8Array, { leaseOwner }: RequestOptions): Promise<Proposed> {
-  const [done] = await group.propose([leaseOwner === undefined ? command : withOwner(command, leaseOwner)])
+async function append (
+  group: GroupHandle, command: Uint8Array, { leaseOwner }: RequestOptions, stamp: MemberOperationsInit['stamp'] | undefined
+): Promise<Proposed> {
+  const owned = leaseOwner === undefined ? command : withOwner(command, leaseOwner)
+  const [done] = await group.propose([stamp?.(owned) ?? owned])
   if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
   return done
 }

@@ -1,0 +1,113 @@
+import { concat, readU64, u64 } from '../../../storage/index.js'
+import { MAX_TIME } from '../commands/kv-types.js'
+import { deleteKey, putKey } from './write-row.js'
+import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
+
+/**
+ * The replicated clock, and the index of due times.
+ *
+ * The clock counts milliseconds from an arbitrary origin. Leaders advance it by their monotonic clocks, so it never runs faster than real
+ * time. It stands still while no member runs. See node/leader/clock-keeper.ts.
+ *
+ * To make a command depend on time:
+ *
+ * 1. Add it to `needsTime` in commands/needs-time.ts. The leader then wraps it in a `stamped` command, if the group has the command set for
+ *    that. The command finds the time in `context.stamp`, and {@link timeOf} returns it.
+ * 2. Compute a due time with {@link dueIn} or {@link dueAt}, and call {@link schedule}. Keep the due time in a row of your own if you may
+ *    need {@link unschedule}.
+ * 3. Add a {@link DueHandler} for the kind in tick.ts. The leader proposes a tick when an entry is due. The tick deletes the entry and
+ *    calls the handler.
+ *
+ * A command that changes nothing does not store its time, and the next leader may continue from an earlier one. So a command must write
+ * whatever it concludes from the time, if that must stay true.
+ *
+ * The rows, under `\0clock/`:
+ *
+ *   now                        the time and term of the last stamped command that changed something
+ *   head                       no entry of the index is due before this time
+ *   due/<time><kind><subject>  an entry of the index. The time has 8 bytes and the kind has one
+ *   key/<key>                  the expiry of a key: see expiry.ts
+ *
+ * Members refuse commands that write these rows directly, but older versions did not. A row that cannot be read counts as missing.
+ */
+export const clockRow = (name: string): Uint8Array => new TextEncoder().encode(`\0clock/${name}`)
+
+export const CLOCK_ROWS = clockRow('')
+export const NOW_KEY = clockRow('now')
+export const HEAD_KEY = clockRow('head')
+export const DUE_ROWS = clockRow('due/')
+
+/** The kinds of entries in the index. Their numbers are stored, and never change. */
+export const DueKind = { key: 1, queue: 2 } as const
+export type DueKind = typeof DueKind[keyof typeof DueKind]
+
+/** An entry of the index. `subject` names what is due, in an encoding that the kind chooses. Equal entries are one entry. */
+export interface DueEntry { readonly due: number, readonly kind: DueKind, readonly subject: Uint8Array }
+
+/**
+ * Handles an entry that is due. Returns the bytes of values that it has written, which count for the limit of the tick.
+ *
+ * It must accept any subject without throwing, and check that the entry is still wanted. It should read only single rows, because each
+ * range makes the whole tick start again.
+ */
+export type DueHandler = (view: View, entry: DueEntry, context: CommandContext) => number
+
+const NOTHING = new Uint8Array(0)
+
+/** Returns the time at `offset` of a stored value, or 0 if there is no valid one. */
+export function readTime (value: Uint8Array | undefined, offset = 0): number {
+  // The first byte is checked before, because `readU64` throws for more than 53 bits.
+  if (value === undefined || value.length < offset + 8 || value[offset] !== 0 || value[offset + 1] > 0x1f) return 0
+  return readU64(value, offset)
+}
+
+/** Decodes the row `now`. */
+export function decodeClock (value: Uint8Array | undefined): Pick<Stamp, 'now' | 'term'> {
+  const now = readTime(value)
+  return { now: now < MAX_TIME ? now : 0, term: readTime(value, 8) }
+}
+
+/** Returns the time of a command. Without a stamp, that is the stored time, which may be long ago: a due time from it can be early. */
+export function timeOf (view: View, { stamp }: CommandContext): number { return stamp?.now ?? decodeClock(view.row(NOW_KEY)?.value).now }
+
+/** Returns the time at which `ms` have passed. It adds a millisecond, because stamps are rounded down. */
+export function dueIn (view: View, context: CommandContext, ms: number): number {
+  return Math.min(MAX_TIME, timeOf(view, context) + (ms > 0 ? ms + 1 : 0))
+}
+
+/** Converts a time of day (ms since 1970) by the leader's time of day at the proposal. A time in the past is due now. */
+export function dueAt (view: View, context: CommandContext, at: number): number {
+  return dueIn(view, context, at - (context.stamp?.wall ?? context.time ?? 0))
+}
+
+export const dueKey = ({ due, kind, subject }: DueEntry): Uint8Array => concat(DUE_ROWS, u64(due), Uint8Array.of(kind), subject)
+
+/** Returns the due time in a key of the index. 0 if the key is not valid. */
+export const dueOf = (key: Uint8Array): number => readTime(key, DUE_ROWS.length)
+
+/** Returns the keys of the entries that are due from `head` up to and including `until`. */
+export function dueSpan (head: number, until: number): { from: Uint8Array, to: Uint8Array } {
+  return { from: concat(DUE_ROWS, u64(Math.min(head, until))), to: concat(DUE_ROWS, u64(until + 1)) }
+}
+
+/** Adds an entry to the index. */
+export function schedule (view: View, entry: DueEntry, context: CommandContext): void {
+  if (entry.due < readTime(view.row(HEAD_KEY)?.value)) putKey(view, { key: HEAD_KEY, value: u64(entry.due) }, context)
+  putKey(view, { key: dueKey(entry), value: NOTHING }, context)
+}
+
+/** Removes an entry from the index, if it is there. */
+export function unschedule (view: View, entry: DueEntry): void { deleteKey(view, dueKey(entry)) }
+
+/** Runs a command with the time of its stamp, which never goes back behind the stored time. Stores it if the command changes something. */
+export function runStamped<T> (view: View, stamp: Stamp, context: CommandContext, run: (context: CommandContext) => T): T {
+  const stored = decodeClock(view.row(NOW_KEY)?.value)
+  const now = Math.max(stored.now, stamp.now)
+  const before = view.writes
+  const result = run({ ...context, stamp: { ...stamp, now } })
+  // Also for a new term alone: the other members must learn that this leader's clock may be behind their own estimates.
+  if (view.writes > before && (now !== stored.now || stamp.term !== stored.term)) {
+    putKey(view, { key: NOW_KEY, value: concat(u64(now), u64(stamp.term)) }, context)
+  }
+  return result
+}
