@@ -1,6 +1,6 @@
 /**
- * Measures throughput, latency, CPU and memory of three real nodes with fsync on, and compares them with etcd and HashiCorp Raft. The load
- * comes from a separate process. `npm run bench -- --help` lists the options.
+ * Measures throughput, latency, CPU and memory of three real nodes with fsync on, and compares them with etcd, HashiCorp Raft and
+ * BullMQ. The load comes from a separate process. `npm run bench -- --help` lists the options.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { cpus, platform, release } from 'node:os'
@@ -12,6 +12,7 @@ import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
 import { DEFAULT_PARTS, help, parseOptions, UsageError } from './support/options.js'
 import { summarise } from './support/profile.js'
 import { measureRanges, rangesTable } from './scenarios/ranges.js'
+import { compareLocks, compareQueues, recipeTable } from './scenarios/recipes.js'
 import { failoverTable, loadTable, systemsTable, usageTable } from './support/report.js'
 import { measureSizes, sizesTable } from './scenarios/sizes.js'
 import { WRITE_CONCURRENCY } from './scenarios/write-load.js'
@@ -47,11 +48,16 @@ async function run (options: BenchOptions): Promise<void> {
   if (ranges.length > 0) console.log(`\nRanges, on a group of one member\n\n${rangesTable(ranges)}`)
   const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
   if (endurance !== undefined) console.log(`\n${writing}\n\n${enduranceTable(endurance)}`)
+  const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on`
+  const locks = options.parts.includes('locks') ? await compareLocks(options, say) : []
+  const queues = options.parts.includes('queues') ? await compareQueues(options, say) : []
+  if (locks.length > 0) console.log(`\nLock and release per second, ${method}\n\n${recipeTable(locks)}`)
+  if (queues.length > 0) console.log(`\nJobs of ${options.valueBytes} B pushed and done per second, ${method}\n\n${recipeTable(queues)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
     const what = operation === 'write' ? 'Writes' : 'Linearizable reads'
-    console.log(`\n${what} of ${options.valueBytes} B, median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on\n`)
+    console.log(`\n${what} of ${options.valueBytes} B, ${method}\n`)
     console.log(loadTable(bench.loads, operation))
   }
   if (bench.loads.length > 0) console.log(`\nCPU (in cores) and memory of each process\n\n${usageTable(bench.loads)}`)
@@ -62,7 +68,7 @@ async function run (options: BenchOptions): Promise<void> {
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)
   const { loads, failovers } = bench
-  const report = { startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes, ranges, endurance }
+  const report = { startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes, ranges, endurance, locks, queues }
   await writeFile(path, JSON.stringify(report, null, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)
   for (const { name, path } of bench.profiles) {

@@ -26,20 +26,22 @@ export function median<T> (items: readonly T[], value: (item: T) => number): T {
  * Runs a closed loop: `concurrency` requests are in flight at a time, and each is followed at once by the next. Counts the requests that
  * end within the measured time, with the latency that their caller sees.
  */
-export async function measure (operation: (n: number) => Promise<void>, { concurrency, warmupMs, measureMs }: MeasureOptions): Promise<Measurement> {
+export async function measure (
+  operation: (n: number, worker: number) => Promise<void>, { concurrency, warmupMs, measureMs }: MeasureOptions
+): Promise<Measurement> {
   const histogram = createHistogram({ lowest: 1, highest: 60_000_000, figures: 3 })
   const errors: Record<string, number> = {}
   const start = performance.now() + warmupMs
   const end = start + measureMs
   let n = 0
   let operations = 0
-  const worker = async (): Promise<void> => {
+  const work = async (worker: number): Promise<void> => {
     for (;;) {
       const began = performance.now()
       if (began >= end) return
       let failure: string | undefined
       try {
-        await operation(n++)
+        await operation(n++, worker)
       } catch (error) {
         failure = `${(error as Error).name}: ${(error as Error).message}`
       }
@@ -52,7 +54,7 @@ export async function measure (operation: (n: number) => Promise<void>, { concur
       }
     }
   }
-  await Promise.all(Array.from({ length: concurrency }, worker))
+  await Promise.all(Array.from({ length: concurrency }, async (_, worker) => { await work(worker) }))
   const micros = (percentile: number): number => operations === 0 ? NaN : histogram.percentile(percentile) / 1_000
   const seconds = measureMs / 1_000
   const max = operations === 0 ? NaN : histogram.max / 1_000

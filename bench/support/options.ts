@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 import { PEERS } from '../systems/peers.js'
 import type { PeerName } from '../systems/peers.js'
 
-export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'ranges' | 'endurance'
+export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'ranges' | 'endurance' | 'locks' | 'queues'
 
 export interface BenchOptions {
   readonly seconds: number
@@ -13,6 +13,8 @@ export interface BenchOptions {
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
   readonly ownHandle: boolean
+  /** Compare queues with BullMQ. */
+  readonly bullmq: boolean
   /** Another built copy of this repository to compare with. */
   readonly baseline: string | undefined
   readonly profile: boolean
@@ -26,7 +28,7 @@ export interface BenchOptions {
   readonly namespaces: readonly number[]
 }
 
-const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'ranges', 'endurance']
+const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'ranges', 'endurance', 'locks', 'queues']
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['writes', 'reads', 'failover']
 
@@ -34,12 +36,14 @@ export const help = `npm run bench [-- OPTIONS]
 
   --seconds N         length of each measurement (default 4)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
-  --warmup N          seconds of load before the first measurement of writes and of reads (default 30)
+  --warmup N          seconds of load before the first measurement of each part (default 30)
   --concurrency LIST  numbers of requests in flight at the same time (default 1,16,64,256,1024)
   --only PART         measure only this part (repeatable): writes, reads, failover, namespaces, sizes (many keys, large values,
-                      five members), ranges (scans, queues and locks), or endurance (long load). Default: the first three
-  --peers LIST        what to compare the client with: own,etcd,hashicorp-raft (default), some of them, or none. "own" is the leader's
-                      own handle. The others are built with Go, if it is installed. An etcd on the PATH is used as it is
+                      five members), ranges (scans, queues and locks), endurance (long load), locks (against etcd), or queues (against
+                      BullMQ). The last two have fixed numbers of requests in flight. Default: the first three
+  --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq (default), some of them, or none. "own" is the
+                      leader's own handle. etcd and hashicorp-raft are built with Go, if it is installed. An etcd on the PATH is used
+                      as it is. bullmq needs redis-server on the PATH
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
@@ -69,9 +73,9 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   const parts = values.only === undefined ? DEFAULT_PARTS : PARTS.filter(part => values.only?.includes(part))
   const unknown = values.only?.find(part => !PARTS.includes(part as Part))
   if (unknown !== undefined) throw new UsageError(`--only takes ${PARTS.join(', ')}, got "${unknown}"`)
-  const peers: readonly string[] = values.peers?.split(',') ?? ['own', ...PEERS]
-  const stranger = peers.find(name => !['none', 'own', ...PEERS].includes(name))
-  if (stranger !== undefined) throw new UsageError(`--peers takes own, ${PEERS.join(', ')} or none, got "${stranger}"`)
+  const peers: readonly string[] = values.peers?.split(',') ?? ['own', ...PEERS, 'bullmq']
+  const stranger = peers.find(name => !['none', 'own', ...PEERS, 'bullmq'].includes(name))
+  if (stranger !== undefined) throw new UsageError(`--peers takes own, ${PEERS.join(', ')}, bullmq or none, got "${stranger}"`)
   return {
     seconds: number(values.seconds, 4, 'seconds', 3_600),
     warmupSeconds: number(values.warmup, 30, 'warmup', 3_600),
@@ -80,6 +84,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     parts,
     peers: PEERS.filter(name => peers.includes(name)),
     ownHandle: peers.includes('own'),
+    bullmq: peers.includes('bullmq'),
     baseline: values.baseline,
     profile: values.profile === true,
     valueBytes: Math.trunc(number(values.value, 256, 'value', 1 << 20)),

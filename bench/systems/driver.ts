@@ -6,6 +6,6 @@ export interface Driver {
   close: () => Promise<void>
 }
 
-export type Target =
-  | { readonly system: 'raftmesh', readonly addresses: readonly string[], readonly namespace: string }
-  | { readonly system: 'etcd' | 'hashicorp-raft', readonly endpoints: readonly string[], readonly leader: string }
+export interface RaftmeshTarget { readonly system: 'raftmesh', readonly addresses: readonly string[], readonly namespace: string }
+export interface ServerTarget { readonly system: 'etcd' | 'hashicorp-raft', readonly endpoints: readonly string[], readonly leader: string }
+export type Target = RaftmeshTarget | ServerTarget

@@ -3,10 +3,10 @@ import { readStatus, STATUS } from './etcd-messages.js'
 import { ServerCluster } from './server-cluster.js'
 import type { ServerKind } from './server-cluster.js'
 import type { PeerProgram } from './peers.js'
-import type { System, Timeouts } from './system.js'
+import type { Timeouts } from './system.js'
 
 /** Starts three etcd members, with fsync on, which is the default, and the same timeouts as raftmesh. */
-export async function startEtcd (program: PeerProgram, timeouts: Timeouts): Promise<System> {
+export async function startEtcd (program: PeerProgram, timeouts: Timeouts): Promise<ServerCluster> {
   return await ServerCluster.start({
     name: 'etcd',
     sync: 'fdatasync of a log file for each batch of entries',

@@ -19,17 +19,36 @@ const MODULES: Readonly<Record<PeerName, string>> = { etcd: 'go.etcd.io/etcd/ser
 export function findPeer (name: PeerName, say: (text: string) => void): PeerProgram | undefined {
   const installed = name === 'etcd' ? etcdVersion() : undefined
   if (installed !== undefined) return { command: 'etcd', version: installed }
+  return build({ name, folder: name, main: '.', module: MODULES[name], needs: name === 'etcd' ? 'Go or etcd' : 'Go' }, say)
+}
+
+/** Builds the program that puts load on etcd's locks. Returns undefined, and says why, if that is not possible. */
+export function buildEtcdLocks (say: (text: string) => void): PeerProgram | undefined {
+  return build({ name: 'etcd-locks', folder: 'etcd', main: './locks', module: 'go.etcd.io/etcd/client/v3', needs: 'Go' }, say)
+}
+
+interface GoProgram {
+  readonly name: string
+  /** Folder of its go.mod in `bench/peers/`. `main` is its package there. */
+  readonly folder: string
+  readonly main: string
+  readonly module: string
+  /** What to install if Go is missing. */
+  readonly needs: string
+}
+
+function build ({ name, folder, main, module, needs }: GoProgram, say: (text: string) => void): PeerProgram | undefined {
   if (spawnSync('go', ['version']).status !== 0) {
-    say(`no comparison with ${name}: install Go${name === 'etcd' ? ' or etcd' : ''}, so that it is on the PATH`)
+    say(`no comparison with ${name}: install ${needs}, so that it is on the PATH`)
     return undefined
   }
-  const source = fileURLToPath(new URL(`../../../bench/peers/${name}`, import.meta.url))
+  const source = fileURLToPath(new URL(`../../../bench/peers/${folder}`, import.meta.url))
   const directory = fileURLToPath(new URL('../../../bench/results/peers', import.meta.url))
   mkdirSync(directory, { recursive: true })
   const command = join(directory, name)
-  const version = versionIn(join(source, 'go.mod'), MODULES[name])
+  const version = versionIn(join(source, 'go.mod'), module)
   say(`building ${name} ${version} with Go, which takes some minutes the first time`)
-  const { status, stderr } = spawnSync('go', ['build', '-o', command, '.'], { cwd: source, encoding: 'utf8' })
+  const { status, stderr } = spawnSync('go', ['build', '-o', command, main], { cwd: source, encoding: 'utf8' })
   if (status === 0) return { command, version }
   say(`no comparison with ${name}, because Go could not build it: ${stderr.trim()}`)
   return undefined

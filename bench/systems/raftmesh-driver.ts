@@ -1,13 +1,13 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { createNode } from '../../src/index.js'
-import type { Driver, Target } from './driver.js'
+import type { Driver, RaftmeshTarget } from './driver.js'
 import type { Client, RaftNode } from '../../src/index.js'
 
 /** Uses raftmesh's client in a node without a data directory, like any program outside the group. */
 export class RaftmeshDriver implements Driver {
   private constructor (readonly node: RaftNode, readonly client: Client) {}
 
-  static async open (target: Extract<Target, { system: 'raftmesh' }>): Promise<RaftmeshDriver> {
+  static async open (target: RaftmeshTarget): Promise<RaftmeshDriver> {
     const node = await createNode({ bootstrap: [...target.addresses] })
     const client = node.raft.client(target.namespace, { peers: target.addresses.map(address => multiaddr(address)) })
     await client.barrier()

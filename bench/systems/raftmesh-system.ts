@@ -5,7 +5,7 @@ import { programOf } from '../support/program-of.js'
 import type { Child } from '../../test/support/child.js'
 import type { NodeProcess } from '../../test/support/node.js'
 import type { NodeMethods, RemoteJoinOptions } from '../../test/support/node-api.js'
-import type { Target } from './driver.js'
+import type { RaftmeshTarget } from './driver.js'
 import type { LoadOptions, MemberMethods } from '../support/load-api.js'
 import type { Measurement } from '../support/measure.js'
 import type { Timeouts, System } from './system.js'
@@ -40,7 +40,7 @@ export class RaftmeshSystem implements System {
 
   processes (): Array<{ name: string, pid: number }> { return this.mesh.nodes.map(({ name, pid }) => ({ name, pid })) }
 
-  async target (): Promise<Target> {
+  async target (): Promise<RaftmeshTarget> {
     return { system: 'raftmesh', addresses: this.mesh.nodes.map(node => node.address), namespace: NAMESPACE }
   }
 

@@ -6,7 +6,7 @@ import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { ServerProcess } from './server-process.js'
 import type { PeerProgram } from './peers.js'
 import type { System } from './system.js'
-import type { Target } from './driver.js'
+import type { ServerTarget } from './driver.js'
 
 /** A server with the address for its clients. */
 export interface ServerMember { readonly client: string, readonly process: ServerProcess }
@@ -57,7 +57,7 @@ export class ServerCluster implements System {
 
   processes (): ServerProcess[] { return this.#members.map(({ process }) => process).filter(({ running }) => running) }
 
-  async target (): Promise<Target> {
+  async target (): Promise<ServerTarget> {
     return { system: this.name, endpoints: this.#members.map(({ client }) => client), leader: (await this.#leader()).client }
   }
 

@@ -11,7 +11,7 @@ const TAIL = 4_096
 /** A server of another project in a process of its own. It can be killed and started again. */
 export class ServerProcess {
   #process: ChildProcess
-  /** The last part of what it wrote to its error output. */
+  /** The last part of what it wrote to its output and its error output. */
   output = ''
 
   constructor (readonly name: string, readonly command: string, readonly args: readonly string[]) {
@@ -35,8 +35,10 @@ export class ServerProcess {
   }
 
   #launch (): ChildProcess {
-    const child = spawn(this.command, this.args, { stdio: ['ignore', 'ignore', 'pipe'] })
-    child.stderr.setEncoding('utf8').on('data', (text: string) => { this.output = (this.output + text).slice(-TAIL) })
+    const child = spawn(this.command, this.args, { stdio: ['ignore', 'pipe', 'pipe'] })
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding('utf8').on('data', (text: string) => { this.output = (this.output + text).slice(-TAIL) })
+    }
     running.add(child)
     child.on('exit', () => { running.delete(child) })
     return child

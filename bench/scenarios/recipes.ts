@@ -1,0 +1,124 @@
+/** Compares locks with etcd's, and queues with BullMQ's. raftmesh has three members, and its load goes through a `Client`. */
+import { execFile } from 'node:child_process'
+import { createRequire } from 'node:module'
+import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { Child } from '../../test/support/child.js'
+import { figure, table } from '../../test/support/table.js'
+import { median } from '../support/measure.js'
+import { startEtcd } from '../systems/etcd-system.js'
+import { buildEtcdLocks, findPeer } from '../systems/peers.js'
+import { RaftmeshSystem } from '../systems/raftmesh-system.js'
+import { startRedis } from '../systems/redis-server.js'
+import { TIMEOUTS } from './bench.js'
+import type { BenchOptions } from '../support/options.js'
+import type { LockLoad, RecipeMethods } from '../support/recipe-api.js'
+
+/** One row of a comparison. */
+export interface RecipeResult {
+  readonly load: string
+  /** Operations per second of each system, with raftmesh first. `perSecond` is the median of `rounds`. */
+  readonly systems: ReadonlyArray<{ readonly name: string, readonly perSecond: number, readonly rounds: readonly number[] }>
+}
+
+interface Load { readonly name: string, readonly concurrency: number, readonly contended: boolean }
+
+/** `measure` returns operations per second. */
+interface Contestant { readonly name: string, readonly measure: (load: LockLoad) => Promise<number> }
+
+type Say = (text: string) => void
+
+const LOCK_LOADS: readonly Load[] = [
+  { name: '1', concurrency: 1, contended: false },
+  { name: '16, each its own lock', concurrency: 16, contended: false },
+  { name: '8 clients, one lock', concurrency: 8, contended: true }
+]
+const JOB_LOADS: readonly Load[] = [1, 16, 64].map(concurrency => ({ name: String(concurrency), concurrency, contended: false }))
+const WARMUP = { concurrency: 16, contended: false }
+/** Time at the start of a measurement of locks that is not counted. */
+const SETTLE_MS = 250
+/** Pause before each measurement. The system that was measured before may still be tidying its store. */
+const REST_MS = 500
+
+export async function compareLocks (options: BenchOptions, say: Say): Promise<RecipeResult[]> {
+  const client = options.peers.includes('etcd') ? buildEtcdLocks(say) : undefined
+  const server = client === undefined ? undefined : findPeer('etcd', say)
+  await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
+  await using etcd = server === undefined ? undefined : await startEtcd(server, TIMEOUTS)
+  await using own = loadProcess('raftmesh')
+  const target = await raftmesh.target()
+  const contestants: Contestant[] = [{ name: 'raftmesh', measure: async load => await own.child.call('locks', { target, ...load }) }]
+  if (client !== undefined && etcd !== undefined) {
+    contestants.push({
+      name: `etcd ${etcd.version}`,
+      measure: async ({ concurrency, contended, warmupMs, measureMs }) => {
+        const { leader } = await etcd.target()
+        const flags = { endpoint: leader, concurrency, contended, warmup: `${warmupMs}ms`, measure: `${measureMs}ms` }
+        const { stdout } = await promisify(execFile)(client.command, Object.entries(flags).map(([name, value]) => `-${name}=${value}`))
+        return Number(stdout)
+      }
+    })
+  }
+  return await inTurns(contestants, LOCK_LOADS, options, say)
+}
+
+export async function compareQueues (options: BenchOptions, say: Say): Promise<RecipeResult[]> {
+  await using redis = options.bullmq ? await startRedis() : undefined
+  if (options.bullmq && redis === undefined) say('no comparison with BullMQ: install Redis, so that redis-server is on the PATH')
+  await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
+  await using own = loadProcess('raftmesh')
+  await using other = redis === undefined ? undefined : loadProcess('BullMQ')
+  const target = await raftmesh.target()
+  const { valueBytes } = options
+  const contestants: Contestant[] = [
+    { name: 'raftmesh', measure: async load => await own.child.call('jobs', { target, valueBytes, ...load }) }
+  ]
+  if (redis !== undefined && other !== undefined) {
+    const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string }
+    contestants.push({
+      name: `BullMQ ${version} on Redis ${redis.version}`,
+      measure: async load => await other.child.call('jobs', { target: { system: 'bullmq', port: redis.port }, valueBytes, ...load })
+    })
+  }
+  return await inTurns(contestants, JOB_LOADS, options, say)
+}
+
+export function recipeTable (results: readonly RecipeResult[]): string {
+  const names = results[0].systems.map(({ name }) => name)
+  return table(['at a time', ...names, ...names.slice(1).map(() => 'ratio')], results.map(({ load, systems }) => {
+    const [own, ...peers] = systems.map(({ perSecond }) => perSecond)
+    return [load, ...[own, ...peers].map(rate => figure(rate)), ...peers.map(rate => (own / rate).toFixed(2))]
+  }))
+}
+
+function loadProcess (system: string): AsyncDisposable & { readonly child: Child<RecipeMethods> } {
+  const script = fileURLToPath(new URL('../support/recipe-process.js', import.meta.url))
+  const child = new Child<RecipeMethods>({ name: `load of ${system}`, script })
+  return { child, [Symbol.asyncDispose]: async () => { await child.kill('SIGKILL') } }
+}
+
+/** Measures each load several times, with the systems in turns, so that other work on the machine affects them equally. */
+async function inTurns (
+  contestants: readonly Contestant[], loads: readonly Load[], { warmupSeconds, seconds, rounds }: BenchOptions, say: Say
+): Promise<RecipeResult[]> {
+  for (const { name, measure } of contestants) {
+    say(`warming up ${name} for ${warmupSeconds} s`)
+    await measure({ ...WARMUP, warmupMs: 0, measureMs: warmupSeconds * 1_000 })
+  }
+  const results: RecipeResult[] = []
+  for (const { name: load, concurrency, contended } of loads) {
+    const rates = contestants.map((): number[] => [])
+    for (let round = 0; round < rounds; round++) {
+      for (const [i, { name, measure }] of contestants.entries()) {
+        await pause(REST_MS)
+        const rate = await measure({ concurrency, contended, warmupMs: SETTLE_MS, measureMs: seconds * 1_000 })
+        say(`${name}, at a time ${load}: ${figure(rate)} /s`)
+        rates[i].push(rate)
+      }
+    }
+    const systems = contestants.map(({ name }, i) => ({ name, perSecond: median(rates[i], rate => rate), rounds: rates[i] }))
+    results.push({ load, systems })
+  }
+  return results
+}
