@@ -103,7 +103,7 @@ describe('responses', () => {
       ['post', '/v1/locks/{name}'], ['get', '/v1/locks'], ['post', '/v1/leases'], ['get', '/v1/members'], ['get', '/v1/status']
     ] as const) {
       const found = await http.json(`${path.replace(/\{\w+\}/g, 'described')}${query}`, { method: method.toUpperCase(), body })
-      const { schema } = paths[path][method].responses[200].content['application/json']
+      const { schema } = paths[path][method].responses[path.endsWith('trigger') ? 202 : 200].content['application/json']
       expect(z.fromJSONSchema(schema as never).safeParse(found).error?.issues, `${method} ${path}`).toBeUndefined()
     }
   })
