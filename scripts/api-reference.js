@@ -8,13 +8,14 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const [directory] = process.argv.slice(2)
 if (directory === undefined) throw new Error('Name the directory for the reference, or use "npm run docs:api"')
 
+const SUBPATHS = ['gateway', 'keyv', 'node-cron', 'testing']
 /** The names under which programs import the entry points, by the names that TypeDoc derives from their files. */
-const MODULES = new Map([['index', 'raftmesh'], ['gateway', 'raftmesh/gateway'], ['testing', 'raftmesh/testing']])
+const MODULES = new Map([['index', 'raftmesh'], ...SUBPATHS.map(name => /** @type {const} */ ([name, `raftmesh/${name}`]))])
 
 /** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions} */
 const options = {
   name: 'API reference',
-  entryPoints: ['src/index.ts', 'src/gateway/index.ts', 'src/testing/index.ts'].map(path => root + path),
+  entryPoints: ['src/index.ts', ...SUBPATHS.map(name => `src/${name}/index.ts`)].map(path => root + path),
   tsconfig: `${root}tsconfig.package.json`,
   plugin: ['typedoc-plugin-markdown'],
   out: resolve(directory),

@@ -48,6 +48,8 @@ export const layers = {
     uses: ['machine', 'engine', 'recipes', 'api', 'node', 'index.ts'],
     rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
   },
+  'keyv': { uses: ['recipes'] },
+  'node-cron': { uses: ['recipes'] },
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {
     uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'node', 'offline', 'gateway'],

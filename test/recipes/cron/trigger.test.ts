@@ -36,6 +36,16 @@ describe('trigger', () => {
     expect((await history()).at(-1)).toMatchObject({ tick: new Date(tick), state: 'done', attempt: 2 })
   })
 
+  it('is in the JSON view, whose worker gets the data of the job', async () => {
+    const { cron } = world.client().json<{ copies: number }>()
+    const got: unknown[] = []
+    await world.run(cron.add({ ...job(), data: { copies: 2 } }))
+    await world.run(cron.run('j', ({ tick, data }) => got.push({ tick, data })))
+    const { tick } = await world.run(cron.trigger('j'))
+    await world.until(() => got.length > 0)
+    expect(got).toEqual([{ tick, data: { copies: 2 } }])
+  })
+
   it('refuses a missing job, a paused job and unknown options', async () => {
     await expect(trigger()).rejects.toThrow(NotFoundError)
     await add({ paused: true })
