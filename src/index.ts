@@ -34,8 +34,11 @@ export type { Listening, LogEvent, LogMessage } from './recipes/event-log/event-
 export type { Permit, Semaphore } from './recipes/lock/semaphore.js'
 export type {
   ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem, QueueLength, QueueSettings,
-  ReleaseOptions, TakenItems
+  ReleaseOptions, TakenItems, FailOptions, ItemOptions, NewItem, PurgeOptions, QueueCounts, QueueEntryDetails, QueueFailure, QueueLimits,
+  QueueState, RetryOptions
 } from './recipes/queue/queue.js'
+export { FinalError } from './recipes/queue/queue.js'
+export type { QueueOperation } from './recipes/key-value.js'
 export type { CommandSession, CommandTarget, SessionCommandOptions } from './recipes/command-session.js'
 export type { Recipes } from './recipes/recipes.js'
 export type { TurnOptions } from './recipes/lock/turns.js'

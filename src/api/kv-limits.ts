@@ -3,6 +3,7 @@ import { describe } from '../base/arguments.js'
 import { decodeKvCommand, TooManyItemsError } from '../machine/index.js'
 import { numberedKey } from '../recipes/shared/names.js'
 import { CLOCK_ROWS } from '../machine/kv/rules/clock.js'
+import { MAX_TXN_QUEUES } from '../machine/kv/commands/queue-codec.js'
 import type { LimitOptions } from './api.js'
 import type { KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
 import type { InNumbers } from '../base/values.js'
@@ -99,6 +100,8 @@ function check (command: KvCommand, limits: Limits): void {
 function checkOps (ops: readonly TxnOp[], what: string, limits: Limits): void {
   checkCount(what, ops.length, 'operations', limits)
   for (const op of ops) checkOp(op, limits)
+  const { size } = new Set(ops.filter(op => op.type === 'push').map(({ queue }) => queue))
+  if (size > MAX_TXN_QUEUES) throw new TooLargeError(`${what} pushes to ${size} queues, at most ${MAX_TXN_QUEUES} are allowed: split it`)
 }
 
 /** Bytes that `append` adds to its prefix: the revision (8) and the position of the operation (2). */
@@ -108,6 +111,8 @@ function checkOp (op: TxnOp, limits: Limits): void {
   switch (op.type) {
     case 'scan': case 'count': return
     case 'delete-range': checkNotOfClock(op.from); return
+    case 'ack': return
+    case 'push': check({ ...op, type: 'queue-push' }, limits); return
     case 'append':
       checkNotOfClock(op.prefix)
       if (op.prefix.byteLength + APPENDED > limits.key) {

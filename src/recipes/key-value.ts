@@ -151,7 +151,28 @@ export interface Comparison {
   value?: Value | undefined
 }
 
-export type TxnOperation = BatchOperation
+/** Options of an item that is pushed to a queue. */
+export interface ItemOptions {
+  /**
+   * Identifies the item, in at most 255 bytes. While the group remembers the id (see the setting `dedupe`), pushing it again adds nothing.
+   */
+  id?: string | undefined
+  /** Items with a higher priority are taken first. Default 0, at most 255. */
+  priority?: number | undefined
+  /** Time in ms for which the item waits before it is ready. Default 0, at most 10 years. */
+  delay?: Duration | undefined
+  /** Time of day at which the item is ready, as a Date or in ms since 1970. It is converted to a `delay` by this machine's clock. */
+  at?: Date | number | undefined
+}
+
+/** An operation of a transaction on a queue. */
+export type QueueOperation =
+  /** Pushes an item. If the queue is full, the transaction throws BusyError and changes nothing. */
+  | { type: 'push', queue: string, value: Value } & ItemOptions
+  /** Acknowledges a taken item. If it is no longer held, the transaction throws LockLostError and changes nothing. */
+  | { type: 'ack', item: { readonly queue: string, readonly token: number, readonly sequence: number } }
+
+export type TxnOperation = BatchOperation | QueueOperation
   | { type: 'get', key: Key }
   /** See {@link KeyValue.increment}. If it fails, the whole transaction does. */
   | { type: 'increment', key: Key, by?: number | undefined, ttl?: Duration | undefined }
@@ -167,6 +188,8 @@ export type TxnOperation = BatchOperation
   | { type: 'append', prefix: Key, value: Value, lease?: number | undefined }
 
 export type TxnOperationResult =
+  | { readonly type: 'push', readonly sequence: number, readonly fresh: boolean }
+  | { readonly type: 'ack' }
   | { readonly type: 'set' }
   | { readonly type: 'increment', readonly value: number }
   /** `more`: whether the range has further rows. */

@@ -11,12 +11,16 @@ const some = fc.integer({ min: 1, max: 300 })
 const lease = fc.oneof(some, fc.maxSafeNat().map(id => id + 1 > Number.MAX_SAFE_INTEGER ? id : id + 1))
 const type = <T extends string>(name: T): fc.Arbitrary<T> => fc.constant(name)
 
+const queue = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 12 }).filter(name => !name.includes('\0'))
+
 const op: fc.Arbitrary<KvOp> = fc.oneof(
   fc.record({ type: type('put'), key, value, ttl: some }),
   fc.record({ type: type('put'), key, value }), fc.record({ type: type('put'), key, value, lease }), fc.record({ type: type('delete'), key }))
 
 const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   op,
+  fc.record({ type: type('push'), queue, id: key, value, priority: count, delay: count }, { requiredKeys: ['type', 'queue', 'value', 'priority', 'delay'] }),
+  fc.record({ type: type('ack'), queue, lease: count, sequence: count }),
   fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some }, { requiredKeys: ['type', 'key', 'by'] }),
   fc.record({ type: type('scan'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count, withoutValues: fc.constant(true) }, { requiredKeys: ['type', 'from', 'limit'] }),
   fc.record({ type: type('count'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count }, { requiredKeys: ['type', 'from'] }),
@@ -28,7 +32,6 @@ const compare: fc.Arbitrary<Compare> = fc.oneof(
   fc.record({ target: fc.constantFrom('version', 'create', 'mod', 'lease'), key, relation: fc.constantFrom('=', '!=', '<', '>'), operand: count }),
   fc.record({ target: type('value'), key, relation: type('='), operand: value }))
 
-const queue = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 12 }).filter(name => !name.includes('\0'))
 const items = fc.array(count, { maxLength: 6 })
 
 const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
@@ -37,7 +40,11 @@ const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   fc.record({ type: fc.constantFrom('queue-ack', 'queue-release'), queue, lease: count, items }),
   fc.record({ type: type('queue-release'), queue, lease: count, items, untried: fc.constant(true) }),
   fc.record({ type: type('queue-redrive'), queue, limit: count }),
-  fc.record({ type: type('queue-discard'), queue, items }),
+  fc.record({ type: fc.constantFrom('queue-discard', 'queue-remove', 'queue-retry'), queue, items }),
+  fc.record({ type: type('queue-fail'), queue, lease: count, sequence: count, final: fc.boolean(), delay: count, worker: fc.string(), message: fc.string() }),
+  fc.record({ type: type('queue-limit'), queue, paused: count, concurrency: count, rate: count, period: count }, { requiredKeys: ['type', 'queue'] }),
+  fc.record({ type: type('queue-purge'), queue, table: fc.constantFrom('ready', 'delayed', 'taken', 'dead'), from: count, to: count }),
+  fc.record({ type: type('queue-delete'), queue, to: count }),
   fc.record({ type: type('queue-configure'), queue, maxAttempts: count, maxLength: count, dedupe: count }, { requiredKeys: ['type', 'queue'] }))
 
 const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
@@ -48,6 +55,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'), prefix: key.map(rest => Uint8Array.of(0, ...rest)), value }),
   fc.record({ type: type('line-cancel'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count }),
   fc.record({ type: type('tick') }),
+  fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.constant(true), noted: fc.constant(true as const) }),
   fc.record({ type: type('compact'), revision: count }),
   fc.record({ type: type('raise'), revision: count }),
   fc.record({ type: type('require'), version: count }),
@@ -75,6 +83,7 @@ export const kvCommand: fc.Arbitrary<KvCommand> = fc.oneof(
 const row: fc.Arbitrary<KvRow> = fc.record({ key, value, createRevision: count, modRevision: count, version: count, lease: count })
 
 const opResult: fc.Arbitrary<TxnOpResult> = fc.oneof(
+  fc.record({ type: type('push'), sequence: count, fresh: fc.boolean() }), fc.record({ type: type('ack') }),
   fc.record({ type: type('put') }), fc.record({ type: type('delete'), deleted: count }), fc.record({ type: type('append'), key }),
   fc.record({ type: type('increment'), value: fc.maxSafeInteger() }), fc.record({ type: type('count'), count }),
   fc.record({ type: type('scan'), rows: fc.array(row, { maxLength: 3 }), more: fc.boolean() }),
@@ -93,6 +102,7 @@ export const kvResult: fc.Arbitrary<KvResult> = fc.oneof(
   fc.record({ ok, type: type('counted'), revision: count, count }),
   fc.record({ ok, type: type('txn'), revision: count, succeeded: fc.boolean(), results: fc.array(opResult, { maxLength: 6 }) }),
   fc.record({ ok, type: type('pushed'), revision: count, sequence: count, fresh: fc.boolean() }),
+  fc.record({ ok, type: type('purged'), revision: count, count, next: count }),
   fc.record({ ok, type: type('taken'), revision: count, items: fc.array(item, { maxLength: 5 }) }),
   fc.constantFrom(...refusals).map((reason): KvResult => ({ ok: false, reason })))
 

@@ -100,6 +100,7 @@ export class KvModel {
         const row = this.state.rows.get(byteString(op.key))
         return { type: 'get', row: row === undefined ? undefined : { ...row, ...(op.withoutValue === true ? { value: new Uint8Array(0) } : {}), modTime: undefined } }
       }
+      case 'push': case 'ack': throw new Error('queues have models of their own')
       case 'append': {
         const tail = Buffer.alloc(10)
         tail.writeBigUInt64BE(BigInt(this.revision))

@@ -148,7 +148,7 @@ export const recipes = [
     {
       name: 'taken-items-go-with-their-lease',
       bug: 'A queue item is deleted when the lease of its consumer ends',
-      find: 'if (row !== undefined && !queueLeaseEnded(view, row, context)) view.deleteRow(row.key)',
+      find: 'if (row !== undefined && !queueLeaseEnded(view, row, context, noted)) view.deleteRow(row.key)',
       replace: 'if (row !== undefined) view.deleteRow(row.key)',
       caughtBy: 'nodes',
       seeds: 60
@@ -162,11 +162,13 @@ export const recipes = [
       replace: 'row === undefined ? []',
       caughtBy: 'nodes',
       seeds: 200
-    },
+    }
+  ]),
+  ...inFile('src/machine/kv/rules/queue-state.ts', [
     {
       name: 'given-back-to-the-end',
       bug: 'An item that is returned to the queue is skipped by the next consumer',
-      find: '    this.#counters.head = Math.min(this.#counters.head, sequence)\n',
+      find: '    this.counters.head = Math.min(this.counters.head, sequence)\n',
       replace: '',
       caughtBy: 'nodes',
       seeds: 100

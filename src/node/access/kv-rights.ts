@@ -36,7 +36,7 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
     case 'stamped': case 'tick': return [{ role: 'admin', what: 'advance the clock' }]
     case 'session': return rightsForCommand(decodeKvCommand(command.command))
     case 'owned': return [{ role: 'admin', what: 'grant leases for another peer' }]
-    default: return [{ role: 'write', span: toSpan({ prefix: queueKeys(command.queue).prefix }) }]
+    default: return [rightToQueue(command.queue)]
   }
 }
 
@@ -115,6 +115,8 @@ export function rightsForQuery (query: Query): RequiredRight[] {
   }
 }
 
+const rightToQueue = (name: string): RequiredRight => ({ role: 'write', span: toSpan({ prefix: queueKeys(name).prefix }) })
+
 function rightForOperation (op: TxnOp): RequiredRight {
   switch (op.type) {
     case 'get': return { role: 'read', key: op.key }
@@ -122,6 +124,7 @@ function rightForOperation (op: TxnOp): RequiredRight {
     case 'delete-range': return { role: 'write', span: op }
     // With an empty prefix, the new key begins with a zero byte, and `toSpan` leaves such keys out.
     case 'append': return { role: 'write', span: op.prefix.byteLength === 0 ? { from: op.prefix } : toSpan({ prefix: op.prefix }) }
+    case 'push': case 'ack': return rightToQueue(op.queue)
     default: return { role: 'write', key: op.key }
   }
 }

@@ -30,8 +30,10 @@ const PLAIN: ProposeOptions = {}
  */
 export class GatheredWrites {
   readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>
-  /** Number of writes that had to travel alone. */
+  /** Number of writes that had to travel alone or last. */
   #alone = 0
+  /** Changes after a write that must be the last of its bundle. */
+  #round = ''
 
   constructor (private readonly init: GatheredWritesInit) {
     this.#gatherer = new Gatherer({
@@ -44,10 +46,12 @@ export class GatheredWrites {
     })
   }
 
-  propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, peer, alone }: ProposeOptions = {}): Promise<Proposed> {
+  propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, peer, alone, last }: ProposeOptions = {}): Promise<Proposed> {
+    const round = this.#round
+    if (last === true) this.#round = `round ${++this.#alone}`
     const isPlain = timeoutMs === undefined && forward === undefined && peer === undefined
     return this.#gatherer.call({ what, command }, {
-      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? '' : `${timeoutMs} ${forward} ${String(peer)}`,
+      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${forward} ${String(peer)}`,
       options: isPlain ? PLAIN : { timeoutMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,
       signal

@@ -23,6 +23,7 @@ import { semaphore } from '../../recipes/lock/semaphore.js'
 import { Config } from '../../recipes/config/config.js'
 import { EventLog } from '../../recipes/event-log/event-log.js'
 import { Queue } from '../../recipes/queue/queue.js'
+import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
 import { showKey } from '../../api/validate.js'
 import { KvWatch } from './watch.js'
 import type {
@@ -70,6 +71,8 @@ export interface ProposeOptions extends WriteOptions {
   readonly timeoutMs?: number
   /** The result may be large, so the command must not share a response with others. */
   readonly alone?: boolean
+  /** The result may be large, but the command may follow others in a bundle. No command follows it. */
+  readonly last?: boolean
 }
 export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
   /** Default: the timeout of the handle. */
@@ -144,9 +147,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
     checkWrite(options, 'txn')
-    const command = toTxn(txn)
+    const command = toTxn(txn, this.context.clock)
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    return await this.#transact('txn', command, reads ? { ...options, alone: true } : options)
+    return await noteAcknowledgements(txn, this.#transact('txn', command, reads ? { ...options, alone: true } : options))
   }
 
   async compact (revision: number, options?: WriteOptions): Promise<Written> {
@@ -299,8 +302,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
         return await keepLease({ ...this.context, namespace: this.namespace, leases: this.leases }, grant, options)
       },
       run: async (command, options) => {
-        const alone = command.type === 'queue-take'
-        return readResult((await this.propose(command.type, encode(command), alone ? { ...options, alone } : options)).result)
+        const last = command.type === 'queue-take'
+        return readResult((await this.propose(command.type, encode(command), last ? { ...options, last } : options)).result)
       }
     }
   }

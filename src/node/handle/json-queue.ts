@@ -14,7 +14,10 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
     await codec.decodeField({ sequence, id, value, attempts }, 'value', `Item ${sequence} of queue ${name}`)
 
   const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => {
-    const methods = { token: item.token, ack: item.ack.bind(item), extend: item.extend.bind(item), release: item.release.bind(item) }
+    const methods = {
+      queue: name, token: item.token, errors: item.errors, ack: item.ack.bind(item), extend: item.extend.bind(item),
+      release: item.release.bind(item), fail: item.fail.bind(item)
+    }
     // A getter, because the item checks the clock whenever its signal is read.
     const signal = { enumerable: true, get: () => item.signal }
     return Object.defineProperty(Object.assign(await toEntry(item), methods), 'signal', signal) as JsonQueueItem<T>

@@ -8,11 +8,14 @@ import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
 import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { keyAfter } from '../../base/bytes.js'
 import { toSpan } from '../protocol/spans.js'
+import { systemClock } from '../../base/async/clock.js'
+import { toQueueOp } from '../../recipes/queue/queue-operations.js'
 import { showKey } from '../../api/validate.js'
 import type {
   BatchOperation, Comparison, Condition, Consistency, DeleteOptions, DeleteRangeOptions, IncrementOptions, KeyRange, KeysOptions,
   ReadOptions, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, WriteOptions
 } from '../../api/api.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
 import type { Compare, KvCommand, KvOp, KvRow, TxnCommand, TxnOp, TxnOpResult } from '../../machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
@@ -82,13 +85,13 @@ export function toBatch (operations: unknown): KvCommand {
   return { type: 'batch', ops }
 }
 
-export function toTxn (txn: Txn): TxnCommand {
+export function toTxn (txn: Txn, clock: Clock = systemClock): TxnCommand {
   checkOptions(txn, ['compare', 'then', 'else'], 'a transaction')
   return {
     type: 'txn',
     compare: list(txn.compare, 'compare').flatMap((comparison, i) => compares(comparison as Comparison, `comparison ${i}`)),
-    then: list(txn.then, 'then').map((op, i) => txnOp(op as TxnOperation, `operation ${i} of then`)),
-    else: list(txn.else, 'else').map((op, i) => txnOp(op as TxnOperation, `operation ${i} of else`))
+    then: list(txn.then, 'then').map((op, i) => txnOp(op as TxnOperation, `operation ${i} of then`, clock)),
+    else: list(txn.else, 'else').map((op, i) => txnOp(op as TxnOperation, `operation ${i} of else`, clock))
   }
 }
 
@@ -225,8 +228,9 @@ function batchOp (operation: BatchOperation | undefined, what: string, kinds: st
   return { type: 'put', key, value: viewBytes(operation.value, `The value of ${what}`), ...lifetimeOf(operation) }
 }
 
-function txnOp (op: TxnOperation, what: string): TxnOp {
+function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
   switch (op?.type) {
+    case 'push': case 'ack': return toQueueOp(op, what, clock)
     case 'get':
       checkOptions(op, ['type', 'key'], what)
       return { type: 'get', key: toKey(op.key) }
@@ -253,7 +257,8 @@ function txnOp (op: TxnOperation, what: string): TxnOp {
         ...leaseOf(op.lease)
       }
     default:
-      return batchOp(op, what, `${what} must be of type "set", "delete", "get", "scan", "count", "increment", "deleteRange" or "append"`)
+      return batchOp(op, what, `${what} must be of type "set", "delete", "get", "scan", "count", "increment", "deleteRange", ` +
+        '"append", "push" or "ack"')
   }
 }
 
@@ -315,6 +320,7 @@ function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
     case 'increment': case 'count': return result
     case 'scan': return { ...result, rows: result.rows.map(copyOfRow) }
     case 'delete': return { type: op.type === 'delete-range' ? 'deleteRange' : 'delete', deleted: result.deleted }
+    case 'push': case 'ack': return result
     case 'get': return { type: 'get', row: result.row === undefined ? undefined : copyOfRow(result.row) }
     case 'append': return { type: 'append', key: new Uint8Array(result.key) }
   }

@@ -29,6 +29,8 @@ export interface LeaseKeeperInit {
   readonly clock: Clock
   readonly heartbeatMs: number
   readonly log: Log
+  /** Returns whether the group's command set lets the items of queues keep an expiry as a failure. Default: it does not. */
+  readonly notesExpiry?: () => boolean
 }
 
 export interface LeaseTime {
@@ -234,7 +236,8 @@ export class LeaseKeeper {
   /** Revokes leases. Resolves with the time in ms until the next check. */
   async #revoke (leadership: Leadership, batch: readonly Kept[]): Promise<number> {
     const { group, state, clock, namespace, log } = this.init
-    const command = encodeKvCommand({ type: 'revoke', leases: batch.map(lease => lease.id), expired: true })
+    const noted = this.init.notesExpiry?.() === true || undefined
+    const command = encodeKvCommand({ type: 'revoke', leases: batch.map(lease => lease.id), expired: true, noted })
     for (let mayBeInLog = false; !leadership.over; await pause(clock, TRY_AGAIN_MS)) {
       try {
         const result = decodeKvResult((await group.propose(command)).result)

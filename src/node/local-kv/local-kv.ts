@@ -206,6 +206,7 @@ function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit):
     leases: new LeaseKeeper({
       namespace, state, clock, log,
       heartbeatMs: options.timings.heartbeatMs,
+      notesExpiry: () => commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       group: { leads, propose, readIndex: async () => await group.readIndex() }
     }),
     history: new HistoryKeeper({

@@ -1,5 +1,7 @@
+import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeItem } from '../../machine/kv/rules/queue-rows.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
+import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvRow, QueuePush, TxnOp } from '../../machine/kv/commands/kv-types.js'
 
@@ -15,7 +17,9 @@ export interface ImportPart {
   readonly queuesAreFull: boolean
   /** The ms that are left for the rows that have a ttl. */
   readonly ttls?: ReadonlyMap<KvRow, number>
-  /** Whether this group has the replicated clock. Without it, rows with a ttl go to quarantine. */
+  /** The priorities and delays of the rows that are items of queues. */
+  readonly timings?: ReadonlyMap<KvRow, ItemTiming>
+  /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
   readonly hasClock?: boolean
 }
 
@@ -53,7 +57,7 @@ export function readProgress (row: KvRow | undefined): { readonly after: Uint8Ar
 export async function planImport (
   part: ImportPart, own: (key: Uint8Array) => Promise<KvRow | undefined>, onSplit: OnSplit
 ): Promise<Import> {
-  const { source, rows, more, progress, queuesAreFull } = part
+  const { source, rows, more, progress } = part
   const key = progressKey(source)
   const compare: Import['txn']['compare'][number][] = [progress === undefined
     ? { target: 'version', key, relation: '=', operand: 0 }
@@ -62,8 +66,9 @@ export async function planImport (
   const pushes: QueuePush[] = []
   for (const row of rows) {
     const ttl = part.ttls?.get(row)
-    const kind: Kind = ttl !== undefined && part.hasClock !== true ? { type: 'quarantine' } : kindOf(row, queuesAreFull)
+    const kind: Kind = ttl !== undefined && part.hasClock !== true ? { type: 'quarantine' } : kindOf(row, part)
     if (kind.type === 'push') pushes.push(kind.push)
+    else if (kind.type === 'operation') then.push(kind.op)
     else if (kind.type === 'event') then.push(...appended(kind, row))
     else if (kind.type === 'quarantine') then.push(quarantined(source, row))
     else if (kind.type === 'row') {
@@ -119,14 +124,15 @@ export function lastWriter (own: Pick<KvRow, 'modTime'>, other: Pick<KvRow, 'mod
 type Kind =
   | { readonly type: 'row' | 'quarantine' | 'ended' }
   | { readonly type: 'push', readonly push: QueuePush }
+  | { readonly type: 'operation', readonly op: TxnOp }
   | { readonly type: 'event', readonly prefix: Uint8Array, readonly count: Uint8Array }
 
-function kindOf (row: KvRow, queuesAreFull: boolean): Kind {
+function kindOf (row: KvRow, part: ImportPart): Kind {
   const { key, lease } = row
   if (key[0] !== 0) return { type: lease === 0 ? 'row' : 'ended' }
   const text = Buffer.from(key).toString('latin1')
   const [, queue, table] = QUEUE_ROW.exec(text) ?? []
-  if (queue !== undefined) return queueKind(row, Buffer.from(queue, 'latin1').toString(), table, queuesAreFull)
+  if (queue !== undefined) return queueKind(row, Buffer.from(queue, 'latin1').toString(), table, part)
   if (lease !== 0 || LOCKS.test(text) || CRON_STATE.test(text) || CLOCK.test(text)) return { type: 'ended' }
   if (CONFIG_HISTORY.test(text)) return { type: 'quarantine' }
   const [, log, letter] = LOG_ROW.exec(text) ?? []
@@ -135,12 +141,17 @@ function kindOf (row: KvRow, queuesAreFull: boolean): Kind {
   return letter === 'e' ? { type: 'event', prefix: under('e'), count: under('n') } : { type: 'ended' }
 }
 
-function queueKind ({ value }: KvRow, queue: string, table: string, isFull: boolean): Kind {
-  if (table === 's') return { type: 'row' }
-  if (table === 'd' || (isFull && (table === 'r' || table === 't'))) return { type: 'quarantine' }
-  if (table !== 'r' && table !== 't') return { type: 'ended' }
-  const { id, value: item } = decodeItem(value)
-  return { type: 'push', push: { type: 'queue-push', queue, value: item, ...(id === undefined ? {} : { id }) } }
+/** `table` is the letter of the row: see queue-rows.ts. */
+function queueKind (row: KvRow, queue: string, table: string, { queuesAreFull, timings, hasClock = false }: ImportPart): Kind {
+  if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
+  if (table === 'd' || table === 'l' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
+  if (table !== 'r' && table !== 't' && table !== 'w') return { type: 'ended' }
+  if (queuesAreFull || (table === 'w' && !hasClock)) return { type: 'quarantine' }
+  const { id, value } = decodeItem(row.value)
+  const item = { queue, value, ...(id === undefined ? {} : { id }) }
+  const { priority, delay } = timings?.get(row) ?? { priority: 0, delay: 0 }
+  if (hasClock && priority + delay > 0) return { type: 'operation', op: { type: 'push', ...item, priority, delay } }
+  return { type: 'push', push: { type: 'queue-push', ...item } }
 }
 
 const quarantined = (source: string, { key, value }: KvRow): TxnOp => ({

@@ -1,6 +1,7 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { planImport, progressKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
+import { readItemTimings } from './other-items.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow } from '../../machine/kv/commands/kv-types.js'
@@ -33,7 +34,8 @@ export async function importState ({ source, read, own, propose, hasClock }: Imp
     const rows = page.rows.slice(0, maxRows)
     const more = page.more || rows.length < page.rows.length
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
-    const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, hasClock }, own, onSplit)
+    const timings = await readItemTimings(read, rows, now ?? 0)
+    const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, timings, hasClock }, own, onSplit)
     const result = await run(propose, command)
     if (!result.ok && result.reason !== 'queue-full') {
       throw new Error(`this group refused to import a part of the state of cluster ${source}: ${result.reason}`)

@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events'
-import { backoffMs } from '../../base/async/backoff.js'
-import { InvalidArgumentError, LockLostError, messageOf } from '../../errors.js'
-import { checkDuration, checkInteger, checkOptions } from '../../base/arguments.js'
+import { InvalidArgumentError } from '../../errors.js'
+import { checkDuration, checkInteger, checkNumber, checkOptions } from '../../base/arguments.js'
+import { checkWorker } from './queue-failures.js'
+import { Handling, MAX_BACKOFF_MS } from './queue-handling.js'
 import { checkVisibility } from './queue-item.js'
-import { logFailure } from '../../base/log.js'
-import { isTransient, retryTransient } from '../shared/waiting.js'
-import { LinkedSignal, pause } from '../../base/async/signals.js'
+import { checkDelay } from './queue-operations.js'
+import { retryTransient } from '../shared/waiting.js'
+import { LinkedSignal } from '../../base/async/signals.js'
+import type { HandlingInit } from './queue-handling.js'
 import type { QueueItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -30,9 +32,26 @@ export interface ConsumeOptions extends AbortOptions {
    * 1,000; 0 releases at once. The item is held during the pause and counts towards `concurrency`.
    */
   backoff?: Duration | undefined
+  /**
+   * Lets a failed item wait for its next attempt in the group, so that the consumer goes on with other items. `{}` takes the defaults. It
+   * replaces `backoff`.
+   */
+  retry?: RetryOptions | undefined
+  /** Called with each error of the handler. The consumer does not wait for it. */
+  onError?: ((error: unknown, item: QueueItem) => unknown) | undefined
+  /** Name of this consumer in the failures that items keep, in at most 128 bytes. Default: the peer id of this node. */
+  worker?: string | undefined
 }
 
-const MAX_BACKOFF_MS = 60_000
+/** The back-off of failed items that wait in the group. */
+export interface RetryOptions {
+  /** Time in ms before the second attempt. Doubles with each attempt. Default 1,000. */
+  delay?: Duration | undefined
+  /** Longest time in ms between two attempts. Default: one hour, or `delay` if that is longer. */
+  maxDelay?: Duration | undefined
+  /** Each wait is shortened by a random share up to this one, so that items which failed together return apart. Default 0.5; 0 to 1. */
+  jitter?: number | undefined
+}
 
 type Handler = (item: QueueItem) => unknown
 interface Source { readonly name: string, readonly pop: (options: PopOptions) => Promise<QueueItem[]> }
@@ -40,98 +59,107 @@ interface Source { readonly name: string, readonly pop: (options: PopOptions) =>
 export async function consume (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
   // Without a handler, every item would be acknowledged unread.
   if (typeof handler !== 'function') throw new InvalidArgumentError(`The handler of consume must be a function, got ${typeof handler}`)
-  checkOptions(options, ['concurrency', 'visibility', 'backoff', 'signal'], 'the options of consume')
-  const concurrency = checkInteger(options.concurrency ?? 1, 1, 100, 'concurrency')
-  const visibility = checkVisibility(options.visibility)
-  const backoff = checkDuration(options.backoff ?? undefined, 1_000, 'backoff', { min: 0, max: MAX_BACKOFF_MS, integer: true })
-  const running = new Set<Promise<void>>()
+  const { concurrency, ...checked } = checkConsumeOptions(options)
   const ending = new AbortController()
   using linked = new LinkedSignal([options.signal, context.signal, ending.signal])
+  const { signal } = linked
   // Each item that waits for its next attempt adds a listener.
-  setMaxListeners(0, linked.signal)
+  setMaxListeners(0, signal)
+  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, ending: signal }))
+  const pop = async (limit: number): Promise<QueueItem[]> =>
+    await retryTransient(context, signal, async () => await queue.pop({ limit, visibility: checked.visibility, wait: Infinity, signal }))
   try {
-    while (!linked.signal.aborted) {
-      if (running.size >= concurrency) {
-        await Promise.race(running)
-        continue
-      }
-      const limit = concurrency - running.size
-      const pop = async (): Promise<QueueItem[]> => await queue.pop({ limit, visibility, wait: Infinity, signal: linked.signal })
-      for (const item of await retryTransient(context, linked.signal, pop)) {
-        const work = { queue, context, visibility, backoff, ending: linked.signal, handler }
-        const handling = handle(work, item).finally(() => { running.delete(handling) })
-        running.add(handling)
+    // While there are suspects, the consumer takes one item at a time, and only when it holds no other.
+    for (let isCautious = false; !signal.aborted;) {
+      if (isCautious) await work.untilIdle()
+      while (work.handlers >= concurrency) await work.untilHandlerEnds()
+      const items = await pop(isCautious ? 1 : concurrency - work.handlers)
+      const isAlone = items.length === 1 && work.isIdle
+      isCautious = concurrency > 1 && items.some(isSuspect)
+      for (const item of items) {
+        if (isCautious && !isAlone && isSuspect(item)) work.skip(item)
+        else work.start(item)
       }
     }
   } catch (error) {
-    if (!linked.signal.aborted) throw error
+    if (!signal.aborted) throw error
   } finally {
     ending.abort()
-    await Promise.all(running)
+    await work.untilIdle()
   }
   if (options.signal?.aborted !== true) throw context.signal.reason
 }
 
-interface ConsumeContext {
-  readonly queue: Source
-  readonly context: RecipeContext
-  readonly visibility: number
-  readonly backoff: number
-  /** Aborts when no more items are to be taken. */
-  readonly ending: AbortSignal
-  readonly handler: Handler
-}
-
-/** Handles one item. Never rejects, because nobody would notice before the last handler has ended. */
-async function handle (work: ConsumeContext, item: QueueItem): Promise<void> {
-  const { queue, context, visibility, handler } = work
-  const what = `item ${item.sequence} of queue ${queue.name}`
-  // The process was paused after it had taken the item, so another consumer may be handling it.
-  if (item.signal.aborted) {
-    context.log('%s was lost before it was handled', what)
-    return
-  }
-  const done = new AbortController()
-  const extending = keepExtending(context, item, visibility, done.signal)
-  try {
-    const failed = await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
-    if (failed !== undefined) {
-      const message = `the handler failed for ${what}, on attempt ${item.attempts}`
-      logFailure(context.log, { kind: 'handler', source: `queue ${queue.name}`, message, error: failed.error })
-      await backOff(work, item)
-    }
-    // Extend the item until this is settled, because an acknowledgement may wait for a new leader.
-    await (failed === undefined ? item.ack() : item.release())
-  } catch (error) {
-    context.log('%s: %s', what, messageOf(error))
-  } finally {
-    // In any case: an item that is extended without a handler would never be handled again.
-    done.abort()
-    await extending
-  }
-}
-
 /**
- * Pauses before a failed item is released. The item is held during the pause, so the consumer takes no other one instead. Otherwise a
- * minute's outage of something that all handlers need would turn the whole queue into dead letters.
+ * Returns whether the last holder of an item vanished with it. The item may have killed that process, so it runs alone: otherwise it would
+ * use up the attempts of its neighbours together with its own.
  */
-async function backOff ({ context, backoff, ending }: ConsumeContext, item: QueueItem): Promise<void> {
-  using linked = new LinkedSignal([ending, item.signal])
-  const ms = backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
-  await pause(context.clock, ms, linked.signal).catch(() => { /* stopped or lost: the next consumer need not wait */ })
+function isSuspect ({ errors, attempts }: QueueItem): boolean {
+  const last = errors.at(-1)
+  return last !== undefined && last.expired && last.attempt === attempts - 1
 }
 
-/** Extends an item until `done` aborts. Three times per visibility, so that a single failure does not lose the item. */
-async function keepExtending (context: RecipeContext, item: QueueItem, visibility: number, done: AbortSignal): Promise<void> {
-  using linked = new LinkedSignal([done, item.signal])
-  try {
-    for (;;) {
-      await pause(context.clock, visibility / 3, linked.signal)
-      await item.extend({ signal: linked.signal }).catch((error: unknown) => {
-        if (error instanceof LockLostError || !isTransient(error)) throw error
-      })
+/** The items that a consumer holds. */
+class Work {
+  /** Number of items that count towards `concurrency`. An item whose acknowledgement is on its way does not. */
+  handlers = 0
+  readonly #held = new Set<Promise<void>>()
+  #wake: (() => void) | undefined
+
+  constructor (private readonly handling: Handling) {}
+
+  get isIdle (): boolean { return this.#held.size === 0 }
+
+  start (item: QueueItem): void {
+    let counts = true
+    const free = (): void => {
+      if (counts) this.handlers--
+      counts = false
+      this.#wake?.()
     }
-  } catch (error) {
-    if (!linked.signal.aborted) context.log('item %d of a queue is no longer extended: %s', item.sequence, messageOf(error))
+    this.handlers++
+    this.#track(this.handling.handle(item, free).finally(free))
+  }
+
+  skip (item: QueueItem): void { this.#track(this.handling.skip(item)) }
+
+  async untilHandlerEnds (): Promise<void> { await new Promise<void>(resolve => { this.#wake = resolve }) }
+
+  async untilIdle (): Promise<void> { await Promise.all(this.#held) }
+
+  #track (work: Promise<void>): void {
+    const held = work.finally(() => { this.#held.delete(held) })
+    this.#held.add(held)
+  }
+}
+
+type Checked = Pick<HandlingInit, 'visibility' | 'backoff' | 'retry' | 'onError' | 'worker'> & { readonly concurrency: number }
+
+function checkConsumeOptions (options: ConsumeOptions): Checked {
+  checkOptions(options, ['concurrency', 'visibility', 'backoff', 'retry', 'onError', 'worker', 'signal'], 'the options of consume')
+  const { retry, onError } = options
+  if (onError !== undefined && typeof onError !== 'function') {
+    throw new InvalidArgumentError(`onError must be a function, got ${typeof onError}`)
+  }
+  if (retry !== undefined && options.backoff !== undefined) {
+    throw new InvalidArgumentError('consume has both retry and backoff: set the first wait with retry.delay, and leave out backoff')
+  }
+  return {
+    concurrency: checkInteger(options.concurrency ?? 1, 1, 100, 'concurrency'),
+    visibility: checkVisibility(options.visibility),
+    backoff: checkDuration(options.backoff ?? undefined, 1_000, 'backoff', { min: 0, max: MAX_BACKOFF_MS, integer: true }),
+    retry: retry === undefined ? undefined : checkRetry(retry),
+    worker: checkWorker(options.worker),
+    onError
+  }
+}
+
+function checkRetry (retry: RetryOptions): Checked['retry'] {
+  checkOptions(retry, ['delay', 'maxDelay', 'jitter'], 'the option retry')
+  const minMs = checkDelay(retry.delay, 1_000, 'retry.delay')
+  return {
+    minMs,
+    maxMs: checkDelay(retry.maxDelay, Math.max(minMs, 3_600_000), 'retry.maxDelay'),
+    jitter: checkNumber(retry.jitter, 0.5, 'retry.jitter', { min: 0, max: 1 })
   }
 }

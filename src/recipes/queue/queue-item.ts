@@ -2,11 +2,13 @@ import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
 import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
 import { checkDuration, checkOptions } from '../../base/arguments.js'
+import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { isTransient } from '../shared/waiting.js'
 import { pause } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
+import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -27,8 +29,12 @@ export interface QueueEntry {
   readonly attempts: number
 }
 
-/** An item that this consumer isHeld until it is acknowledged or released, or until its visibility ends. */
+/** An item that this consumer holds until it is acknowledged or released, or until its visibility ends. */
 export interface QueueItem extends QueueEntry {
+  /** Name of the queue. */
+  readonly queue: string
+  /** The last failures of earlier attempts, the oldest first. They are missing if they could not be read in time. */
+  readonly errors: readonly QueueFailure[]
   /** Fencing token, greater than the tokens of all previous holders of the item. Items that were taken together have the same token. */
   readonly token: number
   /** Aborts with LockLostError when the visibility has ended or may have ended, so that another consumer may have the item. */
@@ -42,7 +48,23 @@ export interface QueueItem extends QueueEntry {
   extend: (options?: AbortOptions) => Promise<void>
   /** Returns the item to its place in the queue for the next consumer. Does nothing if it is already lost. */
   release: (options?: ReleaseOptions) => Promise<void>
+  /** Like `release`, and the item keeps the error. */
+  fail: (error: unknown, options?: FailOptions) => Promise<void>
 }
+
+/** The leases by their signals. A view of an item is another object, but has the same signal. */
+const leasesBySignal = new WeakMap<object, VisibilityLease>()
+
+/** Tells an item that a transaction has acknowledged it, or has found it lost. Does nothing for one that this process did not take. */
+export function noteEnd ({ sequence, signal }: { readonly sequence: number, readonly signal?: AbortSignal }, end: End): void {
+  const lease = signal === undefined ? undefined : leasesBySignal.get(signal)
+  if (lease?.endOf(sequence) === undefined) lease?.settle(sequence, end)
+}
+
+/** Returns whether an item is known to be acknowledged, released or lost. */
+export function hasEnded ({ sequence, signal }: QueueItem): boolean { return leasesBySignal.get(signal)?.endOf(sequence) !== undefined }
+
+type End = 'acked' | 'released' | 'lost'
 
 /**
  * The lease under which items were taken. Its holder counts from the sending of the request, and the leader from its arrival, so the holder
@@ -51,6 +73,7 @@ export interface QueueItem extends QueueEntry {
 export class VisibilityLease {
   readonly #lost = new AbortController()
   readonly #open = new Set<number>()
+  readonly #ends = new Map<number, End>()
   #deadline: number
   #timer: Timer | undefined
   #extending: Promise<void> | undefined
@@ -63,6 +86,7 @@ export class VisibilityLease {
     this.#deadline = sent + ttl
     // Each item adds at least one listener.
     setMaxListeners(0, this.#lost.signal)
+    leasesBySignal.set(this.#lost.signal, this)
     this.#arm()
   }
 
@@ -75,10 +99,12 @@ export class VisibilityLease {
   /** Whether the items are certainly still held, by this process's clock. */
   get isSurelyHeld (): boolean { return !this.#lost.signal.aborted && this.context.clock.now() < this.#deadline }
 
-  isOpen (sequence: number): boolean { return this.#open.has(sequence) }
+  /** Returns how an item has ended, or undefined if it is still open. */
+  endOf (sequence: number): End | undefined { return this.#ends.get(sequence) }
 
   /** Marks an item as done. After the last one, the lease is no longer needed. */
-  settle (sequence: number): void {
+  settle (sequence: number, end: End): void {
+    this.#ends.set(sequence, end)
     this.#open.delete(sequence)
     if (this.#open.size === 0) this.#timer?.cancel()
   }
@@ -121,21 +147,21 @@ export class VisibilityLease {
 export class TakenItem implements QueueItem {
   readonly #context: RecipeContext
   readonly #visibility: VisibilityLease
-  /** Set once the item was acknowledged or released. */
-  #end: 'acked' | 'released' | undefined
   #acking: Promise<void> | undefined
   /** Whether an acknowledgement was sent whose outcome is unknown. */
   #isOutcomeUnknown = false
 
   constructor (
     visibility: VisibilityLease, readonly sequence: number, readonly id: string | undefined, readonly value: Uint8Array,
-    readonly attempts: number
+    readonly attempts: number, readonly errors: readonly QueueFailure[]
   ) {
     this.#context = visibility.context
     this.#visibility = visibility
   }
 
   get #name (): string { return `item ${this.sequence} of queue ${this.#visibility.queue}` }
+  get #end (): End | undefined { return this.#visibility.endOf(this.sequence) }
+  get queue (): string { return this.#visibility.queue }
   get token (): number { return this.#visibility.lease }
   get signal (): AbortSignal { return this.#visibility.signal }
 
@@ -157,11 +183,22 @@ export class TakenItem implements QueueItem {
 
   async release (options: ReleaseOptions = {}): Promise<void> {
     checkOptions(options, ['untried', 'signal'], 'the options of release')
+    const { untried, signal } = options
+    await this.#giveUp(async () => { await this.#send({ type: 'queue-release', untried }, signal) }, signal)
+  }
+
+  async fail (error: unknown, options: FailOptions = {}): Promise<void> {
+    checkOptions(options, FAIL_OPTIONS, 'the options of fail')
+    const command = { ...toFailure(this.#context, error, options), queue: this.queue, lease: this.token, sequence: this.sequence }
+    await this.#giveUp(async () => await this.#context.run(command, { signal: options.signal }), options.signal)
+  }
+
+  async #giveUp (send: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
     // A pending acknowledgement may succeed, even if its response is lost.
-    if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), options.signal)
+    if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
     if (this.#end !== undefined) return
     try {
-      await this.#send({ type: 'queue-release', untried: options.untried }, options.signal)
+      await send()
     } catch (error) {
       if (!(error instanceof LockLostError)) throw error
     }
@@ -203,10 +240,7 @@ export class TakenItem implements QueueItem {
     if (this.#end !== undefined) throw new LockLostError(`The ${this.#name} was already ${this.#end}`)
   }
 
-  #finish (end: 'acked' | 'released'): void {
-    this.#end = end
-    this.#visibility.settle(this.sequence)
-  }
+  #finish (end: End): void { this.#visibility.settle(this.sequence, end) }
 }
 
 /** Checks the option `visibility`, and returns it in ms. */

@@ -1,68 +1,95 @@
 import { raceSignal } from 'race-signal'
+import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../../base/async/backoff.js'
+import { ITEM_TABLES, MAX_QUEUE_PERIOD } from '../../machine/kv/commands/queue-codec.js'
+import { decodeExtras, decodeLimits, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import {
-  decodeCounters, decodeItem, decodeSettings, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys, sequenceOf
+  decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys
 } from '../../machine/kv/rules/queue-rows.js'
-import { InvalidArgumentError, UnknownOutcomeError } from '../../errors.js'
-import { checkInteger, checkOptions, checkWait, toBytes } from '../../base/arguments.js'
+import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
+import { checkDuration, checkInteger, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { checkName, encodeText } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
+import { FAIL_OPTIONS, readFailure, toFailure } from './queue-failures.js'
+import { idText, listDetails, listEntries, searchId } from './queue-listing.js'
+import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS } from './queue-operations.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { checkVisibility, TakenItem, VisibilityLease } from './queue-item.js'
 import { watchUntil } from '../shared/waiting.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { KvAnswer, QueueCommand, QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
-import type { ItemTable, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
-import type { ConsumeOptions, PopOptions } from './queue-consumer.js'
+import type { QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
+import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
+import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
-import type { Changes, Value, WriteOptions } from '../key-value.js'
+import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
+import type { Changes, ItemOptions, Value, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { Duration } from '../../base/values.js'
 
-export type { ConsumeOptions, PopOptions, QueueEntry, QueueItem, QueueSettings, ReleaseOptions }
-
-export interface PushOptions extends WriteOptions {
-  /**
-   * Identifies the item, in at most 255 bytes. While the group remembers the id (see the setting `dedupe`), pushing it again adds nothing.
-   */
-  id?: string | undefined
+export { FinalError } from './queue-failures.js'
+export type {
+  ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueSettings,
+  QueueState, ReleaseOptions, RetryOptions
 }
+
+export interface PushOptions extends ItemOptions, WriteOptions {}
+
+/** An item for `pushMany`. */
+export interface NewItem extends ItemOptions { value: Value }
 
 /** Result of a push. `fresh` is false if the id was known, and `sequence` is then that of the earlier push. */
 export interface Pushed { readonly sequence: number, readonly fresh: boolean }
 
-export interface PeekOptions extends AbortOptions {
-  /** Maximum number of items. Default 10, at most 1,000. */
-  limit?: number | undefined
-  /** Returns only items after this sequence. */
-  after?: number | undefined
-}
-
 /** Numbers of items: waiting to be taken, held by consumers, and dead letters. */
 export interface QueueLength { readonly ready: number, readonly taken: number, readonly dead: number }
 
+/** Numbers of items in each state, and whether the queue is paused. */
+export interface QueueCounts extends QueueLength { readonly delayed: number, readonly paused: boolean }
+
+/** Limits for all consumers of a queue together. */
+export interface QueueLimits {
+  /** Maximum number of items that are taken at a time. Default 0: without limit. */
+  readonly concurrency: number
+  /** Maximum number of items that are taken in any `period`. Each attempt counts. Default 0: without limit. */
+  readonly rate: number
+  /** Time in ms that `rate` applies to. Default 1,000; at most 366 days. */
+  readonly period: number
+}
+
+export interface PurgeOptions extends WriteOptions {
+  /** The states whose items are deleted. Default: `ready` and `delayed`. */
+  states?: readonly QueueState[] | undefined
+}
+
 /**
- * Items that were taken `maxAttempts` times without being acknowledged. They count towards `maxLength` until they are redriven or removed.
+ * Items that were taken `maxAttempts` times without being acknowledged, or whose failure was final. They count towards `maxLength` until
+ * they are redriven or removed.
  */
 export interface DeadLetters {
   list: (options?: PeekOptions) => Promise<QueueEntry[]>
   /** Returns the first `limit` dead letters, or all, to their places in the queue and resets their attempts. Resolves with their number. */
   redrive: (options?: { limit?: number | undefined } & WriteOptions) => Promise<number>
+  /** Like `redrive`, for the dead letters with these sequences. Resolves with the number of those that existed. */
+  retry: (sequences: readonly number[], options?: WriteOptions) => Promise<number>
   /** Deletes dead letters. Resolves with the number of those that existed. */
   remove: (sequences: readonly number[], options?: WriteOptions) => Promise<number>
 }
 
 /**
  * Ends the hold on items by the token under which they were taken, for programs that pass items on to another process. To hold them longer,
- * pass the token to `leases.keepAlive`. Both methods resolve with the number of items that were still held, and throw LockLostError if
- * there were none.
+ * pass the token to `leases.keepAlive`. `ack` and `release` resolve with the number of items that were still held. All methods throw
+ * LockLostError if there were none.
  */
 export interface TakenItems {
   /** Acknowledges the items, which deletes them from the queue. */
   ack: (token: number, sequences: readonly number[], options?: WriteOptions) => Promise<number>
   /** Returns the items to their places in the queue. `untried`: this attempt does not count. */
   release: (token: number, sequences: readonly number[], options?: { untried?: boolean | undefined } & WriteOptions) => Promise<number>
+  /** Like `release` for one item, and the item keeps the error. */
+  fail: (token: number, sequence: number, error: unknown, options?: FailOptions & WriteOptions) => Promise<void>
 }
 
 const WRITE = ['signal', 'forward']
@@ -87,7 +114,8 @@ export class Queue {
     this.#context = context
     this.#keys = queueKeys(name)
     this.deadLetters = {
-      list: async options => await this.#list('dead', options),
+      list: async options => await listEntries(context, this.#keys, 'dead', options),
+      retry: async (sequences, options) => await this.#retry(sequences, options),
       redrive: async options => await this.#redrive(options),
       remove: async (sequences, options) => await this.#discard(sequences, options)
     }
@@ -101,20 +129,43 @@ export class Queue {
         return (await this.#run('counted', {
           type: 'queue-release', queue: name, untried, ...checkTaken(token, sequences)
         }, options)).count
+      },
+      fail: async (token, sequence, error, options = {}) => {
+        checkOptions(options, [...FAIL_OPTIONS, 'forward'], 'the options of fail')
+        const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
+        await this.#run('counted', { ...toFailure(context, error, options), ...item }, { signal: options.signal, forward: options.forward })
       }
     }
   }
 
-  /** Adds an item to the end of the queue. Throws BusyError if the queue is full. */
-  async push (value: Value, { id, ...options }: PushOptions = {}): Promise<Pushed> {
-    checkOptions(options, ['id', ...WRITE], 'the options of push')
-    const { sequence, fresh } = await this.#run('pushed', {
-      type: 'queue-push',
-      queue: this.name,
-      ...(id === undefined ? {} : { id: encodeText(id, MAX_QUEUE_ID, 'The id') }),
-      value: toBytes(value, 'The value')
-    }, options)
+  /** Adds an item to the end of the queue, or of the items with its priority. Throws BusyError if the queue is full. */
+  async push (value: Value, options: PushOptions = {}): Promise<Pushed> {
+    checkOptions(options, [...ITEM_OPTIONS, ...WRITE], 'the options of push')
+    const write = { signal: options.signal, forward: options.forward }
+    const { priority, delay, ...id } = checkItemOptions(options, this.#context.clock)
+    const bytes = toBytes(value, 'The value')
+    if (priority + delay > 0) return (await this.pushMany([{ id: options.id, priority, delay, value: bytes }], write))[0]
+    const { sequence, fresh } = await this.#run('pushed', { type: 'queue-push', queue: this.name, ...id, value: bytes }, write)
     return { sequence, fresh }
+  }
+
+  /**
+   * Adds items in one step: all of them, or none. They are one transaction, so `limits.batch` and `limits.command` apply. Throws BusyError
+   * if they do not all fit into the queue.
+   */
+  async pushMany (items: readonly NewItem[], options?: WriteOptions): Promise<Pushed[]> {
+    checkOptions(options, WRITE, 'the options of pushMany')
+    if (!Array.isArray(items as unknown)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
+    const pushes = Array.from(items, (item, i) => {
+      if (typeof item !== 'object' || item === null || item instanceof Uint8Array) {
+        throw new InvalidArgumentError(`Item ${i} of pushMany must be an object such as { value }, got ${describe(item)}`)
+      }
+      checkOptions(item, ['value', ...ITEM_OPTIONS], `item ${i} of pushMany`)
+      return { ...item, type: 'push' as const, queue: this.name }
+    })
+    if (pushes.length === 0) return []
+    const { results } = await this.#context.kv.txn({ then: pushes }, options)
+    return results.filter(result => result.type === 'push').map(({ sequence, fresh }) => ({ sequence, fresh }))
   }
 
   /** Takes the first ready items. Returns an empty array if none is ready before `wait` is over. */
@@ -137,9 +188,23 @@ export class Queue {
     await consume(this, this.#context, handler, options)
   }
 
-  /** Returns the next items without taking them. */
+  /** Returns ready items without taking them, in the order of their pushes. */
   async peek (options?: PeekOptions): Promise<QueueEntry[]> {
-    return await this.#list('ready', options)
+    return await listEntries(this.#context, this.#keys, 'ready', options)
+  }
+
+  /** Returns the items in a state with their priorities and failures, in the order of their pushes. */
+  async list (state: QueueState, options?: PeekOptions): Promise<QueueEntryDetails[]> {
+    return await listDetails(this.#context, this.#keys, checkState(state), options)
+  }
+
+  /** Returns the numbers of items in all states. */
+  async counts (options?: AbortOptions): Promise<QueueCounts> {
+    checkOptions(options, ['signal'], 'the options of counts')
+    const { counters, extras, limits } = this.#keys
+    const values = await Promise.all([counters, extras, limits].map(async key => await this.#context.kv.get(key, options)))
+    const { ready, taken, dead } = decodeCounters(values[0])
+    return { ready, delayed: decodeExtras(values[1]).delayed, taken, dead, paused: decodeLimits(values[2]).paused }
   }
 
   async length (options?: AbortOptions): Promise<QueueLength> {
@@ -169,6 +234,90 @@ export class Queue {
       maxLength: given('maxLength', 1, Number.MAX_SAFE_INTEGER),
       dedupe: given('dedupe', 0, MAX_QUEUE_DEDUPE)
     }, options)
+  }
+
+  async limits (options?: AbortOptions): Promise<QueueLimits> {
+    checkOptions(options, ['signal'], 'the options of limits')
+    const { concurrency, rate, period } = decodeLimits(await this.#context.kv.get(this.#keys.limits, options))
+    return { concurrency, rate, period }
+  }
+
+  /** Changes the given limits for all consumers together. Items that are already taken stay taken. */
+  async setLimits (limits: Changes<Omit<QueueLimits, 'period'> & { period: Duration }>, options?: WriteOptions): Promise<void> {
+    checkOptions(limits, ['concurrency', 'rate', 'period'], 'the limits of a queue')
+    checkOptions(options, WRITE, 'the options of setLimits')
+    const count = (name: 'concurrency' | 'rate'): number | undefined =>
+      limits[name] === undefined ? undefined : checkInteger(limits[name], 0, Number.MAX_SAFE_INTEGER, name)
+    const range = { min: 1, max: MAX_QUEUE_PERIOD, integer: true }
+    const period = limits.period === undefined ? undefined : checkDuration(limits.period, 0, 'period', range)
+    const changes = { concurrency: count('concurrency'), rate: count('rate'), period }
+    await this.#run('written', { type: 'queue-limit', queue: this.name, ...changes }, options)
+  }
+
+  /** Stops all consumers from taking items. Pushes go on, and items that are taken can be finished. */
+  async pause (options?: WriteOptions): Promise<void> {
+    checkOptions(options, WRITE, 'the options of pause')
+    await this.#run('written', { type: 'queue-limit', queue: this.name, paused: 1 }, options)
+  }
+
+  async resume (options?: WriteOptions): Promise<void> {
+    checkOptions(options, WRITE, 'the options of resume')
+    await this.#run('written', { type: 'queue-limit', queue: this.name, paused: 0 }, options)
+  }
+
+  /**
+   * Removes a ready or delayed item by its id or its sequence. Its id can then be pushed again. Resolves with false if no such item waits.
+   * If the group no longer remembers the id (see the setting `dedupe`), all waiting items are read to find it.
+   */
+  async remove (item: string | number, options: WriteOptions = {}): Promise<boolean> {
+    checkOptions(options, WRITE, 'the options of remove')
+    const sequence = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfId(item, options.signal)
+    if (sequence === undefined) return false
+    return (await this.#run('counted', { type: 'queue-remove', queue: this.name, items: [sequence] }, options)).count > 0
+  }
+
+  /**
+   * Deletes the items that were pushed before the call, and resolves with their number. Their ids are still remembered. It takes one step
+   * for 1,000 items, and consumers go on meanwhile: pause the queue first if no more items may be handled.
+   */
+  async purge (options: PurgeOptions = {}): Promise<number> {
+    checkOptions(options, ['states', ...WRITE], 'the options of purge')
+    const { states = ['ready', 'delayed'], ...write } = options
+    if (!Array.isArray(states as unknown)) throw new InvalidArgumentError(`states must be an array, got ${describe(states)}`)
+    return (await this.#purge(states.map(checkState), write)).count
+  }
+
+  /**
+   * Deletes the queue: its items in all states, its ids, its settings and its limits. Resolves with the number of items. Items that are
+   * pushed during or after the call make a new queue.
+   */
+  async delete (options: WriteOptions = {}): Promise<number> {
+    checkOptions(options, WRITE, 'the options of delete')
+    const first = await this.#purge(ITEM_TABLES, options)
+    let { count } = first
+    // Consumers move items from one state to another, so a pass can miss some.
+    for (let found = count; found > 0; count += found) found = (await this.#purge(ITEM_TABLES, options, first.to)).count
+    while ((await this.#run('counted', { type: 'queue-delete', queue: this.name, to: first.to }, options)).count > 0);
+    return count
+  }
+
+  async #purge (states: readonly QueueState[], options: WriteOptions, before?: number): Promise<{ count: number, to: number }> {
+    const to = before ?? decodeCounters(await this.#context.kv.get(this.#keys.counters, { signal: options.signal })).next
+    let count = 0
+    // In the order in which items move without a take.
+    for (const table of (['taken', 'delayed', 'ready', 'dead'] as const).filter(table => states.includes(table))) {
+      for (let from = 0; from < to;) {
+        const purged = await this.#run('purged', { type: 'queue-purge', queue: this.name, table, from, to }, options)
+        count += purged.count
+        from = purged.next
+      }
+    }
+    return { count, to }
+  }
+
+  async #sequenceOfId (id: string, signal: AbortSignal | undefined): Promise<number | undefined> {
+    const known = await this.#context.kv.get(this.#keys.id(encodeText(id, MAX_QUEUE_ID, 'The id')), { signal })
+    return known === undefined ? await searchId(this.#context, this.#keys, id, signal) : decodeSequence(known)
   }
 
   async #waitAndTake (
@@ -227,9 +376,11 @@ export class Queue {
     const taking = this.#run('taken', { type: 'queue-take', queue: this.name, limit, visibility }, {}).then(async ({ items, revision }) => {
       const sent = items.length === 0 ? sentAt : await startOfLease({ clock, log, leases }, { id: revision, ttl: visibility, sentAt })
       const held = new VisibilityLease(this.#context, this.name, revision, visibility, sent, items)
+      // The items are taken, so they are handed out even if their failures cannot be read.
+      const errors = items.some(({ attempts }) => attempts > 1) ? await this.#failuresOf(items, visibility / 4) : []
       // Copied, because the values are views of one result, and each item may go to another handler.
-      const toItem = ({ sequence, id, value, attempts }: StoredItem): TakenItem =>
-        new TakenItem(held, sequence, toText(id), copyOf(value), attempts)
+      const toItem = ({ sequence, id, value, attempts }: StoredItem, i: number): TakenItem =>
+        new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? [])
       return { revision, items: items.map(toItem) }
     })
     try {
@@ -244,19 +395,20 @@ export class Queue {
     for (const item of items) item.release({ untried: true }).catch(() => { /* it becomes ready when its visibility ends */ })
   }
 
-  async #list (table: ItemTable, options: PeekOptions = {}): Promise<QueueEntry[]> {
-    checkOptions(options, ['limit', 'after', 'signal'], 'the options of a list of items')
-    const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
-    const { rows } = await this.#context.kv.scan({
-      prefix: this.#keys.items(table),
-      limit: checkInteger(options.limit ?? 10, 1, 1_000, 'limit'),
-      ...(after === undefined ? {} : { after: this.#keys.item(table, after) }),
-      signal: options.signal
-    })
-    return rows.map(({ key, value: stored }) => {
-      const { id, value, attempts } = decodeItem(stored)
-      return { sequence: sequenceOf(key) ?? 0, id: toText(id), value, attempts }
-    })
+  /** Reads the failures of taken items. Returns none if that fails or takes longer than `timeout` ms. */
+  async #failuresOf (items: readonly StoredItem[], timeout: number): Promise<QueueFailure[][]> {
+    const { kv, clock, log } = this.#context
+    using linked = new LinkedSignal([this.#context.signal])
+    setMaxListeners(0, linked.signal)
+    linked.limit(clock, timeout, () => new Error('no response in time'))
+    try {
+      return await Promise.all(items.map(async ({ sequence, attempts }) => attempts === 1
+        ? []
+        : decodeNotes(await kv.get(this.#keys.notes(sequence), { signal: linked.signal })).failures.map(readFailure)))
+    } catch (error) {
+      log('the failures of items of queue %s were not read: %s', this.name, messageOf(error))
+      return []
+    }
   }
 
   async #redrive ({ limit = Infinity, ...options }: { limit?: number } & WriteOptions = {}): Promise<number> {
@@ -279,9 +431,19 @@ export class Queue {
     checkOptions(options, WRITE, 'the options of remove')
     let done = 0
     for (let i = 0; i < sequences.length; i += MAX_QUEUE_ITEMS) {
-      const page = sequences.slice(i, i + MAX_QUEUE_ITEMS)
-      const items = page.map(sequence => checkInteger(sequence, 0, Number.MAX_SAFE_INTEGER, 'A sequence'))
+      const items = sequences.slice(i, i + MAX_QUEUE_ITEMS).map(checkSequence)
       done += (await this.#run('counted', { type: 'queue-discard', queue: this.name, items }, options)).count
+    }
+    return done
+  }
+
+  async #retry (sequences: readonly number[], options: WriteOptions = {}): Promise<number> {
+    checkOptions(options, WRITE, 'the options of retry')
+    if (!Array.isArray(sequences as unknown)) throw new InvalidArgumentError(`The sequences must be an array, got ${describe(sequences)}`)
+    let done = 0
+    // One at a time. A command ends at 1 MiB, and repeating it could retry an item twice that has failed again meanwhile.
+    for (const sequence of new Set(sequences.map(checkSequence))) {
+      done += (await this.#run('counted', { type: 'queue-retry', queue: this.name, items: [sequence] }, options)).count
     }
     return done
   }
@@ -302,12 +464,10 @@ function checkTaken (token: number, sequences: readonly number[]): { lease: numb
   if (!Array.isArray(sequences) || sequences.length === 0 || sequences.length > MAX_QUEUE_ITEMS) {
     throw new InvalidArgumentError(`The sequences must be an array of 1 to ${MAX_QUEUE_ITEMS} numbers`)
   }
-  return {
-    lease: checkInteger(token, 1, Number.MAX_SAFE_INTEGER, 'The token'),
-    items: sequences.map(sequence => checkInteger(sequence, 0, Number.MAX_SAFE_INTEGER, 'A sequence'))
-  }
+  return { lease: checkToken(token), items: sequences.map(checkSequence) }
 }
 
-function toText (id: Uint8Array | undefined): string | undefined {
-  return id === undefined ? undefined : new TextDecoder('utf-8', { ignoreBOM: true }).decode(id)
+function checkState (state: QueueState): QueueState {
+  if (ITEM_TABLES.includes(state)) return state
+  throw new InvalidArgumentError(`A state must be one of ${ITEM_TABLES.join(', ')}, got ${describe(state)}`)
 }

@@ -114,6 +114,8 @@ describe('the required rights', () => {
     [{ type: 'revoke', leases: [1], expired: false }, [{ role: 'write', some: 'revoke leases' }]],
     [{ type: 'compact', revision: 1 }, [{ role: 'admin', what: 'compact history' }]],
     [{ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encode(toSet('k', 'v')) }, [{ role: 'write', key: bytes('k') }]],
+    [toTxn({ then: [{ type: 'push', queue: 'a', value: 'v' }], else: [{ type: 'ack', item: { queue: 'b', token: 1, sequence: 1 } }] }), ['a', 'b'].map(name => ({ role: 'write', span: span(`\0queue/${name}/\0`) }))],
+    [{ type: 'queue-limit', queue: 'q', paused: 1 }, [{ role: 'write', span: span('\0queue/q/\0') }]],
     [{ type: 'queue-take', queue: 'q', limit: 1, visibility: 1 }, [{ role: 'write', span: span('\0queue/q/\0') }]],
     [{ type: 'queue-push', queue: 'q', value: bytes('v') }, [{ role: 'write', span: span('\0queue/q/\0') }]]
   ])('for the command %j', (command, needs) => {

@@ -272,6 +272,43 @@ describe('the import of another group', () => {
   })
 })
 
+describe('the import of items with a priority or a delay', () => {
+  const at = (now: number, command: KvCommand | Uint8Array): Uint8Array => withStamp(command instanceof Uint8Array ? command : encodeKvCommand(command), () => ({ now, wall: 0, term: 1 }))
+
+  /** The queue allows four items at a time, and 600 ms are left for `later`. */
+  async function scheduled (): Promise<{ winner: Group, loser: Group }> {
+    const groups = await pair()
+    const items = [['plain', 0, 0], ['later', 0, 1_000], ...[1, 2, 3, 4].map(priority => [`p${priority}`, priority, 0] as const)] as const
+    const then = items.map(([value, priority, delay]) => ({ type: 'push', queue: 'q', value: bytes(value), priority, delay }) as const)
+    await groups.loser.run(at(90_000, { type: 'txn', compare: [], then, else: [] }))
+    await groups.loser.run({ type: 'queue-limit', queue: 'q', concurrency: 4 })
+    await groups.loser.run(at(90_400, { type: 'tick' }))
+    return groups
+  }
+
+  async function takeAt (group: Group, now: number): Promise<unknown> {
+    await group.run(at(now, { type: 'tick' }))
+    const taken = await group.do({ type: 'queue-take', queue: 'q', limit: 10, visibility: 1_000 })
+    if (!taken.ok || taken.type !== 'taken') return taken
+    await group.run({ type: 'queue-ack', queue: 'q', lease: taken.revision, items: [] })
+    return taken.items.map(({ value }) => text(value))
+  }
+
+  it('keeps the priority, the rest of the delay and the limits', async () => {
+    const { winner, loser } = await scheduled()
+    const { propose } = winner.ports(loser)
+    await importState(winner.ports(loser, { hasClock: true, propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
+    expect([await takeAt(winner, 60), await takeAt(winner, 650), await takeAt(winner, 655)]).toEqual([['p4', 'p3', 'p2', 'p1'], ['plain'], ['later']])
+  })
+
+  it('puts delayed items and limits in quarantine if this group lacks the command set', async () => {
+    const { winner, loser } = await scheduled()
+    await importState(winner.ports(loser), 'keep-both')
+    expect(await takeAt(winner, 9_000)).toEqual(['plain', 'p1', 'p2', 'p3', 'p4'])
+    expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('later')
+  })
+})
+
 describe('the last writer of a key', () => {
   it('is in the group with the later time, and both values are kept if the times are equal or unknown', () => {
     const decide = (own: number | undefined, other: number | undefined): string => lastWriter({ modTime: own }, { modTime: other })

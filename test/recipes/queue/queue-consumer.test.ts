@@ -138,7 +138,7 @@ describe('consume', () => {
       const client = world.client()
       const q = client.queue(end)
       const stop = new AbortController()
-      const released = (): number => client.sent.get('queue-release') ?? 0
+      const released = (): number => client.sent.get('queue-fail') ?? 0
       let failed = 0
       const working = q.consume(() => {
         failed++

@@ -1,6 +1,9 @@
 import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
 import { MemoryKv } from '../../machine/memory-view.js'
+import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
+import { DUE_ROWS, dueOf } from '../../../src/machine/kv/rules/clock.js'
+import type { Stamp } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
 import type { KvChange } from '../../../src/machine/kv/commands/kv-types.js'
@@ -25,7 +28,8 @@ export class SimGroup {
   constructor (private readonly clock: Clock) {}
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
-    const { revision, answer, changes, granted, ended } = this.kv.apply(command, this.clock.wall())
+    const { revision, answer, changes, granted, ended } = this.kv.apply(withStamp(command, () => this.stamp()), this.clock.wall())
+    for (const change of changes) if (change.type === 'put' && isDueRow(change.row.key)) this.tickAt(dueOf(change.row.key))
     for (const { id, ttl } of granted) this.extend(id, ttl)
     for (const id of ended) this.deadlines.delete(id)
     if (changes.length > 0) for (const { wake } of this.waiters) wake()
@@ -115,11 +119,19 @@ export class SimGroup {
     })
   }
 
+  private stamp (): Stamp { return { now: Math.floor(this.clock.now()), wall: Math.floor(this.clock.wall()), term: 1 } }
+
+  private tickAt (due: number): void {
+    this.clock.setTimer(Math.max(0, due - this.clock.now()) + 1, () => { this.apply(encodeKvCommand({ type: 'tick' })) })
+  }
+
   private extend (id: number, ttl: number): void {
     this.deadlines.set(id, this.clock.now() + ttl + GRACE_MS)
     this.clock.setTimer(ttl + GRACE_MS, () => {
       const deadline = this.deadlines.get(id)
-      if (deadline !== undefined && deadline <= this.clock.now()) this.apply(encodeKvCommand({ type: 'revoke', leases: [id], expired: true }))
+      if (deadline !== undefined && deadline <= this.clock.now()) this.apply(encodeKvCommand({ type: 'revoke', leases: [id], expired: true, noted: true }))
     })
   }
 }
+
+const isDueRow = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, DUE_ROWS.length), DUE_ROWS) === 0

@@ -30,6 +30,7 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *   stamped  15, time of the replicated clock, time of day, term, command to the end
  *   tick     65
  *   put      66, ttl, key length, key, value to the end: a put with a ttl
+ *   revoke   47, number of leases, leases: a revoke that is `expired` and `noted`
  *   queues   from 16 on, see queue-codec.ts
  *
  * Lengths and numbers are LEB128. Every member must always read a command the same way, so these encodings never change their meaning. An
@@ -54,6 +55,7 @@ const REQUIRE = 14
 const STAMPED = 15
 const TICK = 65
 const PUT_EXPIRING = 66
+const REVOKE_NOTED = 47
 
 const NO_SECRET = new Uint8Array(0)
 
@@ -93,7 +95,10 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
     case 'batch': return out.byte(BATCH).list(command.ops, op => { writeOp(out, op) }).finish()
     case 'txn': return writeTxn(out.byte(TXN), command).finish()
     case 'grant': return out.byte(GRANT).number(command.ttl).finish()
-    case 'revoke': return out.byte(REVOKE).byte(command.expired ? 1 : 0).list(command.leases, id => { out.number(id) }).finish()
+    case 'revoke':
+      if (command.noted === true) out.byte(REVOKE_NOTED)
+      else out.byte(REVOKE).byte(command.expired ? 1 : 0)
+      return out.list(command.leases, id => { out.number(id) }).finish()
     case 'compact': return out.byte(COMPACT).number(command.revision).finish()
     case 'raise': return out.byte(RAISE).number(command.revision).finish()
     case 'require': return out.byte(REQUIRE).number(command.version).finish()
@@ -156,6 +161,8 @@ function readCommand (input: Input, tag: number): KvCommand {
       const expired = input.flag()
       return { type: 'revoke', leases: input.list(1, () => readLease(input), MAX_REVOKED_LEASES), expired }
     }
+    case REVOKE_NOTED:
+      return { type: 'revoke', leases: input.list(1, () => readLease(input), MAX_REVOKED_LEASES), expired: true, noted: true }
     case COMPACT: return { type: 'compact', revision: input.number() }
     case RAISE: return { type: 'raise', revision: input.number() }
     case REQUIRE: return { type: 'require', version: input.number() }

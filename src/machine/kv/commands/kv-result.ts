@@ -13,6 +13,7 @@ export type { KvResult } from './kv-types.js'
  *   txn      3, revision, 1 if the comparisons held or else 0, number of results, results
  *   pushed   4, revision, sequence, 1 if fresh or else 0
  *   taken    5, revision, number of items, items
+ *   purged   32, revision, count, next
  *
  * Results of sessions are part of the state, so all members must encode a result to the same bytes. That is why there is no text in it, and
  * why the number of a reason never changes.
@@ -23,6 +24,7 @@ const COUNTED = 2
 const TXN = 3
 const PUSHED = 4
 const TAKEN = 5
+const PURGED = 32
 
 /** The numbers of the reasons, from 1. Add new ones at the end. */
 const REASONS: readonly RefusalReason[] = [
@@ -52,6 +54,7 @@ export function encodeKvResult (result: KvResult): Uint8Array {
       out.byte(TXN).number(result.revision).byte(result.succeeded ? 1 : 0)
       return out.list(result.results, one => { writeOpResult(out, one) }).finish()
     case 'pushed': return out.byte(PUSHED).number(result.revision).number(result.sequence).byte(result.fresh ? 1 : 0).finish()
+    case 'purged': return out.byte(PURGED).number(result.revision).number(result.count).number(result.next).finish()
     case 'taken': return out.byte(TAKEN).number(result.revision).list(result.items, item => { writeItem(out, item) }).finish()
   }
 }
@@ -84,6 +87,7 @@ function readShort (bytes: Uint8Array): KvResult {
 }
 
 function readLong (input: Input, kind: number): KvResult {
+  if (kind === PURGED) return { ok: true, type: 'purged', revision: input.number(), count: input.number(), next: input.number() }
   if (kind > TAKEN) throw new CodecError(`a result has the unknown type ${kind}`)
   const revision = input.number()
   if (kind === COUNTED) return { ok: true, type: 'counted', revision, count: input.number() }
@@ -92,6 +96,8 @@ function readLong (input: Input, kind: number): KvResult {
   return { ok: true, type: 'txn', revision, succeeded: input.flag(), results: input.list(1, () => readOpResult(input)) }
 }
 
+const PUSH = 32
+const ACK = 33
 const PUT = 0
 const DELETE = 1
 const NOTHING = 2
@@ -108,6 +114,8 @@ function writeOpResult (out: Output, result: TxnOpResult): void {
   else if (result.type === 'increment') out.byte(INCREMENT).signed(result.value)
   else if (result.type === 'scan') out.byte(SCAN).byte(result.more ? 1 : 0).list(result.rows, row => { writeRow(out, row) })
   else if (result.type === 'count') out.byte(COUNT).number(result.count)
+  else if (result.type === 'push') out.byte(PUSH).number(result.sequence).byte(result.fresh ? 1 : 0)
+  else if (result.type === 'ack') out.byte(ACK)
   else if (result.type === 'delete') out.byte(DELETE).number(result.deleted)
   else if (result.type === 'append') out.byte(APPEND).bytes(result.key)
   else if (result.row === undefined) out.byte(NOTHING)
@@ -118,6 +126,8 @@ function readOpResult (input: Input): TxnOpResult {
   const kind = input.byte()
   switch (kind) {
     case PUT: return { type: 'put' }
+    case PUSH: return { type: 'push', sequence: input.number(), fresh: input.flag() }
+    case ACK: return { type: 'ack' }
     case DELETE: return { type: 'delete', deleted: input.number() }
     case INCREMENT: return { type: 'increment', value: input.signed() }
     case SCAN: return { type: 'scan', more: input.flag(), rows: input.list(LEAST_ROW, () => readRow(input)) }

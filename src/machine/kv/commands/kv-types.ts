@@ -35,7 +35,7 @@ export type KvOp =
   | { readonly type: 'delete', readonly key: Uint8Array }
 
 /** An operation of a transaction. */
-export type TxnOp = KvOp
+export type TxnOp = KvOp | QueueOp
   /** `withoutValue`: the row in the result has an empty value. */
   | { readonly type: 'get', readonly key: Uint8Array, readonly withoutValue?: boolean }
   /**
@@ -83,9 +83,9 @@ export type KvCommand = KvOp
   /**
    * Ends leases in the given order, until they have more than {@link MAX_LEASE_KEYS} keys and results together, but at least one. The rest
    * stays for another revoke. Leases that don't exist are skipped. `expired`: the leader ended them because their time was over, not their
-   * holder.
+   * holder. `noted`: they expired, and the items of queues that they held keep that as a failure.
    */
-  | { readonly type: 'revoke', readonly leases: readonly number[], readonly expired: boolean }
+  | { readonly type: 'revoke', readonly leases: readonly number[], readonly expired: boolean, readonly noted?: true }
   /** Runs `command` at the time of `stamp`. Only the leader creates this command. */
   | { readonly type: 'stamped', readonly stamp: Stamp, readonly command: Uint8Array }
   /** Handles what is due by the replicated clock. Only the leader creates this command, and stamps it. */
@@ -163,8 +163,43 @@ export type QueueCommand =
     readonly type: 'queue-configure', readonly queue: string, readonly maxAttempts?: number, readonly maxLength?: number,
     readonly dedupe?: number
   }
+  /**
+   * Like a release of one item, and keeps the error. `final`: the item is dead at once. Otherwise it is ready after `delay` milliseconds.
+   */
+  | {
+    readonly type: 'queue-fail', readonly queue: string, readonly lease: number, readonly sequence: number, readonly final: boolean,
+    readonly delay: number, readonly worker: string, readonly message: string
+  }
+  /** Changes the limits for all consumers. Missing ones stay as they are. `paused` is 0 or 1. */
+  | {
+    readonly type: 'queue-limit', readonly queue: string, readonly paused?: number, readonly concurrency?: number, readonly rate?: number,
+    readonly period?: number
+  }
+  /** Deletes the first items of a table whose sequences are from `from` (inclusive) to `to` (exclusive). */
+  | { readonly type: 'queue-purge', readonly queue: string, readonly table: ItemTable, readonly from: number, readonly to: number }
+  /**
+   * Forgets the first ids of items below the sequence `to`, and counts them. If there are none, deletes the settings and limits, and the
+   * counters of an empty queue.
+   */
+  | { readonly type: 'queue-delete', readonly queue: string, readonly to: number }
+  /** `remove` deletes items that are ready or delayed, and forgets their ids. `retry` returns dead items to their places. */
+  | { readonly type: 'queue-remove' | 'queue-retry', readonly queue: string, readonly items: readonly number[] }
+
+export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
+
+/** An operation of a transaction on a queue. */
+export type QueueOp =
+  /** A push. Items with a higher `priority` are taken first. The item is ready after `delay` milliseconds. */
+  | {
+    readonly type: 'push', readonly queue: string, readonly id?: Uint8Array, readonly value: Uint8Array, readonly priority: number,
+    readonly delay: number
+  }
+  /** Deletes an item that is done. The transaction is refused unless `lease` holds the item. */
+  | { readonly type: 'ack', readonly queue: string, readonly lease: number, readonly sequence: number }
 
 export type TxnOpResult =
+  | { readonly type: 'push', readonly sequence: number, readonly fresh: boolean }
+  | { readonly type: 'ack' }
   | { readonly type: 'put' }
   | { readonly type: 'delete', readonly deleted: number }
   | { readonly type: 'increment', readonly value: number }
@@ -201,6 +236,8 @@ export type KvResult =
   }
   /** `fresh` is false if the id was known. `sequence` is then that of the earlier item. */
   | { readonly ok: true, readonly type: 'pushed', readonly revision: number, readonly sequence: number, readonly fresh: boolean }
+  /** `count` items were deleted. The purge goes on at the sequence `next`. */
+  | { readonly ok: true, readonly type: 'purged', readonly revision: number, readonly count: number, readonly next: number }
   | { readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[] }
   | { readonly ok: false, readonly reason: RefusalReason }
 

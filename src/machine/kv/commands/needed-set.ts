@@ -17,7 +17,8 @@ export function neededSet (command: KvCommand): number {
     case 'batch': return highest(command.ops, setOfOperation)
     case 'txn': return highest([...command.then, ...command.else], setOfOperation)
     case 'import': return highest([command.txn, ...command.pushes], neededSet)
-    case 'grant': case 'revoke': case 'compact': case 'raise': case 'require':
+    case 'revoke': return command.noted === true ? NEEDED_SETS.kvCommands : 1
+    case 'grant': case 'compact': case 'raise': case 'require':
     case 'queue-push': case 'queue-take': case 'queue-ack': case 'queue-release':
     case 'queue-redrive': case 'queue-discard': case 'queue-configure':
       return 1

@@ -6,7 +6,9 @@ import type { KvCommand, Stamp, TxnOp } from './kv-types.js'
 export function needsTime (command: KvCommand): boolean {
   switch (command.type) {
     case 'session': case 'owned': return isTimed(command.command)
-    case 'tick': return true
+    // A take may have to obey a rate.
+    case 'tick': case 'queue-take': return true
+    case 'queue-fail': return command.delay > 0
     case 'put': return operationNeedsTime(command)
     case 'batch': return command.ops.some(operationNeedsTime)
     case 'txn': return command.then.some(operationNeedsTime) || command.else.some(operationNeedsTime)
@@ -16,7 +18,7 @@ export function needsTime (command: KvCommand): boolean {
 }
 
 function operationNeedsTime (op: TxnOp): boolean {
-  return 'ttl' in op && op.ttl !== undefined
+  return op.type === 'push' ? op.delay > 0 : 'ttl' in op && op.ttl !== undefined
 }
 
 const isTimed = (command: Uint8Array): boolean => !isPlainWrite(command) && needsTime(decodeKvCommand(command))

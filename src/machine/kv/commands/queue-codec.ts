@@ -1,5 +1,5 @@
 import type { Input, Output } from './kv-bytes.js'
-import type { QueueCommand } from './kv-types.js'
+import type { ItemTable, QueueCommand, QueueOp, TxnOp } from './kv-types.js'
 
 /**
  * Commands of queues in the log. After the tag comes the queue's name (length, UTF-8), then:
@@ -13,6 +13,17 @@ import type { QueueCommand } from './kv-types.js'
  *   configure  22, flags of the settings that follow (bits 1, 2 and 4), maxAttempts, maxLength, dedupe
  *   discard    23, number of items, items
  *   release    24, like ack: a release of items that nobody has tried
+ *   fail       25, lease, sequence, 1 if final or else 0, delay, worker length, worker, message length, message
+ *   limit      26, flags of the limits that follow (bits 1, 2, 4 and 8), paused, concurrency, rate, period
+ *   purge      27, table (0: ready, 1: delayed, 2: taken, 3: dead), from, to
+ *   delete     28, to
+ *   remove     29, number of items, items
+ *   retry      30, like remove
+ *
+ * Operations of a transaction also begin with the tag and the name:
+ *
+ *   push       32, priority, delay, id length or 0, id, value length, value
+ *   ack        33, lease, sequence
  */
 const PUSH = 16
 const PUSH_ID = 17
@@ -23,10 +34,33 @@ const REDRIVE = 21
 const CONFIGURE = 22
 const DISCARD = 23
 const RELEASE_UNTRIED = 24
+const FAIL = 25
+const LIMIT = 26
+const PURGE = 27
+const DELETE = 28
+const REMOVE = 29
+const RETRY = 30
+
+const PUSH_OP = 32
+const ACK_OP = 33
 
 const MAX_NAME = 255
+export const MAX_QUEUE_PRIORITY = 255
+/** Longest delay of an item, and longest period of a rate, in milliseconds. */
+export const MAX_QUEUE_DELAY = 3_653 * 24 * 60 * 60 * 1_000
+export const MAX_QUEUE_PERIOD = 366 * 24 * 60 * 60 * 1_000
+/** Maximum bytes of the texts of a failure. */
+export const MAX_FAILURE_MESSAGE = 1_024
+export const MAX_WORKER_NAME = 128
+/** Maximum number of queues that one transaction can push to. Members check it before they propose one. */
+export const MAX_TXN_QUEUES = 32
 
-export const isQueueTag = (tag: number): boolean => tag >= PUSH && tag <= RELEASE_UNTRIED
+export const ITEM_TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
+const NO_ID = new Uint8Array(0)
+
+export const isQueueTag = (tag: number): boolean => tag >= PUSH && tag <= RETRY
+export const isQueueOpTag = (tag: number): boolean => tag === PUSH_OP || tag === ACK_OP
+export const isQueueOp = (op: TxnOp): op is QueueOp => op.type === 'push' || op.type === 'ack'
 
 export function writeQueueCommand (out: Output, command: QueueCommand): Output {
   const { queue } = command
@@ -44,7 +78,17 @@ export function writeQueueCommand (out: Output, command: QueueCommand): Output {
       out.byte(DISCARD).text(queue)
       return items(command.items)
     case 'queue-redrive': return out.byte(REDRIVE).text(queue).number(command.limit)
-    case 'queue-configure': return writeSettings(out.byte(CONFIGURE).text(queue), command)
+    case 'queue-configure': return writeSettings(out.byte(CONFIGURE).text(queue), SETTINGS, command)
+    case 'queue-limit': return writeSettings(out.byte(LIMIT).text(queue), LIMITS, command)
+    case 'queue-fail':
+      out.byte(FAIL).text(queue).number(command.lease).number(command.sequence).byte(command.final ? 1 : 0)
+      return out.number(command.delay).text(command.worker).text(command.message)
+    case 'queue-purge': return out.byte(PURGE).text(queue).byte(ITEM_TABLES.indexOf(command.table)).number(command.from).number(command.to)
+    case 'queue-delete': return out.byte(DELETE).text(queue).number(command.to)
+    case 'queue-remove':
+    case 'queue-retry':
+      out.byte(command.type === 'queue-remove' ? REMOVE : RETRY).text(queue)
+      return items(command.items)
   }
 }
 
@@ -60,23 +104,52 @@ export function readQueueCommand (input: Input, tag: number): QueueCommand {
     case RELEASE_UNTRIED: return { type: 'queue-release', queue, lease: input.number(), items: items(), untried: true }
     case REDRIVE: return { type: 'queue-redrive', queue, limit: input.number() }
     case DISCARD: return { type: 'queue-discard', queue, items: items() }
-    default: return { type: 'queue-configure', queue, ...readSettings(input) }
+    case FAIL: return {
+      type: 'queue-fail', queue, lease: input.number(), sequence: input.number(), final: input.flag(), delay: input.number(),
+      worker: input.text(MAX_WORKER_NAME), message: input.text(MAX_FAILURE_MESSAGE)
+    }
+    case LIMIT: return { type: 'queue-limit', queue, ...readSettings(input, LIMITS) }
+    case PURGE: return { type: 'queue-purge', queue, table: readTable(input), from: input.number(), to: input.number() }
+    case DELETE: return { type: 'queue-delete', queue, to: input.number() }
+    case REMOVE: return { type: 'queue-remove', queue, items: items() }
+    case RETRY: return { type: 'queue-retry', queue, items: items() }
+    default: return { type: 'queue-configure', queue, ...readSettings(input, SETTINGS) }
   }
 }
 
-const SETTINGS = ['maxAttempts', 'maxLength', 'dedupe'] as const
-type Settings = { readonly [name in typeof SETTINGS[number]]?: number }
+export function writeQueueOp (out: Output, op: QueueOp): void {
+  if (op.type === 'ack') out.byte(ACK_OP).text(op.queue).number(op.lease).number(op.sequence)
+  else out.byte(PUSH_OP).text(op.queue).number(op.priority).number(op.delay).bytes(op.id ?? NO_ID).bytes(op.value)
+}
 
-function writeSettings (out: Output, settings: Settings): Output {
-  out.byte(SETTINGS.reduce((given, name, i) => settings[name] === undefined ? given : given | 1 << i, 0))
-  for (const name of SETTINGS) if (settings[name] !== undefined) out.number(settings[name])
+export function readQueueOp (input: Input, tag: number): QueueOp {
+  const queue = readName(input)
+  if (tag === ACK_OP) return { type: 'ack', queue, lease: input.number(), sequence: input.number() }
+  const [priority, delay, id] = [input.number(), input.number(), input.bytes()]
+  return { type: 'push', queue, priority, delay, ...(id.length === 0 ? {} : { id }), value: input.bytes() }
+}
+
+const SETTINGS = ['maxAttempts', 'maxLength', 'dedupe'] as const
+const LIMITS = ['paused', 'concurrency', 'rate', 'period'] as const
+type Settings<Name extends string> = { readonly [name in Name]?: number }
+
+function writeSettings<Name extends string> (out: Output, names: readonly Name[], settings: Settings<NoInfer<Name>>): Output {
+  const values = names.map((name): number | undefined => settings[name])
+  out.byte(values.reduce<number>((given, value, i) => value === undefined ? given : given | 1 << i, 0))
+  for (const value of values) if (value !== undefined) out.number(value)
   return out
 }
 
-function readSettings (input: Input): Settings {
+function readSettings<Name extends string> (input: Input, names: readonly Name[]): Settings<Name> {
   const given = input.byte()
-  if (given >= 1 << SETTINGS.length) throw input.fail(`the flags ${given} name unknown settings`)
-  return Object.fromEntries(SETTINGS.filter((_, i) => (given & 1 << i) !== 0).map(name => [name, input.number()]))
+  if (given >= 1 << names.length) throw input.fail(`the flags ${given} name unknown settings`)
+  return Object.fromEntries(names.filter((_, i) => (given & 1 << i) !== 0).map(name => [name, input.number()])) as Settings<Name>
+}
+
+function readTable (input: Input): ItemTable {
+  const table = ITEM_TABLES.at(input.byte())
+  if (table === undefined) throw input.fail('a table of items is unknown')
+  return table
 }
 
 /** A name with a zero byte could reach the rows of another queue. */

@@ -1,4 +1,5 @@
 import { MAX_KEY_TTL } from './kv-types.js'
+import { isQueueOp, isQueueOpTag, readQueueOp, writeQueueOp } from './queue-codec.js'
 import type { Input, Output } from './kv-bytes.js'
 import type { Compare, KvOp, TxnCommand, TxnOp } from './kv-types.js'
 
@@ -19,6 +20,7 @@ import type { Compare, KvOp, TxnCommand, TxnOp } from './kv-types.js'
  *   increment     10, key length, key, 1 if negative or else 0, amount, 1 with a ttl or else 0, ttl
  *   scan          11, 1 without values or else 0, then like delete-range. It always has a limit
  *   count         12, then like delete-range
+ *   queues        from 32 on, see queue-codec.ts
  *
  * A transaction: number of comparisons, comparisons, number of operations if they all hold, operations, number of operations otherwise,
  * operations. A comparison: target and relation in one byte, key length, key, then a number, or length and value.
@@ -73,6 +75,7 @@ export function readTxn (input: Input): TxnCommand {
 
 function writeTxnOp (out: Output, op: TxnOp): void {
   if (op.type === 'get') out.byte(op.withoutValue === true ? GET_WITHOUT_VALUE : GET).bytes(op.key)
+  else if (isQueueOp(op)) writeQueueOp(out, op)
   else if (op.type === 'append') out.byte(APPEND).number(op.lease ?? 0).bytes(op.prefix).bytes(op.value)
   else if (op.type === 'delete-range') writeRange(out.byte(DELETE_RANGE), op)
   else if (op.type === 'scan') writeRange(out.byte(SCAN).byte(op.withoutValues === true ? 1 : 0), op)
@@ -118,7 +121,7 @@ function readTxnOp (input: Input): TxnOp {
       return { type: 'scan', ...span, limit, ...values }
     }
     case INCREMENT: return { type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }
-    default: return readPutOrDelete(input, tag)
+    default: return isQueueOpTag(tag) ? readQueueOp(input, tag) : readPutOrDelete(input, tag)
   }
 }
 

@@ -1,4 +1,6 @@
 import { CodecError, concat, equalBytes, Reader, u64, Writer } from '../../../storage/index.js'
+import { utf8Bytes } from '../../../base/bytes.js'
+import type { ItemTable } from '../commands/kv-types.js'
 
 /**
  * The rows of a queue, under `\0queue/<name>/\0`. A name has no zero byte, so the second one separates the rows of `a` from those of `a/b`.
@@ -11,6 +13,14 @@ import { CodecError, concat, equalBytes, Reader, u64, Writer } from '../../../st
  *   i<id>         the sequence of the item that was pushed with this id
  *   o<sequence>   the item's id, so that ids can be forgotten in the order of their pushes
  *
+ * Only commands of set 4 create these (see queue-extras.ts):
+ *
+ *   l                      limits; if missing, there are none
+ *   x                      extras: further counters
+ *   w<sequence>            an item that is delayed
+ *   m<sequence>            the notes of an item: priority, due time and failures
+ *   p<priority><sequence>  an empty row for each ready item with a priority above 0
+ *
  * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
  * the group.
  */
@@ -18,14 +28,16 @@ export interface QueueKeys {
   readonly prefix: Uint8Array
   readonly counters: Uint8Array
   readonly settings: Uint8Array
+  readonly limits: Uint8Array
+  readonly extras: Uint8Array
+  readonly notes: (sequence: number) => Uint8Array
+  readonly priority: (priority: number, sequence: number) => Uint8Array
   /** Returns the prefix of the keys of a table's items. */
   readonly items: (table: ItemTable) => Uint8Array
   readonly item: (table: ItemTable, sequence: number) => Uint8Array
   readonly id: (id: Uint8Array) => Uint8Array
   readonly order: (sequence: number) => Uint8Array
 }
-
-export type ItemTable = 'ready' | 'taken' | 'dead'
 
 export interface QueueCounters {
   /** Sequence of the next push. */
@@ -47,7 +59,7 @@ export interface QueueCounters {
 export interface QueueSettings {
   /** How often an item may be taken before it is dead. 0: without limit. */
   readonly maxAttempts: number
-  /** Maximum number of items: ready, taken and dead together. */
+  /** Maximum number of items: ready, delayed, taken and dead together. */
   readonly maxLength: number
   /** Number of ids to keep, to detect duplicates. The oldest are forgotten first. */
   readonly dedupe: number
@@ -64,25 +76,36 @@ export const MAX_QUEUE_ID = 255
 export const MAX_QUEUE_ITEMS = 100
 /** A take or redrive ends when its values exceed this size. */
 export const MAX_TAKE_BYTES = 1024 * 1024
+/** Maximum number of items that one command purges, and of ids that it deletes. */
+export const MAX_PURGED_ITEMS = 1_000
 export const MAX_QUEUE_ATTEMPTS = 1_000_000
 export const MAX_QUEUE_DEDUPE = 1_000_000
 
 const ROOT = new TextEncoder().encode('\0queue/')
 const SLASH = 0x2f
-const tags = { counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f } as const
+const tags = {
+  counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
+  notes: 0x6d, priority: 0x70
+} as const
 
 /** Returns the keys of the queue with this name. */
 export function queueKeys (name: string): QueueKeys {
-  return keysUnder(concat(ROOT, new TextEncoder().encode(name), Uint8Array.of(SLASH, 0)))
+  return keysUnder(concat(ROOT, utf8Bytes(name), Uint8Array.of(SLASH, 0)))
+}
+
+/** Returns the keys of the queue that a row belongs to, or undefined if it belongs to none. */
+export function queueOfRow (key: Uint8Array): QueueKeys | undefined {
+  const zero = key.indexOf(0, ROOT.length)
+  if (zero < ROOT.length + 2 || !equalBytes(key.subarray(0, ROOT.length), ROOT) || key[zero - 1] !== SLASH) return undefined
+  return keysUnder(key.slice(0, zero + 1))
 }
 
 /** Returns the queue and sequence that the key of a taken item belongs to, or undefined for any other key. */
 export function takenItem (key: Uint8Array): { keys: QueueKeys, sequence: number } | undefined {
-  const zero = key.indexOf(0, ROOT.length)
-  if (zero < ROOT.length + 2 || !equalBytes(key.subarray(0, ROOT.length), ROOT)) return undefined
-  if (key[zero - 1] !== SLASH || key[zero + 1] !== tags.taken || key.length !== zero + 10) return undefined
+  const keys = queueOfRow(key)
+  if (keys === undefined) return undefined
   const sequence = sequenceOf(key)
-  return sequence === undefined ? undefined : { keys: keysUnder(key.slice(0, zero + 1)), sequence }
+  return sequence !== undefined && equalBytes(key, keys.item('taken', sequence)) ? { keys, sequence } : undefined
 }
 
 /** Returns the sequence at the end of an item's key. */
@@ -97,6 +120,10 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     prefix,
     counters: under(tags.counters, nothing),
     settings: under(tags.settings, nothing),
+    limits: under(tags.limits, nothing),
+    extras: under(tags.extras, nothing),
+    notes: sequence => under(tags.notes, u64(sequence)),
+    priority: (priority, sequence) => under(tags.priority, concat(Uint8Array.of(priority), u64(sequence))),
     items: table => under(tags[table], nothing),
     item: (table, sequence) => under(tags[table], u64(sequence)),
     id: id => under(tags.id, id),

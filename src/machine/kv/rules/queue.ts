@@ -1,191 +1,292 @@
-import { keyAfter } from '../../../base/bytes.js'
-import { equalBytes, u64 } from '../../../storage/index.js'
+import { utf8Bytes } from '../../../base/bytes.js'
+import { equalBytes } from '../../../storage/index.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
-import { attachedKey, deleteLease, grant, leaseAt } from './leases.js'
+import { MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
+import { dueIn } from './clock.js'
+import { attachedKey, deleteLease, leaseAt } from './leases.js'
+import { decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import {
-  decodeCounters, decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, encodeSettings, MAX_QUEUE_ATTEMPTS,
-  MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME, MAX_TAKE_BYTES, queueKeys, sequenceOf, takenItem
+  decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
+  MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
-import { deleteKey, putKey } from './write-row.js'
-import type { CommandContext, KvResult, KvRow, QueueCommand, QueueItem, View } from '../commands/kv-types.js'
-import type { ItemTable, QueueCounters, QueueKeys, QueueSettings, StoredItem } from './queue-rows.js'
+import { QueueState } from './queue-state.js'
+import { take } from './queue-take.js'
+import { deleteKey } from './write-row.js'
+import type { CommandContext, KvResult, KvRow, QueueCommand, QueueOp, RefusalReason, TxnOpResult, View } from '../commands/kv-types.js'
+import type { DueHandler } from './clock.js'
+import type { ItemNotes, StoredFailure } from './queue-extras.js'
+import type { QueueSettings, StoredItem } from './queue-rows.js'
+import type { Found } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
-/** Rows to read at once. Not more, because values may be large. */
-const TAKE_PAGE = 10
 
-interface Taken { readonly sequence: number, readonly row: KvRow }
+type Command<T extends QueueCommand['type']> = Extract<QueueCommand, { type: T }>
+type NewItem = Pick<StoredItem, 'id' | 'value'> & { readonly priority?: number, readonly delay?: number }
 
 /**
- * Runs a command of a queue.
+ * Runs a command of a queue. If it is refused, the caller undoes its changes.
  *
  * Items wait in the order of their pushes. A consumer takes an item under a lease. It acks the item when the work is done, or releases it.
  * If it does neither before the lease ends, the item returns to its place. So every item is processed at least once, and never held by two
- * consumers. A command changes at most {@link MAX_QUEUE_ITEMS} items, each of them a few rows.
+ * consumers. A command changes a limited number of items, each of them a few rows.
  */
 export function runQueueCommand (view: View, command: QueueCommand, context: CommandContext): KvResult {
   if (!isWellFormed(command)) return { ok: false, reason: 'malformed' }
   const queue = new Queue(view, queueKeys(command.queue), context)
   switch (command.type) {
-    case 'queue-push': return queue.push(command.id, command.value)
-    case 'queue-take': return queue.take(command.limit, command.visibility)
+    case 'queue-push': return queue.push(command)
+    case 'queue-take': return take(queue, command.limit, command.visibility)
     case 'queue-ack': return queue.settle(command.lease, command.items, 'done')
     case 'queue-release': return queue.settle(command.lease, command.items, command.untried === true ? 'not tried' : 'not done')
-    case 'queue-redrive': return queue.redrive(command.limit)
+    case 'queue-fail': return queue.settle(command.lease, [command.sequence], command)
+    case 'queue-redrive': return queue.redrive(queue.first(at => queue.keys.item('dead', at), 0, Number.MAX_SAFE_INTEGER, command.limit))
+    case 'queue-retry': return queue.redrive(queue.existing('dead', command.items))
     case 'queue-discard': return queue.discard(command.items)
+    case 'queue-remove': return queue.withdraw(command.items)
     case 'queue-configure': return queue.configure(command)
+    case 'queue-limit': return queue.limit(command)
+    case 'queue-purge': return queue.purge(command)
+    case 'queue-delete': return queue.dissolve(command.to)
   }
+}
+
+/** Runs the operations of one transaction on queues. */
+export class QueueOperations {
+  /** Number of pushes, by the name of the queue. */
+  readonly #pushes = new Map<string, number>()
+
+  constructor (readonly view: View, readonly context: CommandContext) {}
+
+  run (op: QueueOp): TxnOpResult | RefusalReason {
+    const queue = this.#open(op.queue)
+    if (op.type === 'ack') return queue.settle(op.lease, [op.sequence], 'done').ok ? { type: 'ack' } : 'not-held'
+    if ((op.id?.length ?? 0) > MAX_QUEUE_ID || op.priority > MAX_QUEUE_PRIORITY || op.delay > MAX_QUEUE_DELAY) return 'malformed'
+    this.#pushes.set(op.queue, (this.#pushes.get(op.queue) ?? 0) + 1)
+    const added = queue.add(op)
+    if (added === undefined) return 'queue-full'
+    if (added.fresh) queue.save()
+    return { type: 'push', ...added }
+  }
+
+  /** Forgets old ids, once for each queue. That reads a range, and each range makes the command start again. */
+  finish (): void {
+    for (const [name, pushes] of this.#pushes) {
+      const queue = this.#open(name)
+      if (queue.forgetOldIds(MAX_FORGOTTEN_IDS + pushes)) queue.save()
+    }
+  }
+
+  #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context) }
 }
 
 /**
  * Returns a taken item to its queue when its lease has ended. Returns false if the row is not a taken item, and must be deleted with its
- * lease.
+ * lease. `noted`: the item keeps the expiry as a failure.
  */
-export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext): boolean {
+export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, noted = false): boolean {
   const taken = takenItem(row.key)
   if (taken === undefined) return false
-  new Queue(view, taken.keys, context).leaseEnded(row, taken.sequence)
+  new Queue(view, taken.keys, context).leaseEnded(row, taken.sequence, noted)
   return true
+}
+
+/** Handles a due time of a queue. The subject is the key of a delayed item, or of the counters if the rate may allow a take again. */
+export const queueDue: DueHandler = (view, { due, subject }, context) => {
+  const keys = queueOfRow(subject)
+  if (keys === undefined) return 0
+  const queue = new Queue(view, keys, context)
+  if (equalBytes(subject, keys.counters)) {
+    if (queue.counters.ready > 0) queue.save()
+    return 0
+  }
+  const sequence = sequenceOf(subject)
+  return sequence === undefined ? 0 : queue.promote(sequence, due)
 }
 
 /** Checks a command. The queue recipe checks it too, but commands also come from other nodes. */
 function isWellFormed (command: QueueCommand): boolean {
-  if (command.queue === '' || command.queue.includes('\0') || new TextEncoder().encode(command.queue).length > MAX_QUEUE_NAME) return false
+  if (command.queue === '' || command.queue.includes('\0') || utf8Bytes(command.queue).length > MAX_QUEUE_NAME) return false
   switch (command.type) {
     case 'queue-push': return command.id === undefined || within(command.id.length, 1, MAX_QUEUE_ID)
     case 'queue-take': return within(command.limit, 1, MAX_QUEUE_ITEMS) && within(command.visibility, MIN_LEASE_TTL, MAX_LEASE_TTL)
     case 'queue-ack':
     case 'queue-release': return command.items.length <= MAX_QUEUE_ITEMS
-    case 'queue-discard': return within(command.items.length, 1, MAX_QUEUE_ITEMS)
+    case 'queue-discard': case 'queue-remove': case 'queue-retry': return within(command.items.length, 1, MAX_QUEUE_ITEMS)
     case 'queue-redrive': return within(command.limit, 1, MAX_QUEUE_ITEMS)
     case 'queue-configure': {
       const { maxAttempts = 0, maxLength = 1, dedupe = 0 } = command
       return within(maxAttempts, 0, MAX_QUEUE_ATTEMPTS) && maxLength >= 1 && within(dedupe, 0, MAX_QUEUE_DEDUPE)
     }
+    case 'queue-fail': return command.delay <= MAX_QUEUE_DELAY
+    case 'queue-limit': return (command.paused ?? 0) <= 1 && within(command.period ?? 1, 1, MAX_QUEUE_PERIOD)
+    case 'queue-purge': return command.from <= command.to
+    case 'queue-delete': return true
   }
 }
 
 const within = (value: number, min: number, max: number): boolean => value >= min && value <= max
 
-/** A queue, while one command runs. Each method checks first and changes afterwards, so a refused command has changed nothing. */
-class Queue {
-  readonly #counters: { -readonly [K in keyof QueueCounters]: QueueCounters[K] }
-  readonly #settings: QueueSettings
-
-  constructor (readonly view: View, readonly keys: QueueKeys, readonly context: CommandContext) {
-    this.#counters = { ...decodeCounters(view.row(keys.counters)?.value) }
-    this.#settings = decodeSettings(view.row(keys.settings)?.value)
+/** The rules of a queue, while one command runs. */
+class Queue extends QueueState {
+  push (item: NewItem): KvResult {
+    const added = this.add(item)
+    if (added === undefined) return { ok: false, reason: 'queue-full' }
+    if (this.forgetOldIds(MAX_FORGOTTEN_IDS) || added.fresh) this.save()
+    return { ok: true, type: 'pushed', revision: this.context.revision, ...added }
   }
 
-  push (id: Uint8Array | undefined, value: Uint8Array): KvResult {
-    const { revision } = this.context
+  /** Adds an item unless its id is known. Returns undefined if the queue is full. The caller saves the counters. */
+  add ({ id, value, priority = 0, delay = 0 }: NewItem): { sequence: number, fresh: boolean } | undefined {
     // With `dedupe` 0, ids from before that setting don't count, even if they are not all forgotten yet.
-    const known = id === undefined || this.#settings.dedupe === 0 ? undefined : this.#sequenceOfId(id)
-    if (known !== undefined) {
-      if (this.#forgetOldIds()) this.#save()
-      return { ok: true, type: 'pushed', revision, sequence: known, fresh: false }
-    }
-    const { ready, taken, dead } = this.#counters
-    if (ready + taken + dead >= this.#settings.maxLength) return { ok: false, reason: 'queue-full' }
-    const sequence = this.#counters.next++
-    this.#put('ready', sequence, { attempts: 0, id, value })
-    if (id !== undefined && this.#settings.dedupe > 0) this.#rememberId(id, sequence)
-    this.#forgetOldIds()
-    this.#save()
-    return { ok: true, type: 'pushed', revision, sequence, fresh: true }
+    const known = id === undefined || this.settings.dedupe === 0 ? undefined : this.sequenceOfId(id)
+    if (known !== undefined) return { sequence: known, fresh: false }
+    if (this.length >= this.settings.maxLength) return undefined
+    const sequence = this.counters.next++
+    if (priority + delay > 0) this.setNotes(sequence, { ...NO_NOTES, priority, ...delay > 0 ? this.#dueIn(delay) : {} })
+    this.put(delay > 0 ? 'delayed' : 'ready', sequence, { attempts: 0, id, value })
+    if (id !== undefined && this.settings.dedupe > 0) this.rememberId(id, sequence)
+    return { sequence, fresh: true }
   }
 
-  take (limit: number, visibility: number): KvResult {
-    const { revision } = this.context
-    const found = this.#counters.ready === 0 ? [] : this.#firstItems('ready', this.#counters.head, this.#counters.next, limit)
-    if (found.length === 0) return { ok: true, type: 'taken', revision, items: [] }
-    const refused = grant(this.view, visibility, this.context)
-    if (refused !== undefined) return { ok: false, reason: refused }
-    const items = found.map(({ sequence, row }): QueueItem => {
-      const { attempts, ...item } = decodeItem(row.value)
-      this.#remove('ready', row)
-      this.#put('taken', sequence, { ...item, attempts: attempts + 1 }, revision)
-      return { sequence, attempts: attempts + 1, ...item }
-    })
-    this.#counters.head = items[items.length - 1].sequence + 1
-    this.#save()
-    return { ok: true, type: 'taken', revision, items }
+  /** Forgets up to `limit` of the oldest ids beyond the setting. Returns false if there were none. */
+  forgetOldIds (limit: number): boolean {
+    const over = this.counters.ids - this.settings.dedupe
+    if (over > 0) this.forgetIds(Math.min(over, limit), this.counters.next)
+    return over > 0
   }
 
   /** Ends the lease's hold on its items: those in `items`, or all if it is empty. If the lease then holds nothing else, it ends, too. */
-  settle (lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried'): KvResult {
+  settle (lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | Command<'queue-fail'>): KvResult {
     const taken = this.#takenBy(lease, items)
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
     for (const { sequence, row } of taken) {
-      this.#remove('taken', row)
-      if (why === 'done') continue
+      if (why === 'done') {
+        this.delete('taken', sequence)
+        continue
+      }
+      this.remove('taken', sequence)
       const item = decodeItem(row.value)
-      this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
+      if (typeof why === 'object') this.#fail(sequence, item, why)
+      else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
     }
-    if (leaseAt(this.view, lease)?.keys === 0) deleteLease(this.view, lease)
-    this.#save()
+    this.#endIfEmpty(lease)
     return this.#counted(taken.length)
   }
 
   /** Makes an item available again whose lease has ended. The caller deletes the lease. */
-  leaseEnded (row: KvRow, sequence: number): void {
-    this.#remove('taken', row)
-    this.#returnItem(sequence, decodeItem(row.value))
-    this.#save()
+  leaseEnded (row: KvRow, sequence: number, noted: boolean): void {
+    this.remove('taken', sequence)
+    const item = decodeItem(row.value)
+    if (noted) this.#note(sequence, { attempt: item.attempts, expired: true, worker: '', message: '' })
+    this.#returnItem(sequence, item)
+    this.save()
   }
 
-  redrive (limit: number): KvResult {
-    const dead = this.#firstItems('dead', 0, Number.MAX_SAFE_INTEGER, limit)
+  /** Makes a delayed item ready, if it is still waiting for this time. Returns its size. */
+  promote (sequence: number, due: number): number {
+    const [row, notes] = [this.row('delayed', sequence), this.notes(sequence)]
+    if (row === undefined || notes.due !== due) return 0
+    this.remove('delayed', sequence)
+    this.setNotes(sequence, { ...notes, due: 0, dueWall: 0 })
+    this.putBack(sequence, decodeItem(row.value))
+    this.save()
+    return row.value.length
+  }
+
+  /** Returns dead items to their places, but not more than one command may rewrite: {@link MAX_TAKE_BYTES}, and at least one. */
+  redrive (dead: Iterable<Found>): KvResult {
+    let [count, bytes] = [0, 0]
     for (const { sequence, row } of dead) {
-      this.#remove('dead', row)
-      this.#putReady(sequence, { ...decodeItem(row.value), attempts: 0 })
+      bytes += row.value.length
+      if (count > 0 && bytes > MAX_TAKE_BYTES) break
+      this.remove('dead', sequence)
+      this.putBack(sequence, { ...decodeItem(row.value), attempts: 0 })
+      count++
     }
-    if (dead.length > 0) this.#save()
-    return this.#counted(dead.length)
+    return this.#counted(count)
   }
 
   discard (items: readonly number[]): KvResult {
-    const dead = [...new Set(items)].map(sequence => this.view.row(this.keys.item('dead', sequence))).filter(row => row !== undefined)
-    for (const row of dead) this.#remove('dead', row)
-    if (dead.length > 0) this.#save()
+    const dead = [...this.existing('dead', items)]
+    for (const { sequence } of dead) this.delete('dead', sequence)
     return this.#counted(dead.length)
   }
 
+  /** Deletes items that wait, and forgets their ids. */
+  withdraw (items: readonly number[]): KvResult {
+    let count = 0
+    for (const table of ['ready', 'delayed'] as const) {
+      for (const { sequence, row } of this.existing(table, items)) {
+        const { id } = decodeItem(row.value)
+        this.delete(table, sequence)
+        if (id !== undefined) this.forgetId(id, sequence)
+        count++
+      }
+    }
+    return this.#counted(count)
+  }
+
   configure ({
-    maxAttempts = this.#settings.maxAttempts, maxLength = this.#settings.maxLength, dedupe = this.#settings.dedupe
+    maxAttempts = this.settings.maxAttempts, maxLength = this.settings.maxLength, dedupe = this.settings.dedupe
   }: Partial<QueueSettings>): KvResult {
-    this.#write(this.keys.settings, encodeSettings({ maxAttempts, maxLength, dedupe }))
+    this.write(this.keys.settings, encodeSettings({ maxAttempts, maxLength, dedupe }))
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
-  /**
-   * Returns the first items of a table, but not more than one command may rewrite: at most `limit` items and {@link MAX_TAKE_BYTES}, and at
-   * least one.
-   */
-  #firstItems (table: ItemTable, from: number, to: number, limit: number): Taken[] {
-    const found: Taken[] = []
-    let bytes = 0
-    for (let next = this.keys.item(table, from); ;) {
-      const pageSize = Math.min(TAKE_PAGE, limit - found.length)
-      const page = this.view.rows({ from: next, to: this.keys.item(table, to), limit: pageSize })
-      for (const row of page) {
-        const sequence = sequenceOf(row.key)
-        // A program wrote this key directly: it is longer than an item's.
-        if (sequence === undefined || !equalBytes(row.key, this.keys.item(table, sequence))) continue
-        bytes += row.value.length
-        if (found.length > 0 && bytes > MAX_TAKE_BYTES) return found
-        found.push({ sequence, row })
-      }
-      if (found.length >= limit || page.length < pageSize) return found
-      next = keyAfter(page[page.length - 1].key)
+  limit (changes: Command<'queue-limit'>): KvResult {
+    const old = decodeLimits(this.view.row(this.keys.limits)?.value)
+    const { paused = Number(old.paused), concurrency = old.concurrency, rate = old.rate, period = old.period } = changes
+    this.write(this.keys.limits, encodeLimits({ paused: paused === 1, concurrency, rate, period }))
+    if (rate === 0) this.extras.takes = []
+    this.save()
+    return { ok: true, type: 'written', revision: this.context.revision }
+  }
+
+  purge ({ table, from: asked, to }: Command<'queue-purge'>): KvResult {
+    const { head } = this.counters
+    const from = table === 'ready' ? Math.min(Math.max(asked, head), to) : asked
+    const span = { from: this.keys.item(table, from), to: this.keys.item(table, to) }
+    const rows = from === to ? [] : this.view.rows({ ...span, limit: MAX_PURGED_ITEMS, withoutValues: true })
+    let [count, next] = [0, from]
+    for (const { key, lease } of rows) {
+      // A program may have written a longer key directly. Only the first bytes are in the range.
+      const sequence = sequenceOf(key.subarray(0, span.from.length)) ?? next
+      next = Math.min(sequence + 1, to)
+      if (!equalBytes(key, this.keys.item(table, sequence))) continue
+      this.delete(table, sequence)
+      if (table === 'taken') this.#endIfEmpty(lease)
+      count++
+    }
+    if (rows.length < MAX_PURGED_ITEMS) next = to
+    if (table === 'ready' && from === head) this.counters.head = Math.min(next, this.counters.next)
+    if (count > 0) this.save()
+    return { ok: true, type: 'purged', revision: this.context.revision, count, next }
+  }
+
+  /** Runs a step of `queue-delete`. */
+  dissolve (to: number): KvResult {
+    const forgotten = this.counters.firstId < to ? this.forgetIds(MAX_PURGED_ITEMS, to) : 0
+    if (forgotten > 0) return this.#counted(forgotten)
+    const { settings, limits, extras, counters } = this.keys
+    const isEmpty = this.length + this.counters.ids === 0
+    for (const key of isEmpty ? [settings, limits, extras, counters] : [settings, limits]) deleteKey(this.view, key)
+    this.extras.takes = []
+    if (!isEmpty) this.save()
+    return this.#counted(0)
+  }
+
+  * existing (table: 'ready' | 'delayed' | 'dead', items: readonly number[]): Generator<Found> {
+    for (const sequence of new Set(items)) {
+      const row = this.row(table, sequence)
+      if (row !== undefined) yield { sequence, row }
     }
   }
 
-  #takenBy (lease: number, items: readonly number[]): Taken[] {
+  #takenBy (lease: number, items: readonly number[]): Found[] {
     const sequences = items.length > 0 ? [...new Set(items)] : this.#attached(lease)
     return sequences.flatMap(sequence => {
-      const row = this.view.row(this.keys.item('taken', sequence))
+      const row = this.row('taken', sequence)
       return row === undefined || row.lease !== lease || lease === 0 ? [] : [{ sequence, row }]
     })
   }
@@ -198,65 +299,40 @@ class Queue {
     return records.map(({ key }) => sequenceOf(key)).filter(sequence => sequence !== undefined)
   }
 
-  #returnItem (sequence: number, item: StoredItem): void {
-    const { maxAttempts } = this.#settings
-    if (maxAttempts > 0 && item.attempts >= maxAttempts) this.#put('dead', sequence, item)
-    else this.#putReady(sequence, item)
+  #endIfEmpty (lease: number): void {
+    if (leaseAt(this.view, lease)?.keys === 0) deleteLease(this.view, lease)
   }
 
-  #putReady (sequence: number, item: StoredItem): void {
-    this.#put('ready', sequence, item)
-    this.#counters.head = Math.min(this.#counters.head, sequence)
+  #fail (sequence: number, item: StoredItem, { final, delay, worker, message }: Command<'queue-fail'>): void {
+    this.#note(sequence, { attempt: item.attempts, expired: false, worker, message })
+    if (final) this.put('dead', sequence, item)
+    else this.#returnItem(sequence, item, delay)
   }
 
-  #put (table: ItemTable, sequence: number, item: StoredItem, lease = 0): void {
-    this.#write(this.keys.item(table, sequence), encodeItem(item), lease)
-    this.#counters[table]++
+  #note (sequence: number, failure: Omit<StoredFailure, 'time'>): void {
+    const notes = this.notes(sequence)
+    const failures = [...notes.failures, { ...failure, time: this.context.time ?? 0 }].slice(-MAX_KEPT_FAILURES)
+    this.setNotes(sequence, { ...notes, failures })
   }
 
-  #remove (table: ItemTable, row: KvRow): void {
-    deleteKey(this.view, row.key)
-    // Never below 0, which could not be encoded. Rows that a program wrote directly were not counted.
-    this.#counters[table] = Math.max(0, this.#counters[table] - 1)
-  }
-
-  #sequenceOfId (id: Uint8Array): number | undefined {
-    const row = this.view.row(this.keys.id(id))
-    return row === undefined ? undefined : decodeSequence(row.value)
-  }
-
-  #rememberId (id: Uint8Array, sequence: number): void {
-    this.#write(this.keys.id(id), u64(sequence))
-    this.#write(this.keys.order(sequence), id)
-    this.#counters.ids++
-  }
-
-  /** Forgets the oldest ids beyond the limit. Returns false if there were none. */
-  #forgetOldIds (): boolean {
-    const over = this.#counters.ids - this.#settings.dedupe
-    if (over <= 0) return false
-    const { firstId, next } = this.#counters
-    const limit = Math.min(over, MAX_FORGOTTEN_IDS)
-    for (const row of this.view.rows({ from: this.keys.order(firstId), to: this.keys.order(next), limit })) {
-      deleteKey(this.view, this.keys.id(row.value))
-      deleteKey(this.view, row.key)
-      this.#counters.ids = Math.max(0, this.#counters.ids - 1)
-      // A program may have written a longer key directly. Only the first bytes are in the range.
-      this.#counters.firstId = (sequenceOf(row.key.subarray(0, this.keys.order(0).length)) ?? firstId) + 1
+  #returnItem (sequence: number, item: StoredItem, delay = 0): void {
+    const { maxAttempts } = this.settings
+    if (maxAttempts > 0 && item.attempts >= maxAttempts) this.put('dead', sequence, item)
+    else if (delay === 0) this.putBack(sequence, item)
+    else {
+      this.setNotes(sequence, { ...this.notes(sequence), ...this.#dueIn(delay) })
+      this.put('delayed', sequence, item)
     }
-    return true
   }
 
-  #save (): void {
-    this.#write(this.keys.counters, encodeCounters(this.#counters))
+  #dueIn (delay: number): Pick<ItemNotes, 'due' | 'dueWall'> {
+    const { stamp, time } = this.context
+    return { due: dueIn(this.view, this.context, delay), dueWall: Math.min((stamp?.wall ?? time ?? 0) + delay, Number.MAX_SAFE_INTEGER) }
   }
 
-  #write (key: Uint8Array, value: Uint8Array, lease = 0): void {
-    // This is never refused: the only lease written here was granted by this command, and holds few keys.
-    putKey(this.view, { key, value, lease }, this.context)
-  }
-
+  /** Saves the counters if any item has changed, and returns the result. */
   #counted (count: number): KvResult {
+    if (count > 0) this.save()
     return { ok: true, type: 'counted', revision: this.context.revision, count }
   }
 }

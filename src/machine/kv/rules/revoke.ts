@@ -7,7 +7,7 @@ import type { CommandContext, KvResult, View } from '../commands/kv-types.js'
 import type { LeaseRecord } from './leases.js'
 
 /** Ends a lease, with its keys and the results of its session. Returns whether the lease existed. */
-function endLease (view: View, id: number, context: CommandContext): boolean {
+function endLease (view: View, id: number, context: CommandContext, noted: boolean): boolean {
   const lease = leaseAt(view, id)
   if (lease === undefined) return false
   const held = attachedRecords(view, id, lease)
@@ -16,7 +16,7 @@ function endLease (view: View, id: number, context: CommandContext): boolean {
   for (const { key: at } of held) {
     view.deleteRecord('attached', at)
     const row = view.row(keyOfAttached(at))
-    if (row !== undefined && !queueLeaseEnded(view, row, context)) view.deleteRow(row.key)
+    if (row !== undefined && !queueLeaseEnded(view, row, context, noted)) view.deleteRow(row.key)
   }
   return true
 }
@@ -44,14 +44,14 @@ function loadAttachedRecords (view: View, ids: readonly number[]): void {
  * Ends leases in the given order, until they have more than {@link MAX_LEASE_KEYS} keys and results together, but at least one. The rest is
  * left for another command: one command must not stop the group for as long as a million deletions take.
  */
-export function revoke (view: View, ids: readonly number[], context: CommandContext): KvResult {
+export function revoke (view: View, ids: readonly number[], context: CommandContext, noted = false): KvResult {
   if (ids.length > 1) loadAttachedRecords(view, ids)
   let held = 0
   let count = 0
   for (const id of ids) {
     held += (leaseAt(view, id)?.keys ?? 0) + answerCount(view, id)
     if (held > MAX_LEASE_KEYS && count > 0) break
-    if (endLease(view, id, context)) count++
+    if (endLease(view, id, context, noted)) count++
   }
   return { ok: true, type: 'counted', revision: context.revision, count }
 }

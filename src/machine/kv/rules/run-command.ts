@@ -60,7 +60,7 @@ export function runCommand (view: View, command: KvCommand, context: CommandCont
     case 'require':
       checkCommandSet(command.version)
       return written(undefined, context)
-    case 'revoke': return revoke(view, command.leases, context)
+    case 'revoke': return revoke(view, command.leases, context, command.noted)
     default: return view.attempt(() => runMany(view, command, context))
   }
 }

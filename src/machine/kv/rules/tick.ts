@@ -1,6 +1,7 @@
 import { u64 } from '../../../storage/index.js'
 import { DUE_ROWS, DueKind, dueOf, dueSpan, HEAD_KEY, readTime } from './clock.js'
 import { expireKey } from './expiry.js'
+import { queueDue } from './queue.js'
 import { dropRow, putKey } from './write-row.js'
 import type { DueHandler } from './clock.js'
 import type { CommandContext, KvResult, View } from '../commands/kv-types.js'
@@ -12,7 +13,8 @@ const MAX_TICK_BYTES = 1024 * 1024
 
 /** An entry of another kind is deleted without any effect. */
 const handlers: Readonly<Partial<Record<number, DueHandler>>> = {
-  [DueKind.key]: expireKey
+  [DueKind.key]: expireKey,
+  [DueKind.queue]: queueDue
 }
 
 /** Handles the entries of the index that are due, the earliest first. The result counts them. It always stores the time. */

@@ -2,6 +2,7 @@ import { concat, equalBytes, u64 } from '../../../storage/index.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
 import { runPut, setDueTime } from './expiry.js'
 import { increment } from './increment.js'
+import { QueueOperations } from './queue.js'
 import { deleteKey, dropRow, putKey } from './write-row.js'
 import type {
   CommandContext, Compare, KvOp, KvResult, KvRow, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View
@@ -34,6 +35,7 @@ export function runTxn (view: View, { compare, then, else: otherwise }: TxnComma
     if (typeof result === 'string') return { ok: false, reason: result }
     results.push(result)
   }
+  run.queues?.finish()
   return { ok: true, type: 'txn', revision: context.revision, succeeded, results }
 }
 
@@ -69,6 +71,7 @@ function matches (view: View, compare: Compare): boolean {
 const NO_VALUE = new Uint8Array(0)
 
 class TxnRun {
+  queues: QueueOperations | undefined
   #place = 0
   #ranges = 0
   #rangeKeys = 0
@@ -92,6 +95,7 @@ class TxnRun {
         const rows = this.#range(op)
         return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
       }
+      case 'push': case 'ack': return (this.queues ??= new QueueOperations(this.view, this.context)).run(op)
       case 'append': {
         const key = concat(op.prefix, u64(this.context.revision), Uint8Array.of(place >>> 8, place & 0xff))
         return putKey(this.view, { key, value: op.value, lease: op.lease }, this.context) ?? { type: 'append', key }

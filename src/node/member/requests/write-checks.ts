@@ -154,16 +154,18 @@ const isOfKeys = ({ type }: KvCommand): boolean => type === 'put' || type === 'd
 
 /** Maximum bytes of the results of a bundle in one response. It is well below the size of a frame. */
 const MAX_RESULT_BYTES = 4 << 20
+/** One result of any size still fits after this many bytes. The items of a take follow the acknowledgements of its bundle. */
+const SMALL_RESULTS = 64 << 10
 
 /**
  * Removes the results of a bundle that do not fit into a response. Their commands are done, so the outcome must not be reported as refused.
- * This is rare, because commands with large results travel alone.
+ * This is rare, because commands with large results travel alone or last.
  */
 export function fitResults (proposed: Proposed): Proposed {
   if (!isBundle(proposed.result) || proposed.result.byteLength <= MAX_RESULT_BYTES) return proposed
   let bytes = 0
   const { accepted, refused } = partition(decodeBundle(proposed.result), result => {
-    if (bytes + result.byteLength > MAX_RESULT_BYTES) throw new TooLargeError('The result does not fit')
+    if (bytes > SMALL_RESULTS && bytes + result.byteLength > MAX_RESULT_BYTES) throw new TooLargeError('The result does not fit')
     bytes += result.byteLength
   })
   const failure = failureOf(new UnknownOutcomeError('The result of this write does not fit into the response: ' +

@@ -6,7 +6,9 @@ import { bytes } from '../../../storage/support.js'
 import { MemoryKv, MemoryView } from '../../memory-view.js'
 import { QueueModel } from '../../queue-model.js'
 import type { KvAnswer, KvResult, KvRow, QueueCommand } from '../../../../src/machine/kv/commands/kv-types.js'
-import type { ItemTable, QueueCounters, QueueSettings } from '../../../../src/machine/kv/rules/queue-rows.js'
+import type { QueueCounters, QueueSettings } from '../../../../src/machine/kv/rules/queue-rows.js'
+
+type ItemTable = 'ready' | 'taken' | 'dead'
 
 const text = (value: Uint8Array): string => Buffer.from(value).toString()
 const keys = queueKeys('q')

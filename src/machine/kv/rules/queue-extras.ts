@@ -1,0 +1,143 @@
+import { CodecError } from '../../../storage/index.js'
+import { Input, Output } from '../commands/kv-bytes.js'
+import { MAX_FAILURE_MESSAGE, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY, MAX_WORKER_NAME } from '../commands/queue-codec.js'
+
+/**
+ * The rows of a queue that only commands of set 4 create: limits, extras and notes (see queue-rows.ts). Without these rows, a queue behaves
+ * as it does on members that know no such commands.
+ */
+
+/** Limits for all consumers of a queue together. */
+export interface StoredLimits {
+  readonly paused: boolean
+  /** Maximum number of taken items. 0: without limit. */
+  readonly concurrency: number
+  /** Maximum number of items that are taken in any `period` ms. 0: without limit. */
+  readonly rate: number
+  readonly period: number
+}
+
+/** The ready items of one priority above 0. None of them has a sequence below `head`. */
+export interface PriorityLevel { readonly priority: number, head: number, count: number }
+
+/** `count` items were taken at `time` of the group's clock, or shortly before. */
+export interface RecentTakes { readonly time: number, readonly count: number }
+
+/** The counters that do not fit into the row of counters, whose encoding is fixed. */
+export interface QueueExtras {
+  delayed: number
+  /** Number of items with notes. If it is 0, no command has to look for them. */
+  notes: number
+  /** The highest priority first. */
+  levels: PriorityLevel[]
+  /** The oldest first. */
+  takes: RecentTakes[]
+}
+
+export interface StoredFailure {
+  readonly attempt: number
+  /** Time of day by the leader's clock, or 0. */
+  readonly time: number
+  /** The lease of the item ended, and nobody reported an error. */
+  readonly expired: boolean
+  readonly worker: string
+  readonly message: string
+}
+
+/** Facts about an item that do not fit into its row, whose encoding is fixed. */
+export interface ItemNotes {
+  readonly priority: number
+  /** Time of the group's clock at which a delayed item becomes ready. 0 for other items. */
+  readonly due: number
+  /** The same as a time of day, for people. No command decides anything by it. */
+  readonly dueWall: number
+  /** The last failures, the oldest first. */
+  readonly failures: readonly StoredFailure[]
+}
+
+export const NO_LIMITS: StoredLimits = { paused: false, concurrency: 0, rate: 0, period: 1_000 }
+export const NO_NOTES: ItemNotes = { priority: 0, due: 0, dueWall: 0, failures: [] }
+/** Number of failures that an item keeps. */
+export const MAX_KEPT_FAILURES = 5
+/** A period is counted in this many parts, so the list of recent takes stays short. */
+const PERIOD_PARTS = 32
+/** No real number reaches this. One that a program wrote directly could overflow into a number that cannot be encoded. */
+const MAX_NUMBER = 2 ** 52
+
+export function encodeLimits ({ paused, concurrency, rate, period }: StoredLimits): Uint8Array {
+  return new Output().byte(paused ? 1 : 0).number(concurrency).number(rate).number(period).finish()
+}
+
+export function decodeLimits (value: Uint8Array | undefined): StoredLimits {
+  return decode(value, input => ({
+    paused: input.flag(), concurrency: input.number(), rate: input.number(), period: Math.max(1, upTo(input, MAX_QUEUE_PERIOD))
+  })) ?? NO_LIMITS
+}
+
+/** Returns undefined if there is nothing to store. */
+export function encodeExtras ({ delayed, notes, levels, takes }: QueueExtras): Uint8Array | undefined {
+  if (delayed + notes + levels.length + takes.length === 0) return undefined
+  const out = new Output().number(delayed).number(notes)
+  out.list(levels, ({ priority, head, count }) => { out.number(priority).number(head).number(count) })
+  return out.list(takes, ({ time, count }) => { out.number(time).number(count) }).finish()
+}
+
+export function decodeExtras (value: Uint8Array | undefined): QueueExtras {
+  return decode(value, input => ({
+    delayed: upTo(input),
+    notes: upTo(input),
+    levels: input.list(3, () => ({ priority: upTo(input, MAX_QUEUE_PRIORITY), head: upTo(input), count: upTo(input) })),
+    takes: input.list(2, () => ({ time: upTo(input), count: upTo(input) }))
+  })) ?? { delayed: 0, notes: 0, levels: [], takes: [] }
+}
+
+/** Returns undefined if there is nothing to store. */
+export function encodeNotes ({ priority, due, dueWall, failures }: ItemNotes): Uint8Array | undefined {
+  if (priority + due + failures.length === 0) return undefined
+  const out = new Output().number(priority).number(due).number(dueWall)
+  return out.list(failures, ({ attempt, time, expired, worker, message }) => {
+    out.number(attempt).number(time).byte(expired ? 1 : 0).text(worker).text(message)
+  }).finish()
+}
+
+export function decodeNotes (value: Uint8Array | undefined): ItemNotes {
+  return decode(value, input => ({
+    priority: upTo(input, MAX_QUEUE_PRIORITY),
+    due: upTo(input),
+    dueWall: input.number(),
+    failures: input.list(5, () => ({
+      attempt: input.number(), time: input.number(), expired: input.flag(), worker: input.text(MAX_WORKER_NAME),
+      message: input.text(MAX_FAILURE_MESSAGE)
+    }), MAX_KEPT_FAILURES)
+  })) ?? NO_NOTES
+}
+
+/**
+ * Returns the takes with one more. Takes in the same part of a period are counted together at the later time. So they count a little
+ * longer than they must, and never too briefly.
+ */
+export function withTake (takes: readonly RecentTakes[], take: RecentTakes, period: number): RecentTakes[] {
+  const part = ({ time }: RecentTakes): number => Math.floor(time / Math.ceil(period / PERIOD_PARTS))
+  const last = takes.at(-1)
+  if (last === undefined || (part(last) < part(take) && takes.length <= PERIOD_PARTS)) return [...takes, take]
+  return [...takes.slice(0, -1), { time: Math.max(last.time, take.time), count: last.count + take.count }]
+}
+
+function upTo (input: Input, most = MAX_NUMBER): number {
+  const value = input.number()
+  if (value > most) throw input.fail(`a number is ${value}`)
+  return value
+}
+
+function decode<T> (value: Uint8Array | undefined, read: (input: Input) => T): T | undefined {
+  if (value === undefined) return undefined
+  const input = new Input(value, what => new CodecError(`a row of a queue is not valid: ${what}`))
+  try {
+    const decoded = read(input)
+    input.end()
+    return decoded
+  } catch (error) {
+    if (error instanceof CodecError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,184 @@
+import { keyAfter } from '../../../base/bytes.js'
+import { equalBytes, u64 } from '../../../storage/index.js'
+import { DueKind, schedule, unschedule } from './clock.js'
+import { decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
+import { decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, sequenceOf } from './queue-rows.js'
+import { deleteKey, putKey } from './write-row.js'
+import type { CommandContext, ItemTable, KvRow, View } from '../commands/kv-types.js'
+import type { DueEntry } from './clock.js'
+import type { ItemNotes, QueueExtras } from './queue-extras.js'
+import type { QueueCounters, QueueKeys, QueueSettings, StoredItem } from './queue-rows.js'
+
+/** Rows to read at once. Not more, because values may be large. */
+const PAGE = 10
+const NOTHING = new Uint8Array(0)
+
+export interface Found { readonly sequence: number, readonly row: KvRow }
+
+/** The rows of a queue, while one command runs. It keeps the counters and the indexes in step with the items. */
+export class QueueState {
+  readonly counters: { -readonly [K in keyof QueueCounters]: QueueCounters[K] }
+  readonly extras: QueueExtras
+  readonly settings: QueueSettings
+  /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
+  #storedExtras: Uint8Array | undefined
+
+  constructor (readonly view: View, readonly keys: QueueKeys, readonly context: CommandContext) {
+    this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }
+    this.settings = decodeSettings(view.row(keys.settings)?.value)
+    const extras = view.row(keys.extras)?.value
+    this.extras = decodeExtras(extras)
+    this.#storedExtras = extras === undefined ? undefined : encodeExtras(this.extras)
+  }
+
+  /** Number of items in all tables. */
+  get length (): number { return this.counters.ready + this.counters.taken + this.counters.dead + this.extras.delayed }
+
+  row (table: ItemTable, sequence: number): KvRow | undefined { return this.view.row(this.keys.item(table, sequence)) }
+
+  /**
+   * Returns the first `limit` rows whose keys are `keyOf` a sequence from `from` (inclusive) to `to` (exclusive). It reads single rows up
+   * to the first gap, because a range makes the command wait for the store and start again.
+   */
+  * first (keyOf: (sequence: number) => Uint8Array, from: number, to: number, limit: number): Generator<Found> {
+    let [start, left] = [from, limit]
+    for (; left > 0 && start < to; start++, left--) {
+      const row = this.view.row(keyOf(start))
+      if (row === undefined) break
+      yield { sequence: start, row }
+    }
+    for (let next = keyOf(start); left > 0 && start < to;) {
+      const pageSize = Math.min(PAGE, left)
+      const page = this.view.rows({ from: next, to: keyOf(to), limit: pageSize })
+      for (const row of page) {
+        const sequence = sequenceOf(row.key)
+        // A program wrote this key directly: it is longer than an item's.
+        if (sequence === undefined || !equalBytes(row.key, keyOf(sequence))) continue
+        left--
+        yield { sequence, row }
+      }
+      if (page.length < pageSize) return
+      next = keyAfter(page[page.length - 1].key)
+    }
+  }
+
+  /** Adds an item to a table. The notes of the item must be written before. */
+  put (table: ItemTable, sequence: number, item: StoredItem, lease = 0): void {
+    this.write(this.keys.item(table, sequence), encodeItem(item), lease)
+    this.#count(table, 1)
+    if (table === 'ready') this.#index(sequence)
+    if (table === 'delayed') schedule(this.view, this.#dueEntry(sequence), this.context)
+  }
+
+  /** Returns an item to its place among the ready ones. */
+  putBack (sequence: number, item: StoredItem): void {
+    this.put('ready', sequence, item)
+    this.counters.head = Math.min(this.counters.head, sequence)
+  }
+
+  /** Takes an item out of a table. Its notes stay. */
+  remove (table: ItemTable, sequence: number): void {
+    deleteKey(this.view, this.keys.item(table, sequence))
+    this.#count(table, -1)
+    if (table === 'ready' && this.extras.levels.length > 0) this.unindex(this.notes(sequence).priority, sequence)
+    if (table === 'delayed') unschedule(this.view, this.#dueEntry(sequence))
+  }
+
+  /** Deletes an item with its notes. */
+  delete (table: ItemTable, sequence: number): void {
+    this.remove(table, sequence)
+    this.setNotes(sequence, NO_NOTES)
+  }
+
+  notes (sequence: number): ItemNotes {
+    return this.extras.notes === 0 ? NO_NOTES : decodeNotes(this.view.row(this.keys.notes(sequence))?.value)
+  }
+
+  setNotes (sequence: number, notes: ItemNotes): void {
+    const value = encodeNotes(notes)
+    if (value === undefined && this.extras.notes === 0) return
+    const key = this.keys.notes(sequence)
+    if (value === undefined) {
+      if (deleteKey(this.view, key)) this.extras.notes--
+      return
+    }
+    if (this.view.rowMetadata(key) === undefined) this.extras.notes++
+    this.write(key, value)
+  }
+
+  /** Removes an item from the index of its priority, if it is there. */
+  unindex (priority: number, sequence: number): void {
+    const level = this.extras.levels.find(level => level.priority === priority)
+    if (level === undefined || !deleteKey(this.view, this.keys.priority(priority, sequence))) return
+    if (--level.count <= 0) this.dropLevel(priority)
+  }
+
+  dropLevel (priority: number): void { this.extras.levels = this.extras.levels.filter(level => level.priority !== priority) }
+
+  sequenceOfId (id: Uint8Array): number | undefined {
+    const row = this.view.row(this.keys.id(id))
+    return row === undefined ? undefined : decodeSequence(row.value)
+  }
+
+  rememberId (id: Uint8Array, sequence: number): void {
+    this.write(this.keys.id(id), u64(sequence))
+    this.write(this.keys.order(sequence), id)
+    this.counters.ids++
+  }
+
+  /** Forgets the id of an item, unless a later item has it by now. */
+  forgetId (id: Uint8Array, sequence: number): void {
+    if (this.sequenceOfId(id) !== sequence) return
+    deleteKey(this.view, this.keys.id(id))
+    deleteKey(this.view, this.keys.order(sequence))
+    this.counters.ids = Math.max(0, this.counters.ids - 1)
+  }
+
+  /** Forgets the oldest `limit` ids of items below the sequence `to`. Returns their number. */
+  forgetIds (limit: number, to: number): number {
+    const { firstId } = this.counters
+    const rows = this.view.rows({ from: this.keys.order(firstId), to: this.keys.order(to), limit })
+    for (const row of rows) {
+      deleteKey(this.view, this.keys.id(row.value))
+      deleteKey(this.view, row.key)
+      this.counters.ids = Math.max(0, this.counters.ids - 1)
+      // A program may have written a longer key directly. Only the first bytes are in the range.
+      this.counters.firstId = (sequenceOf(row.key.subarray(0, this.keys.order(0).length)) ?? firstId) + 1
+    }
+    return rows.length
+  }
+
+  /** Writes the counters, even if they are the same: waiting consumers watch their row. */
+  save (): void {
+    const [extras, stored] = [encodeExtras(this.extras), this.#storedExtras]
+    if (extras !== undefined && (stored === undefined || !equalBytes(extras, stored))) this.write(this.keys.extras, extras)
+    if (extras === undefined && stored !== undefined) deleteKey(this.view, this.keys.extras)
+    this.#storedExtras = extras
+    this.write(this.keys.counters, encodeCounters(this.counters))
+  }
+
+  write (key: Uint8Array, value: Uint8Array, lease = 0): void {
+    // This is never refused: the only lease written here was granted by this command, and holds few keys.
+    putKey(this.view, { key, value, lease }, this.context)
+  }
+
+  /** Never counts below 0, which could not be encoded. Rows that a program wrote directly were not counted. */
+  #count (table: ItemTable, change: number): void {
+    if (table === 'delayed') this.extras.delayed = Math.max(0, this.extras.delayed + change)
+    else this.counters[table] = Math.max(0, this.counters[table] + change)
+  }
+
+  #index (sequence: number): void {
+    const { priority } = this.notes(sequence)
+    if (priority === 0) return
+    this.write(this.keys.priority(priority, sequence), NOTHING)
+    const { levels } = this.extras
+    const level = levels.find(level => level.priority === priority)
+    if (level !== undefined) Object.assign(level, { head: Math.min(level.head, sequence), count: level.count + 1 })
+    else this.extras.levels = [...levels, { priority, head: sequence, count: 1 }].sort((a, b) => b.priority - a.priority)
+  }
+
+  #dueEntry (sequence: number): DueEntry {
+    return { due: this.notes(sequence).due, kind: DueKind.queue, subject: this.keys.item('delayed', sequence) }
+  }
+}

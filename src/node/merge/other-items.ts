@@ -1,0 +1,50 @@
+import { byteString, equalBytes } from '../../storage/index.js'
+import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
+import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import type { KvRow } from '../../machine/index.js'
+import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { ReadRows } from './other-expiries.js'
+
+/** The priority of an item of the other group, and the ms for which it still has to wait. */
+export interface ItemTiming { readonly priority: number, readonly delay: number }
+
+interface Items { readonly keys: QueueKeys, readonly rows: Map<number, KvRow> }
+
+/**
+ * Returns the timing of those items in a page that have notes. The notes are rows of their own, which may be in another page.
+ *
+ * @param now - time of the other group's replicated clock
+ */
+export async function readItemTimings (read: ReadRows, rows: readonly KvRow[], now: number): Promise<Map<KvRow, ItemTiming>> {
+  const timings = new Map<KvRow, ItemTiming>()
+  for (const { keys, rows: items } of itemsByQueue(rows)) {
+    const last = keys.notes(Math.max(...items.keys()))
+    for (let from = keys.notes(Math.max(0, Math.min(...items.keys()) - 1)), more = true; more;) {
+      const page = await read(from)
+      const notes = page.rows.filter(({ key }) => Buffer.compare(key, last) <= 0)
+      for (const { key, value } of notes) {
+        const item = items.get(sequenceOf(key) ?? -1)
+        const { priority, due } = decodeNotes(value)
+        if (item !== undefined) timings.set(item, { priority, delay: Math.min(Math.max(0, due - now), MAX_QUEUE_DELAY) })
+        from = key
+      }
+      more = page.more && notes.length > 0 && notes.length === page.rows.length
+    }
+  }
+  return timings
+}
+
+function itemsByQueue (rows: readonly KvRow[]): Iterable<Items> {
+  const queues = new Map<string, Items>()
+  for (const row of rows) {
+    const keys = queueOfRow(row.key)
+    const sequence = keys === undefined ? undefined : sequenceOf(row.key)
+    if (keys === undefined || sequence === undefined) continue
+    if (!(['ready', 'taken', 'delayed'] as const).some(table => equalBytes(row.key, keys.item(table, sequence)))) continue
+    const items = queues.get(byteString(keys.prefix)) ?? { keys, rows: new Map() }
+    queues.set(byteString(keys.prefix), items)
+    items.rows.set(sequence, row)
+  }
+  return queues.values()
+}

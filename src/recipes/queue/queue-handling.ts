@@ -1,0 +1,147 @@
+import { backoffMs } from '../../base/async/backoff.js'
+import { nextTurn } from '../../base/async/clock.js'
+import { LockLostError, MembershipError, messageOf } from '../../errors.js'
+import { FinalError } from './queue-failures.js'
+import { hasEnded } from './queue-item.js'
+import { logFailure } from '../../base/log.js'
+import { isTransient, retryTransient } from '../shared/waiting.js'
+import { LinkedSignal, pause } from '../../base/async/signals.js'
+import type { QueueItem } from './queue-item.js'
+import type { RecipeContext } from '../shared/context.js'
+
+export const MAX_BACKOFF_MS = 60_000
+
+/** The checked options of a consumer. */
+export interface HandlingInit {
+  readonly queue: string
+  readonly context: RecipeContext
+  readonly visibility: number
+  readonly backoff: number
+  readonly retry: { readonly minMs: number, readonly maxMs: number, readonly jitter: number } | undefined
+  readonly worker: string | undefined
+  /** Aborts when no more items are to be taken. */
+  readonly ending: AbortSignal
+  readonly handler: (item: QueueItem) => unknown
+  readonly onError: ((error: unknown, item: QueueItem) => unknown) | undefined
+}
+
+/** Runs the handler of a consumer for single items, and reports each outcome to the group. */
+export class Handling {
+  constructor (private readonly init: HandlingInit) {}
+
+  /**
+   * Handles one item. Never rejects, because nobody would notice before the last handler has ended. Calls `onDone` when the handler has
+   * succeeded and the acknowledgement is on its way.
+   */
+  async handle (item: QueueItem, onDone: () => void): Promise<void> {
+    const { context, handler } = this.init
+    // The process was paused after it had taken the item, so another consumer may be handling it.
+    if (item.signal.aborted) {
+      context.log('%s was lost before it was handled', this.#nameOf(item))
+      return
+    }
+    const stopExtending = this.#keepExtending(item)
+    try {
+      const failed = await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
+      if (failed !== undefined) {
+        await this.#onFailure(item, failed.error, stopExtending)
+        return
+      }
+      // Handlers that end in one turn go on together, so their acknowledgements and the next take share a log entry.
+      await nextTurn(context.clock)
+      const acking = hasEnded(item) ? undefined : item.ack()
+      onDone()
+      // The item is extended until this is settled, because an acknowledgement may wait for a new leader.
+      await acking
+    } catch (error) {
+      context.log('%s: %s', this.#nameOf(item), messageOf(error))
+    } finally {
+      // In any case: an item that is extended without a handler would never be handled again.
+      stopExtending()
+    }
+  }
+
+  /** Returns an item to the queue without an attempt. Never rejects. */
+  async skip (item: QueueItem): Promise<void> {
+    await this.#giveUp(item, async () => { await item.release({ untried: true }) }).catch((error: unknown) => {
+      this.init.context.log('%s: %s', this.#nameOf(item), messageOf(error))
+    })
+  }
+
+  async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {
+    // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
+    if (error instanceof LockLostError && hasEnded(item)) throw error
+    const { backoff, retry, worker, onError, context: { random } } = this.init
+    this.#warn(`the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`, error)
+    Promise.resolve().then(() => onError?.(error, item)).catch((thrown: unknown) => {
+      this.#warn(`onError failed for ${this.#nameOf(item)}`, thrown)
+    })
+    if (hasEnded(item)) return
+    const final = error instanceof FinalError
+    const waitsHere = retry === undefined && !final
+    const wait = retry === undefined
+      ? backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
+      : backoffMs(item.attempts - 1, retry) * (1 - retry.jitter * random())
+    if (waitsHere) await this.#hold(item, wait)
+    try {
+      await this.#giveUp(item, async () => { await item.fail(error, { final, worker, delay: waitsHere ? 0 : wait }) }, stopExtending)
+    } catch (refusal) {
+      if (isTransient(refusal)) throw refusal
+      // A group with older members knows only a release, and so does a peer that has lost its role.
+      if (!waitsHere && refusal instanceof MembershipError) {
+        this.#warn(`${this.#nameOf(item)} waits for its next attempt in this consumer`, refusal)
+        await this.#hold(item, Math.min(wait, MAX_BACKOFF_MS))
+      }
+      await this.#giveUp(item, async () => { await item.release() }, stopExtending)
+    }
+  }
+
+  /**
+   * Pauses before a failed item is released. The item is held during the pause, so the consumer takes no other one instead. Otherwise a
+   * minute's outage of something that all handlers need would turn the whole queue into dead letters.
+   */
+  async #hold (item: QueueItem, ms: number): Promise<void> {
+    using linked = new LinkedSignal([this.init.ending, item.signal])
+    await pause(this.init.context.clock, ms, linked.signal).catch(() => { /* stopped or lost: the next consumer need not wait */ })
+  }
+
+  /**
+   * Sends a request that gives up an item, and repeats it while the item is held. The item shares its lease with those that were taken with
+   * it, so it would otherwise stay taken for as long as their handlers run.
+   */
+  async #giveUp (item: QueueItem, send: () => Promise<void>, stopExtending?: () => void): Promise<void> {
+    try {
+      await send()
+    } catch (error) {
+      if (!isTransient(error)) throw error
+      stopExtending?.()
+      using linked = new LinkedSignal([this.init.ending, item.signal])
+      await retryTransient(this.init.context, linked.signal, send).catch((last: unknown) => { throw linked.signal.aborted ? error : last })
+    }
+  }
+
+  /** Extends an item until the result is called. Three times per visibility, so that a single failure does not lose the item. */
+  #keepExtending (item: QueueItem): () => void {
+    const { context: { clock, log }, visibility } = this.init
+    let isStopped = false
+    const extend = (): void => {
+      if (hasEnded(item)) return
+      item.extend().then(again, (error: unknown) => {
+        if (isTransient(error)) again()
+        else if (!isStopped) log('%s is no longer extended: %s', this.#nameOf(item), messageOf(error))
+      })
+    }
+    const again = (): void => { if (!isStopped) timer = clock.setTimer(visibility / 3, extend) }
+    let timer = clock.setTimer(visibility / 3, extend)
+    return () => {
+      isStopped = true
+      timer.cancel()
+    }
+  }
+
+  #warn (message: string, error: unknown): void {
+    logFailure(this.init.context.log, { kind: 'handler', source: `queue ${this.init.queue}`, message, error })
+  }
+
+  #nameOf ({ sequence }: QueueItem): string { return `item ${sequence} of queue ${this.init.queue}` }
+}

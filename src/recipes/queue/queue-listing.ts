@@ -1,0 +1,82 @@
+import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeItem, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { checkInteger, checkOptions } from '../../base/arguments.js'
+import { readFailure } from './queue-failures.js'
+import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { QueueFailure } from './queue-failures.js'
+import type { QueueEntry } from './queue-item.js'
+import type { RecipeContext } from '../shared/context.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+
+export interface PeekOptions extends AbortOptions {
+  /** Maximum number of items. Default 10, at most 1,000. */
+  limit?: number | undefined
+  /** Returns only items after this sequence. */
+  after?: number | undefined
+}
+
+/** Where an item is: waiting to be taken, waiting for its time, held by a consumer, or among the dead letters. */
+export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead'
+
+/** An item with everything that the group knows about it. */
+export interface QueueEntryDetails extends QueueEntry {
+  readonly state: QueueState
+  readonly priority: number
+  /** The last failures, the oldest first. */
+  readonly errors: readonly QueueFailure[]
+  /** Time in ms until a delayed item is ready. It is an estimate, by the time of day of this machine and of the leader. */
+  readonly dueIn: number | undefined
+}
+
+/** Returns the items of a state in the order of their sequences. */
+export async function listEntries (
+  { kv }: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
+): Promise<QueueEntry[]> {
+  checkOptions(options, ['limit', 'after', 'signal'], 'the options of a list of items')
+  const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
+  const { rows } = await kv.scan({
+    prefix: keys.items(state),
+    limit: checkInteger(options.limit ?? 10, 1, 1_000, 'limit'),
+    ...(after === undefined ? {} : { after: keys.item(state, after) }),
+    signal: options.signal
+  })
+  return rows.map(({ key, value: stored }) => {
+    const { id, value, attempts } = decodeItem(stored)
+    return { sequence: sequenceOf(key) ?? 0, id: idText(id), value, attempts }
+  })
+}
+
+/** Like {@link listEntries}, with the notes of each item. */
+export async function listDetails (
+  context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
+): Promise<QueueEntryDetails[]> {
+  const entries = await listEntries(context, keys, state, options)
+  const { signal } = options
+  return await Promise.all(entries.map(async entry => {
+    const { priority, failures, dueWall } = decodeNotes(await context.kv.get(keys.notes(entry.sequence), { signal }))
+    const dueIn = state === 'delayed' ? Math.max(0, dueWall - context.clock.wall()) : undefined
+    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn }
+  }))
+}
+
+/** Searches the items that wait for the first one with this id. It reads them all, so it is only for ids that the group has forgotten. */
+export async function searchId (
+  context: RecipeContext, keys: QueueKeys, id: string, signal: AbortSignal | undefined
+): Promise<number | undefined> {
+  // The delayed ones first, because they become ready meanwhile.
+  for (const state of ['delayed', 'ready'] as const) {
+    for (let after: number | undefined; ;) {
+      const page = await listEntries(context, keys, state, { limit: 1_000, after, signal })
+      const found = page.find(entry => entry.id === id)
+      if (found !== undefined) return found.sequence
+      const last = page.at(-1)?.sequence ?? -1
+      if (last <= (after ?? -1)) break
+      after = last
+    }
+  }
+  return undefined
+}
+
+export function idText (id: Uint8Array | undefined): string | undefined {
+  return id === undefined ? undefined : new TextDecoder('utf-8', { ignoreBOM: true }).decode(id)
+}

@@ -1,0 +1,56 @@
+import { InvalidArgumentError } from '../../errors.js'
+import { checkDuration, checkInteger, checkOptions, describe, viewBytes } from '../../base/arguments.js'
+import { checkName, encodeText } from '../shared/names.js'
+import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../../machine/kv/commands/queue-codec.js'
+import { MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { QueueOp } from '../../machine/kv/commands/kv-types.js'
+import type { ItemOptions, QueueOperation } from '../key-value.js'
+
+export const ITEM_OPTIONS = ['id', 'priority', 'delay', 'at']
+
+/** Checks an operation of a transaction on a queue, and returns it as it is in the log. `what` names it in error messages. */
+export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 'wall'>): QueueOp {
+  if (op.type === 'push') {
+    checkOptions(op, ['type', 'queue', 'value', ...ITEM_OPTIONS], what)
+    const queue = checkName(op.queue, `The queue of ${what}`)
+    return { type: 'push', queue, value: viewBytes(op.value, `The value of ${what}`), ...checkItemOptions(op, clock) }
+  }
+  checkOptions(op, ['type', 'item'], what)
+  if (typeof op.item !== 'object' || op.item === null) {
+    throw new InvalidArgumentError(`The item of ${what} must be an item that was taken from a queue, got ${describe(op.item)}`)
+  }
+  const { queue, token, sequence } = op.item
+  checkName(queue, `The queue of the item of ${what}`)
+  return { type: 'ack', queue, lease: checkToken(token), sequence: checkSequence(sequence) }
+}
+
+/** Checks the options of a new item. `at` becomes a delay, so no member's time of day has a say in it. */
+export function checkItemOptions (
+  { id, priority = 0, delay, at }: ItemOptions, clock: Pick<Clock, 'wall'>
+): { id?: Uint8Array, priority: number, delay: number } {
+  if (delay !== undefined && at !== undefined) throw new InvalidArgumentError('An item has both delay and at: give only one of them')
+  return {
+    ...(id === undefined ? {} : { id: encodeText(id, MAX_QUEUE_ID, 'The id') }),
+    priority: checkInteger(priority, 0, MAX_QUEUE_PRIORITY, 'priority'),
+    delay: at === undefined ? checkDelay(delay, 0, 'delay') : delayUntil(at, clock)
+  }
+}
+
+/** Checks a time for which an item waits in the group, and returns it in whole ms. */
+export function checkDelay (delay: unknown, fallback: number, what: string): number {
+  return Math.ceil(checkDuration(delay, fallback, what, { min: 0, max: MAX_QUEUE_DELAY }))
+}
+
+export const checkToken = (token: number): number => checkInteger(token, 1, Number.MAX_SAFE_INTEGER, 'The token')
+export const checkSequence = (sequence: number): number => checkInteger(sequence, 0, Number.MAX_SAFE_INTEGER, 'A sequence')
+
+function delayUntil (at: unknown, clock: Pick<Clock, 'wall'>): number {
+  const time = at instanceof Date ? at.getTime() : at
+  if (typeof time !== 'number' || !Number.isFinite(time)) {
+    throw new InvalidArgumentError(`at must be a valid Date or a number of ms since 1970, got ${describe(at)}`)
+  }
+  const delay = Math.max(0, Math.ceil(time - clock.wall()))
+  if (delay > MAX_QUEUE_DELAY) throw new InvalidArgumentError(`at is more than 10 years ahead: ${time} ms since 1970`)
+  return delay
+}
