@@ -11,7 +11,13 @@ export const LEDGER = '/raft/upgrade-ledger'
 export interface LedgerMethods { ledger: (args: null) => Promise<Ledger['entries']> }
 
 /** The methods that only members of this version have. */
-export interface NewMemberMethods { verify: (namespace: string) => Promise<Verification> }
+export interface NewMemberMethods {
+  verify: (namespace: string) => Promise<Verification>
+  /** Proposes a command of set 4 to {@link KV}, as this member or through a client. */
+  useNewCommand: (through: 'member' | 'client') => Promise<void>
+  /** Holds the lock of the old clients this many times, as this member and through a client. */
+  contend: (rounds: number) => Promise<void>
+}
 
 /** The methods that only members of the old version have. */
 export interface OldMemberMethods {

@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { serve } from '../../test/support/rpc.js'
 import { importBuilt } from '../../test/compatibility/old-version.js'
+import { writeAsHolder } from './lock-holder.js'
 import { KV, LEDGER } from './ledger-member.js'
 import type { Client, CommandSession, RaftNode } from '../../src/index.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
@@ -87,9 +88,8 @@ async function writeKey (client: Client, key: string): Promise<void> {
 }
 
 async function holdLock (client: Client): Promise<void> {
-  await using lock = await client.lock('upgrade')
-  const { succeeded } = await client.txn({ compare: [lock.fence()], then: [{ type: 'set', key: 'holder', value: String(lock.token) }] })
-  if (succeeded) record('tokens', lock.token)
+  const token = await writeAsHolder(client)
+  if (token !== undefined) record('tokens', token)
 }
 
 async function push (client: Client, name: string, id: string): Promise<void> {

@@ -24,6 +24,8 @@ const POLL = { timeout: WAIT_MS, interval: 100 }
 /** Snapshots are frequent, so that a member which was away needs one from the other version. */
 const options: RemoteJoinOptions = { bootstrap: { mode: 'expect', expect: 3 }, snapshots: { interval: 1_000, threshold: 6, trailing: 2 } }
 
+const asNew = (node: NodeProcess): Child<NewMemberMethods> => node as unknown as Child<NewMemberMethods>
+
 /** Starts a member on its old data, and waits until it has caught up. */
 async function startAgain (mesh: Mesh, name: string, namespaces: readonly string[], program?: string): Promise<NodeProcess> {
   const node = await mesh.start(name, { program })
@@ -68,7 +70,25 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
   })
 
   async function verify (node: NodeProcess, namespace: string): Promise<Verification> {
-    return await (node as unknown as Child<NewMemberMethods>).call('verify', namespace)
+    return await asNew(node).call('verify', namespace)
+  }
+
+  /** Checks that the new members hold the lock in turn with the old client, which fails if it ever sees a later holder. */
+  async function expectOneHolder (nodes: readonly NodeProcess[], client: Child<OldClientMethods>): Promise<void> {
+    await Promise.all([client.call('progress', 4), ...nodes.map(async node => { await asNew(node).call('contend', 4) })])
+  }
+
+  /** Checks that a new command is refused with the name of the old member, whichever version leads. */
+  async function expectNewCommandRefused (mesh: Mesh, old: NodeProcess): Promise<void> {
+    for (const leader of mesh.nodes) {
+      await makeLeader(mesh, leader, [KV])
+      for (const node of mesh.nodes.filter(each => each !== old)) {
+        for (const through of ['member', 'client'] as const) {
+          await expect(asNew(node).call('useNewCommand', through))
+            .rejects.toMatchObject({ name: 'MembershipError', message: expect.stringContaining(old.peer) })
+        }
+      }
+    }
   }
 
   /** Checks that an old member keeps the group at the first command set, and is named as the reason. `leader` runs this version. */
@@ -188,11 +208,15 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
         await mesh.node('c').kill()
         await returnBySnapshot(mesh, client, 'c', OLD_MEMBER)
         await expectHeldUp(mesh, mesh.node('a'), mesh.node('c'))
+        await expectOneHolder([mesh.node('a'), mesh.node('b')], client)
+        await expectNewCommandRefused(mesh, mesh.node('c'))
       }
     }
 
     console.warn('All members are upgraded')
     await expectNewestSet(mesh)
+    for (const through of ['member', 'client'] as const) await asNew(mesh.node('a')).call('useNewCommand', through)
+    await expectOneHolder(mesh.nodes, client)
     // The logs are compacted, so the old node is sent snapshots.
     await expectOldNodeKeptOut(mesh)
 
@@ -228,10 +252,19 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
     await old.call('set', { namespace: KV, key: 'early', value: 'early' })
     await expectHeldUp(mesh, mesh.node('a'), old)
     await expectEqualRows(mesh, ['early'])
+    const upgraded = [mesh.node('a'), mesh.node('b')]
+    await expectNewCommandRefused(mesh, old)
+    await using client = await startOldClient(mesh, 'locker')
+    await expectOneHolder(upgraded, client)
+    await makeLeader(mesh, mesh.node('a'), namespaces)
+    await expectOneHolder(upgraded, client)
 
     for (const namespace of namespaces) await mesh.node('a').call('removeServer', { namespace, peer: old.peer, force: true })
     await old.kill()
     await expectNewestSet(mesh)
+    await asNew(mesh.node('b')).call('useNewCommand', 'member')
+    await expectOneHolder(upgraded, client)
+    expectConsistent(await client.call('finish', null))
     // No log is compacted, so the old node is sent entries.
     await expectOldNodeKeptOut(mesh)
   })

@@ -16,7 +16,7 @@ type RunningNode = Awaited<ReturnType<typeof createNode>>
 let running: RunningNode | undefined
 const clusters = new Map<string, Cluster>()
 
-function node (): RunningNode {
+export function node (): RunningNode {
   if (running === undefined) throw new Error('The node has not been started')
   return running
 }
