@@ -105,6 +105,17 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await expect.poll(async () => (await cluster.cron.get('nightly'))?.paused, wait).toBe(true)
   })
 
+  it('names the holder of a lock and its waiters, in the order of their turns', async () => {
+    const held = await cluster.lock('nightly-backup')
+    const waiting = cluster.lock('nightly-backup')
+    await page.getByRole('link', { name: 'Locks' }).click()
+    await page.getByRole('row', { name: /^next/ }).waitFor()
+    expect(await page.getByRole('row', { name: /^holds/ }).getByTitle(node.peerId.toString()).count()).toBe(1)
+    await held.release()
+    await (await waiting).release()
+    await page.getByText('No lock is held').waitFor()
+  })
+
   it('warns when a node is killed, and stays usable by keyboard and on a phone', async () => {
     await page.getByRole('link', { name: 'Overview' }).focus()
     await page.keyboard.press('Enter')

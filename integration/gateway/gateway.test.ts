@@ -127,6 +127,8 @@ describe('recipes', () => {
     expect(await http.json('/v1/locks/job', { at: 2 })).toMatchObject({ holder: { lease, token }, waiting: 0 })
     const next = http.json('/v1/locks/job', { method: 'POST', body: { wait: 30_000 }, at: 1 })
     await expect.poll(async () => (await http.json('/v1/locks/job'))['waiting'], wait).toBe(1)
+    const named = { by: expect.stringMatching(/^12D3/), remaining: expect.any(Number) }
+    expect(await http.json('/v1/locks/job?waiters=5', { at: 2 })).toMatchObject({ holder: { lease, ...named }, waiters: [named] })
     expect(await http.json(`/v1/leases/${String(lease)}`, { method: 'PUT', at: 2 })).toEqual({ id: lease, ttl: 60_000 })
     expect(await http.status(`/v1/leases/${String(lease)}`, { method: 'DELETE', at: 2 })).toBe(204)
     expect(Number((await next)['token'])).toBeGreaterThan(Number(token))

@@ -157,6 +157,8 @@ export interface KvState extends KvReader {
   leases: () => ReadonlyMap<number, number>
   /** Returns the client that a lease counts for. Undefined for a lease of a member, and for one that does not exist. */
   leaseOwner: (lease: number) => string | undefined
+  /** Returns the peer id that the holder of a ticket's lease has named. Undefined for other leases. */
+  leasePeer: (lease: number) => string | undefined
   /** Returns the number of leases that count for a client. */
   leasesOf: (owner: string) => number
   /** Returns keys that are attached to the lease, at most `limit`. */

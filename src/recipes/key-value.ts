@@ -265,6 +265,11 @@ export interface LeaseStatus {
   /** Remaining time in ms, by the leader's clock. */
   readonly remaining: number
   readonly keys: readonly Uint8Array[]
+  /**
+   * Who got the lease: a peer id, or `token:<label>` for an access token. Absent if the lease has no keys, or if the group does not know.
+   * It is for people to read: some peers name themselves, so do not base rights on it.
+   */
+  readonly holder?: string
 }
 
 /** Low-level operations for programs that keep their leases alive themselves. */

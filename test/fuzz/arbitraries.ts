@@ -66,7 +66,7 @@ const responseBody = oneOf({
   rowList: fc.record({ rows: fc.array(row, { maxLength: 6 }), more: fc.boolean(), freshness }, { requiredKeys: ['rows', 'more'] }),
   changeList: fc.record({ changes: fc.array(fc.record({ row, deleted: blob, revision: count }, { requiredKeys: ['deleted', 'revision'] }), { maxLength: 6 }), next: count, nextSkip: fc.nat(), compacted: count }, { requiredKeys: ['changes', 'next', 'nextSkip'] }),
   leaseList: fc.record({ leases: fc.array(fc.record({ id: count, ttlMs: fc.nat() }), { maxLength: 6 }), more: fc.boolean() }),
-  leaseState: fc.record({ ttlMs: fc.nat(), remainingMs: fc.nat(), keys: fc.array(blob, { maxLength: 6 }) }),
+  leaseState: fc.record({ ttlMs: fc.nat(), remainingMs: fc.nat(), keys: fc.array(blob, { maxLength: 6 }), holder: fc.constantFrom('peer', 'token:ci') }),
   published: fc.record({ subscribers: fc.nat() }),
   messageList: fc.record({ messages: fc.array(fc.record({ data: blob, publisher: text }), { maxLength: 6 }), epoch: count, position: count, missed: fc.boolean() }),
   index: fc.record({ index: count }),

@@ -4,7 +4,7 @@
 export class LoginNeeded extends Error {}
 
 /** Paths with a key or a name. Encode it with `inPath`. */
-const NAMED = /^(kv|queues|cron)\//
+const NAMED = /^(kv|queues|locks|cron)\//
 
 export async function request (path, { method = 'GET', query = {}, body, headers = {} } = {}) {
   const encoding = NAMED.test(path) ? { pathEncoding: 'base64url' } : {}

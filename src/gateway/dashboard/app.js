@@ -3,6 +3,7 @@ import { cron } from './cron.js'
 import { act, el, render } from './dom.js'
 import { plural, setNames } from './format.js'
 import { keys } from './keys.js'
+import { locks } from './locks.js'
 import { overview, problemOf } from './overview.js'
 import { queues } from './queues.js'
 
@@ -10,7 +11,8 @@ const pages = {
   overview: { title: 'Overview', draw: overview },
   keys: { title: 'Keys', ...keys },
   queues: { title: 'Queues', ...queues },
-  cron: { title: 'Cron jobs', ...cron }
+  locks: { title: 'Locks', ...locks },
+  cron: { title: 'Cron', ...cron }
 }
 const byId = id => document.getElementById(id)
 

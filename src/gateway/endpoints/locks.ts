@@ -1,29 +1,43 @@
 import { z } from 'zod'
-import { LeaseNotFoundError } from '../../errors.js'
+import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { HttpError } from '../http-errors.js'
 import { listNames } from '../names.js'
-import { durationSchema, waitSchema } from '../schemas.js'
+import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
 import { numberOfKey, ownPrefix } from '../../recipes/shared/names.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Lock } from '../../recipes/lock/lock.js'
-import type { Client } from '../../api/api.js'
+import type { Client, Row } from '../../api/api.js'
 
 const tag = 'Locks and leases'
 
 const lease = z.object({ id: z.int(), ttl: z.int().describe('How long the lease lasts without being renewed, in ms') })
 const ttl = durationSchema().prefault(10_000).describe('How long to hold without a renewal, in ms')
 
-/** Returns who holds a lock and how many wait for it. The oldest key holds it. */
-async function lockState (client: Client, name: string, signal: AbortSignal): Promise<z.output<typeof state>> {
-  const { rows } = await client.scan({ prefix: ownPrefix('lock', name), keysOnly: true, signal })
-  const [first] = [...rows].sort((a, b) => a.createRevision - b.createRevision)
-  return {
-    name,
-    ...(first === undefined ? {} : { holder: { lease: first.lease, token: first.createRevision } }),
-    waiting: Math.max(0, rows.length - 1)
+/** Maximum number of waiters that one response names. */
+const MAX_NAMED = 100
+
+/** Returns who holds a lock and how many wait for it. The oldest key holds it. With `named`, it names the holder and that many waiters. */
+async function lockState (client: Client, name: string, signal: AbortSignal, named?: number): Promise<z.output<typeof state>> {
+  const rows: Row[] = []
+  for await (const row of client.rows({ prefix: ownPrefix('lock', name), keysOnly: true, signal })) rows.push(row)
+  const first = rows.sort((a, b) => a.createRevision - b.createRevision).slice(0, 1 + (named ?? 0))
+  const [holder, ...waiters] = await Promise.all(first.map(async ({ lease, createRevision: token }) => {
+    return { lease, token, ...(named === undefined || lease === 0 ? {} : await aboutLease(client, lease, signal)) }
+  }))
+  return { name, holder, waiting: Math.max(0, rows.length - 1), ...(named === undefined ? {} : { waiters }) }
+}
+
+async function aboutLease (client: Client, lease: number, signal: AbortSignal): Promise<{ by?: string, remaining?: number }> {
+  try {
+    const { holder, remaining } = await client.leases.timeToLive(lease, { signal })
+    return { by: holder, remaining: Math.floor(remaining) }
+  } catch (error) {
+    // The lease has ended since the line was read, or has other keys that the caller may not read.
+    if (error instanceof LeaseNotFoundError || error instanceof NotAuthorizedError) return {}
+    throw error
   }
 }
 
@@ -40,10 +54,18 @@ async function handOver (call: NamespaceCall, lock: Lock): Promise<number> {
   return id
 }
 
+const contender = z.object({
+  lease: z.int(),
+  token: z.int(),
+  by: z.string().optional().describe('With "waiters": a peer id, or "token:" and the label of an access token. Absent if it is not known'),
+  remaining: z.int().optional().describe('With "waiters": how long the lease lasts without a renewal, in ms')
+})
+
 const state = z.object({
   name: z.string(),
-  holder: z.object({ lease: z.int(), token: z.int() }).optional().describe('Absent if nobody holds it'),
-  waiting: z.int().describe('Number of others that wait for it')
+  holder: contender.optional().describe('Absent if nobody holds it'),
+  waiting: z.int().describe('Number of others that wait for it'),
+  waiters: z.array(contender).optional().describe('With "waiters": the first of them, in the order of their turns')
 })
 
 export const lockEndpoints: readonly Endpoint[] = [
@@ -63,8 +85,9 @@ export const lockEndpoints: readonly Endpoint[] = [
     path: '/v1/locks/{name}',
     tag,
     summary: 'See who holds a lock',
+    query: z.strictObject({ waiters: queryNumber(0, MAX_NAMED).optional().describe('Names the holder, and at most this many waiters') }),
     answers: { 200: { description: 'The lock', body: state } },
-    handle: async ({ client, params, signal }) => await lockState(client, params.text('name'), signal)
+    handle: async ({ client, params, query, signal }) => await lockState(client, params.text('name'), signal, query.waiters)
   }),
   namespaceEndpoint({
     method: 'POST',

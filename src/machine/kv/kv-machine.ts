@@ -556,6 +556,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   leaseOwner (lease: number): string | undefined { return this.#leases.ownerOf(lease) }
 
+  leasePeer (lease: number): string | undefined { return this.#leases.peerOf(lease) }
+
   observe (observer: KvObserver): () => void {
     this.#observers.add(observer)
     return () => { this.#observers.delete(observer) }

@@ -1,5 +1,6 @@
 import { TooLargeError } from '../../errors.js'
 import { MAX_LEASE_KEYS, MAX_REVOKED_LEASES } from '../../machine/kv/commands/kv-types.js'
+import { EVERYBODY, isToken } from './policy.js'
 import type { Access } from './access.js'
 import type { KvState } from '../../machine/types.js'
 
@@ -78,3 +79,15 @@ export class LeaseRights {
     return keys.length
   }
 }
+
+/**
+ * Returns who holds a lease, for people to read. The group has checked the `owner`, so that comes before the `peer` which the holder named
+ * itself. A token is shown by its label alone.
+ */
+export function holderName (owner: string | undefined, peer: string | undefined): string | undefined {
+  if (owner !== undefined && owner !== EVERYBODY) return isToken(owner) ? owner.split('.')[0] : owner
+  return peer !== undefined && PEER_ID.test(peer) ? peer : undefined
+}
+
+/** The characters of a peer id. Any other text could pass for a token, or control a terminal. */
+const PEER_ID = /^[0-9A-Za-z]+$/

@@ -362,9 +362,9 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     },
     timeToLive: async (id, options) => {
       checkSignal(options, 'timeToLive')
-      const { ttl, remaining, keys } = await handle.ask({ type: 'leaseStatus', lease: checkLease(id) }, options)
+      const { ttl, remaining, keys, holder } = await handle.ask({ type: 'leaseStatus', lease: checkLease(id) }, options)
       if (ttl === 0) throw noLease(id)
-      return { id, ttl, remaining, keys }
+      return { id, ttl, remaining, keys, ...(holder === undefined ? {} : { holder }) }
     },
     list: async options => {
       checkSignal(options, 'list')

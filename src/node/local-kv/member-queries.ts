@@ -8,6 +8,7 @@ import { mayRelay } from '../protocol/leader-call.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
+import { holderName } from '../access/lease-rights.js'
 import type { LocalKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
 import type { LeaseAccess } from '../access/lease-rights.js'
@@ -206,8 +207,10 @@ export class MemberQueries {
     if (time === undefined || time.ttl === 0) return { ttl: 0, remaining: 0, keys: [] }
     const { kv } = await this.init.kv.readable(STALE, options)
     const keys = await kv.leaseKeys(lease, MAX_KEYS)
+    // Only the right to read its keys shows who holds a lease.
+    const holder = keys.length === 0 ? undefined : holderName(kv.leaseOwner(lease), kv.leasePeer(lease))
     let bytes = 0
-    return { ttl: time.ttl, remaining: time.remaining, keys: keys.filter(key => (bytes += key.byteLength) <= PAGE_BYTES) }
+    return { ttl: time.ttl, remaining: time.remaining, holder, keys: keys.filter(key => (bytes += key.byteLength) <= PAGE_BYTES) }
   }
 
   /**

@@ -70,7 +70,7 @@ export interface Queries {
   keepAlive: { asks: { readonly leases: readonly number[] }, answer: readonly LeaseTtl[] }
   leaseStatus: {
     asks: { readonly lease: number }
-    answer: { readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[] }
+    answer: { readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[], readonly holder?: string }
   }
   leases: {
     asks: { readonly after: number, readonly limit: number }

@@ -118,10 +118,12 @@ const keepAlive: QueryCodec<'keepAlive'> = {
 const leaseStatus: QueryCodec<'leaseStatus'> = {
   encodeRequest: ({ lease }) => ({ leaseStatus: { lease } }),
   decodeRequest: ({ leaseStatus }) => leaseStatus === undefined ? undefined : { type: 'leaseStatus', lease: leaseStatus.lease },
-  encodeResponse: ({ ttl, remaining, keys }) => ({ leaseState: { ttlMs: ttl, remainingMs: Math.floor(remaining), keys: keys as Bytes[] } }),
+  encodeResponse: ({ ttl, remaining, keys, holder }) => {
+    return { leaseState: { ttlMs: ttl, remainingMs: Math.floor(remaining), keys: keys as Bytes[], holder } }
+  },
   decodeResponse: (response, peer) => {
-    const { ttlMs, remainingMs, keys } = requireField(response.leaseState, 'the state of a lease', peer)
-    return { ttl: ttlMs, remaining: remainingMs, keys }
+    const { ttlMs, remainingMs, keys, holder } = requireField(response.leaseState, 'the state of a lease', peer)
+    return { ttl: ttlMs, remaining: remainingMs, keys, holder }
   }
 }
 

@@ -11,7 +11,7 @@ export class LeaseTable {
   readonly #owners = new LazyMap<string, Owner>()
   readonly #ownerOf = new LazyMap<number, Owner>()
   readonly #byClaim = new LazyMap<string, number>()
-  readonly #claimOf = new LazyMap<number, string>()
+  readonly #claimOf = new LazyMap<number, { readonly claim: string, readonly peer: string | undefined }>()
 
   /** Time to live in milliseconds by id, in the order of the ids. */
   get ttls (): ReadonlyMap<number, number> { return this.#ttls ?? NONE }
@@ -19,12 +19,12 @@ export class LeaseTable {
   has (id: number): boolean { return this.ttls.has(id) }
 
   /** Adds a lease that is not in the table yet. */
-  add (id: number, { ttl, owner: name, claim }: LeaseRecord): void {
+  add (id: number, { ttl, owner: name, claim, peer }: LeaseRecord): void {
     this.#ttls ??= new Map()
     this.#ttls.set(id, ttl)
     if (claim !== undefined) {
       this.#byClaim.set(claim, id)
-      this.#claimOf.set(id, claim)
+      this.#claimOf.set(id, { claim, peer })
     }
     if (name === undefined) return
     const owner = this.#owners.get(name) ?? { name, leases: 0 }
@@ -35,7 +35,7 @@ export class LeaseTable {
 
   /** Removes a lease. Returns whether it was in the table. */
   delete (id: number): boolean {
-    const claim = this.#claimOf.get(id)
+    const claim = this.#claimOf.get(id)?.claim
     if (claim !== undefined) {
       this.#claimOf.delete(id)
       // One command may pass a claim on to a new lease.
@@ -50,6 +50,8 @@ export class LeaseTable {
   }
 
   withClaim (claim: string): number | undefined { return this.#byClaim.get(claim) }
+
+  peerOf (id: number): string | undefined { return this.#claimOf.get(id)?.peer }
 
   ownerOf (id: number): string | undefined { return this.#ownerOf.get(id)?.name }
 

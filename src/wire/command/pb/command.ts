@@ -3191,6 +3191,7 @@ export interface LeaseState {
   ttlMs: number
   remainingMs: number
   keys: Uint8Array[]
+  holder?: string
 }
 
 export namespace LeaseState {
@@ -3218,6 +3219,11 @@ export namespace LeaseState {
             w.uint32(26)
             w.bytes(value)
           }
+        }
+
+        if (obj.holder != null) {
+          w.uint32(34)
+          w.string(obj.holder)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3250,6 +3256,10 @@ export namespace LeaseState {
               }
 
               obj.keys.push(reader.bytes())
+              break
+            }
+            case 4: {
+              obj.holder = reader.string()
               break
             }
             default: {

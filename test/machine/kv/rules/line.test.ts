@@ -3,6 +3,7 @@ import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../../src/mac
 import { LeaseTable } from '../../../../src/machine/kv/rules/lease-table.js'
 import { decodeLease, encodeLease } from '../../../../src/machine/kv/rules/leases.js'
 import { grantsLease, rightsForCommand } from '../../../../src/node/access/kv-rights.js'
+import { holderName } from '../../../../src/node/access/lease-rights.js'
 import { numberedKey } from '../../../../src/recipes/shared/names.js'
 import { MemoryKv } from '../../memory-view.js'
 import type { KvCommand } from '../../../../src/machine/index.js'
@@ -65,4 +66,10 @@ describe('the commands of a line', () => {
     table.delete(1)
     expect(table.withClaim('ab')).toBeUndefined()
   })
+})
+
+it('names the holder of a lease by its checked owner first, and a token without its hash', () => {
+  expect(holderName('token:ci.abc.hash', 'Gateway')).toBe('token:ci')
+  expect([holderName('Client', 'Other'), holderName('*', 'Client'), holderName(undefined, 'Member')]).toEqual(['Client', 'Client', 'Member'])
+  expect([holderName('*', 'token:admin'), holderName(undefined, undefined)]).toEqual([undefined, undefined])
 })
