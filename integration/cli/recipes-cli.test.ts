@@ -50,6 +50,21 @@ function heard (pattern: RegExp): { seen: (line: string) => void, line: Promise<
   return { seen: text => { seen(text) }, line }
 }
 
+describe('counters and keys that expire', () => {
+  it('set and increment take a ttl', async () => {
+    await type(['set', NS, 'brief/a', 'v', '--ttl', '50ms'])
+    await type(['increment', NS, 'brief/b', '--ttl', '50'])
+    await expect.poll(async () => await type(['keys', NS, '--prefix', 'brief/']), { timeout: 30_000 }).toBe('')
+  })
+
+  it('increment prints the new number, and a transaction prints the rows of a scan as text', async () => {
+    expect([await type(['increment', NS, 'sum']), await type(['increment', NS, 'sum', '--by=-3'])]).toEqual(['1', '-2'])
+    const file = join(directory, 'scan.json')
+    await writeFile(file, JSON.stringify({ then: [{ type: 'increment', key: 'sum', by: 5 }, { type: 'scan', prefix: 'sum' }] }))
+    expect(JSON.parse(await type(['txn', NS, file, '--json']))).toMatchObject({ results: [{ value: 3 }, { rows: [{ key: 'sum', value: '3' }] }] })
+  })
+})
+
 describe('raftmesh cron', () => {
   it('adds, lists, pauses, resumes and removes a job', async () => {
     expect(await type(['cron', 'add', NS, 'report', '--schedule', '0 30 3 * * *', '--time-zone', 'Europe/Berlin', '--delivery', 'at-least-once'])).toMatch(/^added report, next at \d{4}-/)

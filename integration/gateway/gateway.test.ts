@@ -54,6 +54,24 @@ describe('keys', () => {
     expect(await http.status('/v1/kv/folder/none', { at: 2 })).toBe(404)
   })
 
+  it('expire after their ttl', async () => {
+    expect(await http.status('/v1/kv/brief/put?ttl=50ms', { method: 'PUT', body: 'v' })).toBe(200)
+    await http.json('/v1/kv/brief/count?increment=1&ttl=50', { method: 'POST' })
+    await http.json('/v1/txn', { method: 'POST', body: { then: [{ type: 'set', key: 'brief/txn', value: 'v', ttl: 50 }] } })
+    await expect.poll(async () => await clusters[0].keys({ prefix: 'brief/' }), wait).toEqual([])
+    expect(await http.status('/v1/kv/brief/put?ttl=0', { method: 'PUT', body: 'v' })).toBe(400)
+  })
+
+  it('are incremented, scanned and counted', async () => {
+    expect(await http.json('/v1/kv/sum/a?increment=-2', { method: 'POST' })).toMatchObject({ value: -2 })
+    const then = [{ type: 'increment', key: 'sum/b', by: 7 }, { type: 'scan', prefix: 'sum/', limit: 1 }, { type: 'count', prefix: 'sum/' }]
+    expect(await http.json('/v1/txn', { method: 'POST', body: { then } })).toMatchObject({
+      results: [{ value: 7 }, { rows: [{ key: 'sum/a', value: '-2' }], more: true }, { count: 2 }]
+    })
+    await clusters[0].set('sum/a', 'two')
+    expect(await http.status('/v1/kv/sum/a?increment=1', { method: 'POST' })).toBe(400)
+  })
+
   it('change only if the ETag is current', async () => {
     const created = await http.call('/v1/kv/etag', { method: 'PUT', body: '1', headers: { 'if-none-match': '*' } })
     const etag = created.headers.get('etag') ?? ''

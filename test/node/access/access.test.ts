@@ -110,6 +110,9 @@ describe('the required rights', () => {
       { role: 'read', key: bytes('a') }, { role: 'write', span: { type: 'delete-range', ...span('b') } as KeySpan }, { role: 'write', span: span('c') }, { role: 'read', key: bytes('d') }, { role: 'write', key: bytes('e') }
     ]],
     [toTxn({ then: [{ type: 'append', prefix: '', value: '' }] }), [{ role: 'write', span: { from: bytes('') } }]],
+    [toTxn({ then: [{ type: 'increment', key: 'n' }, { type: 'scan', prefix: 's' }, { type: 'count', prefix: 'c' }] }), [
+      { role: 'write', key: bytes('n') }, { role: 'read', span: expect.objectContaining(span('s')) }, { role: 'read', span: expect.objectContaining(span('c')) }
+    ]],
     [toGrant(1_000), [{ role: 'write', some: 'grant leases' }]],
     [{ type: 'revoke', leases: [1], expired: false }, [{ role: 'write', some: 'revoke leases' }]],
     [{ type: 'compact', revision: 1 }, [{ role: 'admin', what: 'compact history' }]],

@@ -1,3 +1,4 @@
+import { Expirers } from './expirers.js'
 import { Handlers } from './handlers.js'
 import { Lockers } from './lockers.js'
 import { Readers } from './readers.js'
@@ -8,9 +9,9 @@ import { Writers } from './writers.js'
 import type { Program } from './program.js'
 import type { World } from '../world.js'
 
-export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers'] as const
+export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers', 'expirers'] as const
 export type ProgramKind = typeof programKinds[number]
 
-const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers }
+const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers, expirers: Expirers }
 
 export const programsOf = (world: World, kinds: readonly ProgramKind[]): Program[] => kinds.map(kind => new makers[kind](world))
