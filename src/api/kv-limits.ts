@@ -2,6 +2,7 @@ import { InvalidArgumentError, TooLargeError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { decodeKvCommand, TooManyItemsError } from '../machine/index.js'
 import { numberedKey } from '../recipes/shared/names.js'
+import { needsTime } from '../machine/kv/commands/needs-time.js'
 import { CLOCK_ROWS } from '../machine/kv/rules/clock.js'
 import { MAX_TXN_QUEUES } from '../machine/kv/commands/queue-codec.js'
 import type { LimitOptions } from './api.js'
@@ -12,6 +13,9 @@ type Limits = InNumbers<LimitOptions>
 
 /** Maximum size of the name of a queue, lock or topic, in bytes. */
 const MAX_NAME = 255
+
+/** Maximum number of operations in a batch that has a ttl. Each can change four rows, and snapshots limit the changes of one revision. */
+export const MAX_EXPIRING_BATCH = 100_000
 
 export function checkKey (key: Uint8Array, limits: Limits): void { checkSize('The key', key, 'key', limits) }
 
@@ -68,7 +72,13 @@ function decode (command: Uint8Array, { batch }: Limits): KvCommand {
 function check (command: KvCommand, limits: Limits): void {
   switch (command.type) {
     case 'put': case 'delete': checkOp(command, limits); return
-    case 'batch': checkOps(command.ops, 'The batch', limits); return
+    case 'batch':
+      checkOps(command.ops, 'The batch', limits)
+      if (command.ops.length > MAX_EXPIRING_BATCH && needsTime(command)) {
+        throw new TooLargeError(`The batch has ${command.ops.length} operations, at most ${MAX_EXPIRING_BATCH} are allowed if one has ` +
+          'a ttl: split it')
+      }
+      return
     case 'txn':
       checkCount('The transaction', command.compare.length, 'comparisons', limits)
       for (const { key } of command.compare) checkKey(key, limits)

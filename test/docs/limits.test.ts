@@ -7,7 +7,8 @@ import { resolveGatewayOptions } from '../../src/gateway/options.js'
 import { MAX_HEADER_BYTES } from '../../src/gateway/server.js'
 import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../src/base/json-source.js'
 import { MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS, MAX_ROW_BYTES } from '../../src/machine/kv/store/kv-snapshot.js'
-import { MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv/commands/kv-types.js'
+import { MAX_EXPIRING_BATCH } from '../../src/api/kv-limits.js'
+import { MAX_KEY_TTL, MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv/commands/kv-types.js'
 import { MAX_QUEUE_ID, MAX_QUEUE_NAME } from '../../src/machine/kv/rules/queue-rows.js'
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY, MAX_TXN_QUEUES, MAX_WORKER_NAME } from '../../src/machine/kv/commands/queue-codec.js'
 import { MAX_KEPT_FAILURES } from '../../src/machine/kv/rules/queue-extras.js'
@@ -42,7 +43,10 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['command', defaultLimits.command, MAX_COMMAND_BYTES],
   ['operations in a batch', defaultLimits.batch, MAX_BATCH_OPERATIONS],
   ['comparisons', defaultLimits.batch, MAX_TXN_OPS],
-  ['range deletions', MAX_TXN_RANGES, MAX_RANGE_DELETE],
+  ['operations in a batch in which', MAX_EXPIRING_BATCH],
+  ['ttl of a key', MAX_KEY_TTL / (365.25 * 86_400_000)],
+  ['number in a key', Number.MAX_SAFE_INTEGER],
+  ['ranges that a transaction', MAX_TXN_RANGES, MAX_RANGE_DELETE],
   ['reads of a transaction', MAX_TXN_READ],
   ['rows in a page', PAGE, MAX_PAGE],
   ['uncommitted', defaultLimits.uncommitted],

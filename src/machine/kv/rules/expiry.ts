@@ -57,5 +57,5 @@ export const expireKey: DueHandler = (view, { due, subject: key }) => {
   if (expiry?.due !== due) return 0
   deleteKey(view, expiryKey(key))
   if (key.length > 0 && view.rowMetadata(key)?.modRevision === expiry.modRevision) deleteKey(view, key)
-  return 3 * key.length
+  return 2 * key.length
 }

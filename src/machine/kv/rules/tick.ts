@@ -8,7 +8,7 @@ import type { CommandContext, KvResult, View } from '../commands/kv-types.js'
 
 /** Maximum number of entries that one tick handles. */
 export const MAX_TICK_ENTRIES = 1_000
-/** A tick ends when its handlers have written this many bytes. */
+/** A tick ends when its entries, and what their handlers have written, have this many bytes. */
 const MAX_TICK_BYTES = 1024 * 1024
 
 /** An entry of another kind is deleted without any effect. */
@@ -38,7 +38,7 @@ export function runTick (view: View, context: CommandContext): KvResult {
     if (view.rowMetadata(key) === undefined) continue
     dropRow(view, key, lease)
     const kind = key[DUE_ROWS.length + 8] as DueKind
-    bytes += handlers[kind]?.(view, { due, kind, subject: key.slice(DUE_ROWS.length + 9) }, context) ?? 0
+    bytes += key.length + (handlers[kind]?.(view, { due, kind, subject: key.slice(DUE_ROWS.length + 9) }, context) ?? 0)
   }
   return { ok: true, type: 'counted', revision: context.revision, count }
 }

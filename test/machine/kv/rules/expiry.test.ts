@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkKvCommand } from '../../../../src/api/kv-limits.js'
+import { checkKvCommand, MAX_EXPIRING_BATCH } from '../../../../src/api/kv-limits.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, neededSet } from '../../../../src/machine/index.js'
 import { withStamp } from '../../../../src/machine/kv/commands/needs-time.js'
 import { CLOCK_ROWS, clockRow, DUE_ROWS, dueAt, HEAD_KEY, NOW_KEY } from '../../../../src/machine/kv/rules/clock.js'
@@ -69,6 +69,12 @@ describe('a key with a ttl', () => {
     }
   })
 
+  it('is refused in a batch whose changes might not fit into a snapshot', () => {
+    const limits = { key: 10, value: 10, command: 1 << 20, batch: 1_000_000 } as Parameters<typeof checkKvCommand>[1]
+    const deletes = new Array<KvOp>(MAX_EXPIRING_BATCH).fill(kvDelete('k'))
+    expect(() => checkKvCommand(encodeKvCommand({ type: 'batch', ops: [...deletes, expiring('k', 5)] }), limits)).toThrow('if one has a ttl')
+  })
+
   it('agrees with a simple model for random commands', () => {
     const next = random(7)
     const pick = (below: number): number => Math.floor(next() * below)
@@ -100,6 +106,12 @@ describe('the replicated clock', () => {
     kv.at(0, { type: 'batch', ops: Array.from({ length: MAX_TICK_ENTRIES + 5 }, (_, i) => expiring(`k${i}`, 1 + i % 7)) })
     expect([kv.tick(100).result, kv.tick(100).result]).toMatchObject([{ count: MAX_TICK_ENTRIES }, { count: 5 }])
     expect(kv.keys).toEqual([])
+  })
+
+  it('handles fewer entries in one tick if their keys are long', () => {
+    const kv = new TimedKv()
+    kv.at(0, { type: 'batch', ops: Array.from({ length: 10 }, (_, i) => expiring(String(i).repeat(60_000), 1)) })
+    expect([kv.tick(100).result, kv.tick(100).result]).toMatchObject([{ count: 6 }, { count: 4 }])
   })
 
   it('is not stored by a command that changes nothing', () => {
