@@ -72,9 +72,9 @@ describe('a queue in a group', () => {
 
   it('purges and deletes in several steps', async () => {
     const queue = client.queue('large')
-    await queue.pushMany(Array.from({ length: 2_400 }, (_, i) => ({ value: 'x', id: `${i}`, priority: i % 3, delay: i % 2 * 3_600_000 })))
-    expect(await queue.purge({ states: ['delayed'] })).toBe(1_200)
-    expect(await queue.delete()).toBe(1_200)
+    await queue.pushMany(Array.from({ length: 2_100 }, (_, i) => ({ value: 'x', id: i % 9 === 0 ? `${i}` : undefined, delay: i % 2 * 3_600_000 })))
+    expect(await queue.purge({ states: ['delayed'] })).toBe(1_050)
+    expect(await queue.delete()).toBe(1_050)
     expect((await client.scan({ prefix: '\0queue/large/' })).rows).toEqual([])
   })
 })

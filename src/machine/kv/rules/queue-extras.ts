@@ -17,7 +17,7 @@ export interface StoredLimits {
   readonly period: number
 }
 
-/** The ready items of one priority above 0. None of them has a sequence below `head`. */
+/** The ready items in the index of one priority. None of them has a sequence below `head`. */
 export interface PriorityLevel { readonly priority: number, head: number, count: number }
 
 /** `count` items were taken at `time` of the group's clock, or shortly before. */

@@ -19,7 +19,7 @@ import type { ItemTable } from '../commands/kv-types.js'
  *   x                      extras: further counters
  *   w<sequence>            an item that is delayed
  *   m<sequence>            the notes of an item: priority, due time and failures
- *   p<priority><sequence>  an empty row for each ready item with a priority above 0
+ *   p<priority><sequence>  an empty row for each ready item with a priority above 0, or below the head
  *
  * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
  * the group.
@@ -43,8 +43,8 @@ export interface QueueCounters {
   /** Sequence of the next push. */
   readonly next: number
   /**
-   * No item with a lower sequence is ready. A scan from the very start would have to skip every item that was ever taken and is still in
-   * LevelDB's files.
+   * No item with a lower sequence is ready, except those in the index of a priority. A scan from the very start would have to skip every
+   * item that was ever taken and is still in LevelDB's files.
    */
   readonly head: number
   readonly ready: number

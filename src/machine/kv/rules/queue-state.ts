@@ -66,13 +66,24 @@ export class QueueState {
   put (table: ItemTable, sequence: number, item: StoredItem, lease = 0): void {
     this.write(this.keys.item(table, sequence), encodeItem(item), lease)
     this.#count(table, 1)
-    if (table === 'ready') this.#index(sequence)
+    const { priority } = table === 'ready' ? this.notes(sequence) : NO_NOTES
+    if (priority > 0) this.#index(priority, sequence)
     if (table === 'delayed') schedule(this.view, this.#dueEntry(sequence), this.context)
   }
 
-  /** Returns an item to its place among the ready ones. */
-  putBack (sequence: number, item: StoredItem): void {
+  /**
+   * Returns an item to its place among the ready ones.
+   *
+   * An item that `wasDelayed` may be far below the head, and a scan from there would step over the tombstones of all items in between. So
+   * it goes into the index of priority 0, and the head stays. While that index has items, it gets all that are below the head.
+   */
+  putBack (sequence: number, item: StoredItem, wasDelayed = false): void {
     this.put('ready', sequence, item)
+    if (this.notes(sequence).priority > 0) return
+    if (sequence < this.counters.head && (wasDelayed || this.extras.levels.at(-1)?.priority === 0)) {
+      this.#index(0, sequence)
+      return
+    }
     this.counters.head = Math.min(this.counters.head, sequence)
   }
 
@@ -168,9 +179,7 @@ export class QueueState {
     else this.counters[table] = Math.max(0, this.counters[table] + change)
   }
 
-  #index (sequence: number): void {
-    const { priority } = this.notes(sequence)
-    if (priority === 0) return
+  #index (priority: number, sequence: number): void {
     this.write(this.keys.priority(priority, sequence), NOTHING)
     const { levels } = this.extras
     const level = levels.find(level => level.priority === priority)

@@ -15,7 +15,7 @@ import { deleteKey } from './write-row.js'
 import type { CommandContext, KvResult, KvRow, QueueCommand, QueueOp, RefusalReason, TxnOpResult, View } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
-import type { QueueSettings, StoredItem } from './queue-rows.js'
+import type { QueueKeys, QueueSettings, StoredItem } from './queue-rows.js'
 import type { Found } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
@@ -55,6 +55,7 @@ export function runQueueCommand (view: View, command: QueueCommand, context: Com
 export class QueueOperations {
   /** Number of pushes, by the name of the queue. */
   readonly #pushes = new Map<string, number>()
+  readonly #keys = new Map<string, QueueKeys>()
 
   constructor (readonly view: View, readonly context: CommandContext) {}
 
@@ -77,7 +78,12 @@ export class QueueOperations {
     }
   }
 
-  #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context) }
+  /** Reads the counters again each time, because another operation may have written their row. */
+  #open (name: string): Queue {
+    const keys = this.#keys.get(name) ?? queueKeys(name)
+    this.#keys.set(name, keys)
+    return new Queue(this.view, keys, this.context)
+  }
 }
 
 /**
@@ -189,7 +195,7 @@ class Queue extends QueueState {
     if (row === undefined || notes.due !== due) return 0
     this.remove('delayed', sequence)
     this.setNotes(sequence, { ...notes, due: 0, dueWall: 0 })
-    this.putBack(sequence, decodeItem(row.value))
+    this.putBack(sequence, decodeItem(row.value), true)
     this.save()
     return row.value.length
   }
@@ -245,7 +251,8 @@ class Queue extends QueueState {
 
   purge ({ table, from: asked, to }: Command<'queue-purge'>): KvResult {
     const { head } = this.counters
-    const from = table === 'ready' ? Math.min(Math.max(asked, head), to) : asked
+    const first = this.extras.levels.reduce((first, level) => Math.min(first, level.head), head)
+    const from = table === 'ready' ? Math.min(Math.max(asked, first), to) : asked
     const span = { from: this.keys.item(table, from), to: this.keys.item(table, to) }
     const rows = from === to ? [] : this.view.rows({ ...span, limit: MAX_PURGED_ITEMS, withoutValues: true })
     let [count, next] = [0, from]
@@ -259,7 +266,7 @@ class Queue extends QueueState {
       count++
     }
     if (rows.length < MAX_PURGED_ITEMS) next = to
-    if (table === 'ready' && from === head) this.counters.head = Math.min(next, this.counters.next)
+    if (table === 'ready' && from <= head) this.counters.head = Math.max(head, Math.min(next, this.counters.next))
     if (count > 0) this.save()
     return { ok: true, type: 'purged', revision: this.context.revision, count, next }
   }

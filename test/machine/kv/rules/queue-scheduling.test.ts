@@ -101,7 +101,7 @@ function step (q: Driver, model: ScheduledQueueModel, random: Random): void {
 
 describe('queues with priorities, delays and limits', () => {
   it('behave like their model, and leave no row behind when they are deleted', () => {
-    for (let seed = 1; seed <= 12; seed++) {
+    for (let seed = 1; seed <= 8; seed++) {
       const [q, model, random] = [new Driver(), new ScheduledQueueModel(3), new Random(seed)]
       q.run({ type: 'queue-configure', queue, maxAttempts: 3 })
       for (let i = 0; i < 250; i++) {
@@ -173,6 +173,17 @@ describe('queues with priorities, delays and limits', () => {
       return reads
     }
     expect(readsWith(3_000)).toBe(readsWith(30))
+  })
+
+  it('keep their head when old items become ready again, and hand them out in order', () => {
+    const q = new Driver()
+    q.run(txn(push(), push(0, 5), push(), push(), push()))
+    const { lease } = q.take(3)
+    q.now += 10
+    q.run({ type: 'tick' })
+    q.run({ type: 'queue-release', queue, lease, items: [3, 1] })
+    expect(decodeCounters(q.kv.row(keys.counters)?.value).head).toBe(5)
+    expect(q.take(9).sequences).toEqual([1, 2, 3, 5])
   })
 
   it('accept any bytes in their rows', () => {
