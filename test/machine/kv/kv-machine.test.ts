@@ -132,6 +132,23 @@ describe('KvMachine', () => {
     }
   })
 
+  it('answers a repeated join of a line alike, also after restarts and snapshots', async () => {
+    const store = new MemoryOrderedStore()
+    const join = (index: number, n: number): Entry => entry(index, { type: 'line-join', claim: new Uint8Array(16).fill(n), ttl: 1000, withValues: true, peer: 'p', prefix: bytes('\0l'), value: bytes('2') })
+    const first = await open(store)
+    const [, answer] = await first.apply([join(1, 1), join(2, 2)])
+    await first.close()
+    const restarted = await open(store)
+    const restored = await open(new MemoryOrderedStore())
+    const restore = await restored.prepareRestore(pieces(await stateOf(restarted), 10), metaAt(2))
+    await restore.commit()
+    for (const machine of [restarted, restored]) {
+      expect(await machine.apply([join(3, 2)])).toEqual([answer])
+      expect([machine.revision, machine.leasePeer(2)]).toEqual([2, 'p'])
+      await machine.close()
+    }
+  })
+
   it('deletes the keys of ended leases from memory and from the store', async () => {
     const run = async (flush: boolean): Promise<string> => {
       const machine = await open(new MemoryOrderedStore())
