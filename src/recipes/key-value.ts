@@ -269,7 +269,7 @@ export interface LeaseStatus {
    * Who got the lease: a peer id, or `token:<label>` for an access token. Absent if the lease has no keys, or if the group does not know.
    * It is for people to read: some peers name themselves, so do not base rights on it.
    */
-  readonly holder?: string
+  readonly holder?: string | undefined
 }
 
 /** Low-level operations for programs that keep their leases alive themselves. */
