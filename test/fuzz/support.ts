@@ -88,7 +88,9 @@ export function isText (value: unknown): boolean {
 export function hasSafeNumbers (value: unknown): boolean {
   if (typeof value === 'number') return Number.isSafeInteger(value) && value >= 0
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return true
-  return Object.values(value).every(hasSafeNumbers)
+  // The amount and the result of an increment are the only numbers with a sign.
+  const isSigned = 'type' in value && value.type === 'increment'
+  return Object.values(value).every(field => hasSafeNumbers(isSigned && typeof field === 'number' ? Math.abs(field) : field))
 }
 
 /** Checks for deep equality. This is much faster than `toEqual`, which takes a second for a message of a megabyte. */
