@@ -2,7 +2,8 @@ import type { AbortOptions } from '../base/async/signals.js'
 import type { InvalidValueError } from '../errors.js'
 import type { AddOptions, CronApi, Job, JobOptions, NewJob, RunContext, RunOptions, Subscription, UpdateOptions } from './cron/types.js'
 import type {
-  ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem
+  ConsumeOptions, DeadLetters, ItemOptions, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueEntryDetails, QueueItem,
+  QueueState
 } from './queue/queue.js'
 import type {
   Changes, Key, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, WatchOptions, WriteOptions, Written
@@ -127,17 +128,30 @@ export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input>
 }
 
 export interface JsonQueueEntry<T> extends Omit<QueueEntry, 'value'>, JsonContent<T> {}
+export interface JsonQueueEntryDetails<T> extends Omit<QueueEntryDetails, 'value'>, JsonContent<T> {}
 export interface JsonQueueItem<T> extends Omit<QueueItem, 'value'>, JsonContent<T> {}
+export interface JsonNewItem<T> extends ItemOptions { value: T }
+
+export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
+  /** Called for each failure of the handler, with the item that the handler got. */
+  onError?: ((error: unknown, item: JsonQueueItem<T>) => unknown) | undefined
+}
 
 /** A queue whose items are JSON. */
-export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue, 'name' | 'taken' | 'length' | 'settings' | 'configure'> {
+export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue,
+  'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' |
+  'delete'
+> {
   push: (value: Input, options?: PushOptions) => Promise<Pushed>
+  /** Adds all items or none. Nothing is sent if one of the values is invalid. */
+  pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>
   pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T>>>
   /**
    * Handles the valid items. An invalid item is reported as a warning and does not hold up the others. It returns to the queue when its
    * visibility ends, and becomes a dead letter after `maxAttempts`.
    */
-  consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: ConsumeOptions) => Promise<void>
+  consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: JsonConsumeOptions<T>) => Promise<void>
+  list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>
   peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>
   readonly deadLetters: Omit<DeadLetters, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>> }
 }

@@ -1,17 +1,21 @@
+import { describe } from '../../base/arguments.js'
+import { InvalidArgumentError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
 import { consume } from '../../recipes/queue/queue-consumer.js'
 import { checkFunction, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
-import type { JsonQueue, JsonQueueEntry, JsonQueueItem } from '../../recipes/json-types.js'
-import type { PopOptions, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
+import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem } from '../../recipes/json-types.js'
+import type { NewItem, PopOptions, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
 /** Returns the view of a queue in which items are JSON. */
 export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input> {
   const { name } = queue
 
+  const itemName = (sequence: number): string => `Item ${sequence} of queue ${name}`
+
   const toEntry = async ({ sequence, id, value, attempts }: QueueEntry): Promise<JsonQueueEntry<T>> =>
-    await codec.decodeField({ sequence, id, value, attempts }, 'value', `Item ${sequence} of queue ${name}`)
+    await codec.decodeField({ sequence, id, value, attempts }, 'value', itemName(sequence))
 
   const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => {
     const methods = {
@@ -23,19 +27,43 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
     return Object.defineProperty(Object.assign(await toEntry(item), methods), 'signal', signal) as JsonQueueItem<T>
   }
 
+  /** Leaves all checks but that of the value to `pushMany` of the queue. */
+  const encodeItem = (item: JsonNewItem<Input>, index: number): NewItem | Promise<NewItem> => {
+    if (typeof item !== 'object' || item === null) {
+      throw new InvalidArgumentError(`Each item of pushMany must be an object such as { value }, got ${describe(item)}`)
+    }
+    const own = { ...item }
+    return whenReady(codec.encode(own.value, `The item at index ${index} for queue ${name}`), ({ text }) => ({ ...own, value: text }))
+  }
+
   return {
     name,
     taken: queue.taken,
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
     length: queue.length.bind(queue),
+    counts: queue.counts.bind(queue),
+    limits: queue.limits.bind(queue),
+    setLimits: queue.setLimits.bind(queue),
+    pause: queue.pause.bind(queue),
+    resume: queue.resume.bind(queue),
+    remove: queue.remove.bind(queue),
+    purge: queue.purge.bind(queue),
+    delete: queue.delete.bind(queue),
     settings: queue.settings.bind(queue),
     configure: queue.configure.bind(queue),
     push: async (value, options) =>
       await whenReady(codec.encode(value, `The item for queue ${name}`), async ({ text }) => await queue.push(text, options)),
+    pushMany: async (items, options) => {
+      if (!Array.isArray(items)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
+      return await queue.pushMany(await Promise.all(Array.from(items, async (item, i) => await encodeItem(item, i))), options)
+    },
+    list: async (state, options) => await Promise.all((await queue.list(state, options)).map(async entry =>
+      await codec.decodeField(entry, 'value', itemName(entry.sequence)))),
     pop: async options => await Promise.all((await queue.pop(options)).map(toItem)),
     peek: async options => await Promise.all((await queue.peek(options)).map(toEntry)),
-    consume: async (handler, options = {}) => {
+    consume: async (handler, { onError, ...options } = {}) => {
       checkFunction(handler, 'The handler of consume')
+      if (onError !== undefined) checkFunction(onError, 'onError')
       const source = `queue ${name}`
       const parsed = new WeakMap<QueueItem, JsonQueueItem<T>>()
       // An invalid item stays taken until its visibility ends. If it were released, it would be the first in the queue again.
@@ -48,7 +76,10 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
         }
         return taken.filter(item => parsed.has(item))
       }
-      await consume({ name, pop: popValid }, context, item => handler(parsed.get(item) as JsonQueueItem<T>), options)
+      const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
+      await consume({ name, pop: popValid }, context, item => handler(viewOf(item)), {
+        ...options, onError: onError === undefined ? undefined : (error, item) => onError(error, viewOf(item))
+      })
     }
   }
 }

@@ -238,6 +238,31 @@ describe('a queue of a JSON view', () => {
     expect(await world.run(queue.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
   })
 
+  it('pushes many items only if all are valid, and lists them with their details', async () => {
+    const queue = other.json(z.number()).queue('q')
+    await expect(queue.pushMany([{ value: 1 }, { value: 'two' as never }])).rejects.toThrow('The item at index 1 for queue q does not match')
+    await expect(queue.pushMany([1 as never])).rejects.toThrow('must be an object such as { value }')
+    expect(other.sent.size).toBe(0)
+    await world.run(queue.pushMany([{ value: 1, priority: 2 }, { value: 2, delay: '1h' }]))
+    expect(await world.run(queue.list('ready'))).toMatchObject([{ value: 1, priority: 2, errors: [] }])
+    expect(await world.run(queue.list('delayed'))).toMatchObject([{ value: 2, state: 'delayed' }])
+  })
+
+  it('passes parsed items to onError, and lets a transaction acknowledge them', async () => {
+    const queue = kv.json(z.number()).queue('q')
+    await world.run(queue.push(7))
+    const stop = new AbortController()
+    const failed: number[] = []
+    await world.run(queue.consume(async item => {
+      if (item.errors.length === 0) throw new Error('not yet')
+      await kv.txn({ then: [{ type: 'set', key: 'result', value: `${item.value} after ${item.errors[0].message}` }, { type: 'ack', item }] })
+      stop.abort()
+    }, { retry: {}, onError: (_error, { value }) => failed.push(value), signal: stop.signal }))
+    expect(failed).toEqual([7])
+    expect(await world.run(kv.getText('result'))).toMatch(/^7 after .*not yet/)
+    expect(await world.run(queue.counts())).toEqual({ ready: 0, delayed: 0, taken: 0, dead: 0, paused: false })
+  })
+
   it.each([[2, 1], [0, 0]])('is not held up by an invalid item, with maxAttempts %d', async (maxAttempts, dead) => {
     const queue = other.json(z.number()).queue('q')
     await world.run(queue.configure({ maxAttempts }))
