@@ -27,7 +27,6 @@ beforeAll(async () => {
   await cluster.setRole('*', 'write')
   await cluster.set('bills/1', 'v')
   await cluster.config('app').create('fixed', 'v')
-  await cluster.queue('mail').configure({ maxAttempts: 1 })
   await cluster.cron.add({ name: 'idle', schedule: '0 3 1 1 *', delivery: 'at-most-once', paused: true })
   await cluster.cron.add({ name: 'queued', schedule: '0 3 1 1 *', delivery: 'at-most-once', overlap: 'queue' })
   await cluster.cron.add({ name: 'yearly', schedule: '0 3 1 1 *', delivery: 'at-most-once' })
@@ -57,6 +56,12 @@ async function take (): Promise<{ token: number, items: number[] }> {
   await cluster.queue('mail').push('v')
   const [{ token, sequence }] = await cluster.queue('mail').pop({ visibility: 600_000 })
   return { token, items: [sequence] }
+}
+
+async function deadLetter (): Promise<number> {
+  const { token, items: [sequence] } = await take()
+  await cluster.queue('mail').taken.fail(token, sequence, 'e', { final: true })
+  return sequence
 }
 
 async function leaseOfKey (): Promise<number> {
@@ -117,6 +122,12 @@ const cases: Record<string, Case[]> = {
     // A transaction is an entry of the log, even if it only reads.
     [['read keys', 'any write'], 200, ['/v1/txn', { body: { then: [{ type: 'get', key: 'bills/1' }] } }]],
     ['write keys', 200, ['/v1/txn', { body: { then: [{ type: 'set', key: 'bills/3', value: 'v' }] } }]],
+    ['write queue', 200, ['/v1/txn', { body: { then: [{ type: 'push', queue: 'mail', value: 'v' }] } }]],
+    [['write keys', 'write queue'], 200, async () => {
+      const { token, items: [sequence] } = await take()
+      const then = [{ type: 'set', key: 'bills/4', value: 'v' }, { type: 'ack', item: { queue: 'mail', token, sequence } }]
+      return ['/v1/txn', { body: { then } }]
+    }],
     ['write others', 200, ['/v1/txn', { body: { else: [{ type: 'deleteRange', prefix: 'other' }] } }]]
   ],
   'GET /v1/watch': [
@@ -141,6 +152,7 @@ const cases: Record<string, Case[]> = {
   'GET /v1/queues/{name}': [
     ['read queue', 200, ['/v1/queues/mail']],
     ['read queue', 200, ['/v1/queues/mail?dead=true']],
+    ['read queue', 200, ['/v1/queues/mail?state=delayed']],
     ['read others', 200, ['/v1/queues/mail%2Fprivate']]
   ],
   'POST /v1/queues/{name}': [
@@ -158,11 +170,28 @@ const cases: Record<string, Case[]> = {
     ['write queue', 200, ['/v1/queues/mail/redrive', { body: {} }]],
     ['write queue', 200, after(async () => await cluster.queue('mail').deadLetters.redrive(), '/v1/queues/mail/redrive', { body: {} })]
   ],
-  'DELETE /v1/queues/{name}/dead/{sequence}': [['write queue', 204, async () => {
-    const { token, items } = await take()
-    await cluster.queue('mail').taken.release(token, items)
-    return [`/v1/queues/mail/dead/${items[0]}`]
+  'DELETE /v1/queues/{name}/dead/{sequence}': [['write queue', 204, async () => [`/v1/queues/mail/dead/${await deadLetter()}`]]],
+  'POST /v1/queues/{name}/dead/{sequence}/retry': [
+    ['write queue', 204, async () => [`/v1/queues/mail/dead/${await deadLetter()}/retry`]],
+    ['write queue', 404, ['/v1/queues/mail/dead/999999/retry']]
+  ],
+  'POST /v1/queues/{name}/batch': [
+    ['write queue', 200, ['/v1/queues/mail/batch', { body: { items: [{ value: 'v' }] } }]],
+    ['write others', 200, ['/v1/queues/mail%2Fprivate/batch', { body: { items: [{ value: 'v' }] } }]]
+  ],
+  'POST /v1/queues/{name}/fail': [['write queue', 204, async () => {
+    const { token, items: [item] } = await take()
+    return ['/v1/queues/mail/fail', { body: { token, item, error: 'e' } }]
   }]],
+  'POST /v1/queues/{name}/remove': [
+    ['write queue', 204, async () => ['/v1/queues/mail/remove', { body: { item: (await cluster.queue('mail').push('v')).sequence } }]],
+    ['write queue', 404, ['/v1/queues/mail/remove', { body: { item: 'none' } }]]
+  ],
+  'POST /v1/queues/{name}/pause': [['write queue', 204, ['/v1/queues/mail/pause']]],
+  'POST /v1/queues/{name}/resume': [['write queue', 204, ['/v1/queues/mail/resume']]],
+  'POST /v1/queues/{name}/limits': [['write queue', 200, ['/v1/queues/mail/limits', { body: { concurrency: 0 } }]]],
+  'POST /v1/queues/{name}/purge': [['write queue', 200, ['/v1/queues/mail/purge']]],
+  'DELETE /v1/queues/{name}': [['write queue', 200, ['/v1/queues/mail']], ['write others', 200, ['/v1/queues/mail%2Fprivate']]],
 
   'GET /v1/cron': [['read cron', 200, ['/v1/cron']]],
   'GET /v1/cron/{name}': [['read cron', 200, ['/v1/cron/idle']]],

@@ -163,7 +163,7 @@ describe('recipes', () => {
     expect(await http.status('/v1/queues/mail/ack', { method: 'POST', body: { token, items: [one] } })).toBe(409)
     await http.call('/v1/queues/mail/release', { method: 'POST', body: { token, items: [two] }, at: 2 })
     expect(await http.json('/v1/queues/mail')).toMatchObject({ ready: 1, taken: 0, items: [{ sequence: two, value: 'two', attempts: 1 }] })
-    expect(await http.json('/v1/queues')).toEqual({ queues: [{ name: 'mail', ready: 1, taken: 0, dead: 0 }] })
+    expect(await http.json('/v1/queues')).toEqual({ queues: [{ name: 'mail', ready: 1, delayed: 0, taken: 0, dead: 0, paused: false }] })
   })
 
   it('dead letters are listed, returned and deleted', async () => {

@@ -83,11 +83,13 @@ function fromText<T> (parse: (text: string) => T | undefined, form: string): (va
   }
 }
 
+/** A duration in a query: ms, or a text such as `10s`. */
+export const queryDuration = z.preprocess(fromText(parseDuration, FORMS.duration), z.number().min(0))
+
 /** How fresh a read must be; see docs/guide/kv.md. */
 export const readQuery = {
   consistency: z.enum(['linearizable', 'lease', 'bounded', 'stale']).optional().describe('How fresh the result must be'),
-  maxAge: z.preprocess(fromText(parseDuration, FORMS.duration), z.number().min(0)).optional()
-    .describe('Maximum age in ms, or a duration such as 10s, for bounded reads')
+  maxAge: queryDuration.optional().describe('Maximum age in ms, or a duration such as 10s, for bounded reads')
 }
 
 /** A number in a query. Give it a default with `prefault`: the description of the API omits a `default` after a conversion. */

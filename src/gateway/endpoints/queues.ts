@@ -1,27 +1,71 @@
 import { z } from 'zod'
-import { NotFoundError } from '../../errors.js'
+import { InvalidArgumentError, NotFoundError } from '../../errors.js'
+import { BODY_SHAPE } from '../body.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { listNames } from '../names.js'
-import { bytesSchema, durationSchema, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
+import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
+import { bytesSchema, durationSchema, listOf, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
-import type { Endpoint } from '../endpoint.js'
-import type { QueueEntry } from '../../index.js'
+import type { Endpoint, NamespaceCall } from '../endpoint.js'
+import type { Queue, QueueEntry, QueueEntryDetails, QueueFailure } from '../../index.js'
 
 const tag = 'Queues'
 
-const length = z.object({ ready: z.int(), taken: z.int(), dead: z.int().describe('Items that failed too often') })
+const state = z.enum(['ready', 'delayed', 'taken', 'dead'])
+const counts = z.object({
+  ready: z.int(),
+  delayed: z.int().describe('Items that wait for their time or for their next attempt'),
+  taken: z.int(),
+  dead: z.int().describe('Items that failed too often'),
+  paused: z.boolean()
+})
+const limits = z.object({
+  concurrency: z.int().min(0).describe('Maximum number of items that all consumers together hold; 0 for no limit'),
+  rate: z.int().min(0).describe('Maximum number of items that are taken in one period; 0 for no limit'),
+  period: z.int().describe('In ms')
+})
+const failure = z.object({
+  attempt: z.int(),
+  message: z.string(),
+  time: z.iso.datetime().optional(),
+  worker: z.string().optional(),
+  expired: z.boolean().describe('The visibility ended before the consumer reported anything')
+})
 const item = z.object({
   sequence: z.int().describe('Place in the queue'),
   id: z.string().optional(),
   attempts: z.int().describe('How often the item was taken'),
   ...bytesSchema('value', 'The value')
 })
+const errors = z.array(failure).describe('The last failures, oldest first')
+const details = item.extend({
+  state, priority: z.int(), errors, dueIn: z.number().optional().describe('Time in ms until a delayed item is ready')
+})
 const held = z.strictObject({ token: z.int().min(1), items: z.array(z.int().min(0)).min(1).max(100).describe('Sequences of the items') })
 
 const toItemJson = ({ sequence, id, attempts, value }: QueueEntry): z.output<typeof item> => {
   return { sequence, ...(id === undefined ? {} : { id }), attempts, ...toBytesFields('value', value) }
 }
+const toFailureJson = ({ time, ...rest }: QueueFailure): z.output<typeof failure> => {
+  return { ...rest, time: time === undefined ? undefined : new Date(time).toISOString() }
+}
+const toDetailsJson = (entry: QueueEntryDetails): z.output<typeof details> => {
+  return { ...toItemJson(entry), state: entry.state, priority: entry.priority, errors: entry.errors.map(toFailureJson), dueIn: entry.dueIn }
+}
+
+/** Returns the queue that a call changes. Throws NotAuthorizedError if the caller may not change it. */
+function queueToChange (call: NamespaceCall): Queue {
+  const queue = call.client.queue(call.params.text('name'))
+  checkMayWrite(call, queueKeys(queue.name).counters, `change the queue "${queue.name}"`)
+  return queue
+}
+
+/** Number of JSON values in the largest item of a batch. */
+const VALUES_PER_ITEM = 6
+
+const done = (): Response => new Response(null, { status: 204 })
+const deleted = z.object({ deleted: z.int().describe('Number of items') })
 const settled = {
   200: { description: 'Done', body: z.object({ items: z.int().describe('How many of the items were still held') }) },
   409: { description: 'No item is held any more: another consumer may have them' }
@@ -33,28 +77,37 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues',
     tag,
     summary: 'List queues with the numbers of their items',
-    answers: { 200: { description: 'At most 200 queues', body: z.object({ queues: z.array(length.extend({ name: z.string() })) }) } },
+    answers: { 200: { description: 'At most 200 queues', body: z.object({ queues: z.array(counts.extend({ name: z.string() })) }) } },
     handle: async ({ client, signal }) => {
       // The keys of a queue have a slash after its name.
       const names = (await listNames(client, 'queue', signal)).map(name => name.replace(/\/$/, ''))
-      return { queues: await Promise.all(names.map(async name => ({ name, ...await client.queue(name).length({ signal }) }))) }
+      return { queues: await Promise.all(names.map(async name => ({ name, ...await client.queue(name).counts({ signal }) }))) }
     }
   }),
   namespaceEndpoint({
     method: 'GET',
     path: '/v1/queues/{name}',
     tag,
-    summary: 'Look at the next items of a queue without taking them',
+    summary: 'Look at the ready items of a queue without taking them',
     query: z.strictObject({
-      dead: queryFlag.default(false).describe('List the dead letters instead'),
+      state: state.optional().describe('List the items in this state instead, with their errors, in the order of their sequences'),
+      dead: queryFlag.default(false).describe('The same as state=dead'),
       after: queryNumber(0).optional().describe('Only items after this sequence'),
       limit: queryNumber(1, 1_000).prefault(20)
     }),
-    answers: { 200: { description: 'The numbers of items, and the items', body: length.extend({ items: z.array(item) }) } },
-    handle: async ({ client, params, query: { dead, ...page }, signal }) => {
+    answers: {
+      200: {
+        description: 'The numbers of items, the limits, and the items',
+        body: counts.extend({ limits, items: z.array(details.partial({ state: true, priority: true, errors: true })) })
+      }
+    },
+    handle: async ({ client, params, query: { dead, state = dead ? 'dead' : undefined, ...page }, signal }) => {
+      if (dead && state !== 'dead') throw new InvalidArgumentError('Give either state or dead, not both')
       const queue = client.queue(params.text('name'))
-      const items = dead ? await queue.deadLetters.list({ ...page, signal }) : await queue.peek({ ...page, signal })
-      return { ...await queue.length({ signal }), items: items.map(toItemJson) }
+      const items = state === undefined
+        ? (await queue.peek({ ...page, signal })).map(toItemJson)
+        : (await queue.list(state, { ...page, signal })).map(toDetailsJson)
+      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), items }
     }
   }),
   namespaceEndpoint({
@@ -62,15 +115,21 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}',
     tag,
     summary: 'Add an item. The body is its value',
-    query: z.strictObject({ id: z.string().optional().describe('Adding the same id again adds nothing') }),
+    query: pushQuery,
     body: 'bytes',
-    answers: {
-      200: {
-        description: 'The item is stored',
-        body: z.object({ sequence: z.int(), fresh: z.boolean().describe('False if the id was known') })
-      }
-    },
+    answers: { 200: { description: 'The item is stored', body: pushedSchema } },
     handle: async ({ client, params, query, body, signal }) => await client.queue(params.text('name')).push(body, { ...query, signal })
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/batch',
+    tag,
+    summary: 'Add several items, all or none',
+    body: z.strictObject({ items: listOf(newItemSchema) }),
+    needsBody: true,
+    shapeOf: ({ limits: { batch } }) => ({ ...BODY_SHAPE, items: batch, values: BODY_SHAPE.values + VALUES_PER_ITEM * batch }),
+    answers: { 200: { description: 'The items are stored', body: z.object({ items: z.array(pushedSchema) }) } },
+    handle: async call => ({ items: await queueToChange(call).pushMany(call.body.items.map(toNewItem), { signal: call.signal }) })
   }),
   namespaceEndpoint({
     method: 'POST',
@@ -85,14 +144,16 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: {
       200: {
         description: 'The items, possibly none',
-        body: z.object({ token: z.int().optional().describe('Names the hold on these items, and rises with each'), items: z.array(item) })
+        body: z.object({
+          token: z.int().optional().describe('Names the hold on these items, and rises with each'), items: z.array(item.extend({ errors }))
+        })
       }
     },
     handle: async ({ caller, client, params, body, signal }) => {
       const items = await client.queue(params.text('name')).pop({ ...body, signal })
       if (!caller.isValid()) await Promise.all(items.map(async item => { await item.release({ untried: true }) }))
       checkStillValid({ caller })
-      return { token: items[0]?.token, items: items.map(toItemJson) }
+      return { token: items[0]?.token, items: items.map(item => ({ ...toItemJson(item), errors: item.errors.map(toFailureJson) })) }
     }
   }),
   namespaceEndpoint({
@@ -119,15 +180,43 @@ export const queueEndpoints: readonly Endpoint[] = [
   }),
   namespaceEndpoint({
     method: 'POST',
+    path: '/v1/queues/{name}/fail',
+    tag,
+    summary: 'Return an item to the queue, and keep the error of this attempt',
+    body: z.strictObject({
+      token: held.shape.token,
+      item: z.int().min(0).describe('Sequence of the item'),
+      error: z.string().describe('What went wrong'),
+      final: z.boolean().optional().describe('The item becomes a dead letter at once'),
+      delay: durationSchema().optional().describe('Time in ms until the next attempt'),
+      worker: z.string().optional().describe('Name of the consumer, which is kept with the error')
+    }),
+    answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
+    handle: async ({ client, params, body: { token, item, error, ...options }, signal }) => {
+      await client.queue(params.text('name')).taken.fail(token, item, error, { ...options, signal })
+      return done()
+    }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
     path: '/v1/queues/{name}/redrive',
     tag,
     summary: 'Return dead letters to the queue',
     body: z.strictObject({ limit: z.int().min(1).optional().describe('Only the first ones') }),
     answers: { 200: { description: 'How many were returned', body: z.object({ redriven: z.int() }) } },
-    handle: async ({ caller, cluster, client, params, body, signal }) => {
-      const queue = client.queue(params.text('name'))
-      checkMayWrite({ caller, cluster }, queueKeys(queue.name).counters, `change the queue "${queue.name}"`)
-      return { redriven: await queue.deadLetters.redrive({ ...body, signal }) }
+    handle: async call => ({ redriven: await queueToChange(call).deadLetters.redrive({ ...call.body, signal: call.signal }) })
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/dead/{sequence}/retry',
+    tag,
+    summary: 'Return one dead letter to the queue',
+    answers: { 204: { description: 'It is ready again' }, 404: { description: 'There is no such dead letter' } },
+    handle: async ({ client, params, signal }) => {
+      const sequence = params.number('sequence')
+      const retried = await client.queue(params.text('name')).deadLetters.retry([sequence], { signal })
+      if (retried === 0) throw new NotFoundError(`The queue has no dead letter ${sequence}`)
+      return done()
     }
   }),
   namespaceEndpoint({
@@ -140,7 +229,63 @@ export const queueEndpoints: readonly Endpoint[] = [
       const sequence = params.number('sequence')
       const removed = await client.queue(params.text('name')).deadLetters.remove([sequence], { signal })
       if (removed === 0) throw new NotFoundError(`The queue has no dead letter ${sequence}`)
-      return new Response(null, { status: 204 })
+      return done()
     }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/remove',
+    tag,
+    summary: 'Delete an item that is ready or delayed',
+    body: z.strictObject({ item: z.union([z.string(), z.int().min(0)]).describe('Its id as a text, or its sequence as a number') }),
+    answers: { 204: { description: 'It is deleted' }, 404: { description: 'No such item is waiting' } },
+    handle: async call => {
+      const { body: { item }, signal } = call
+      if (await queueToChange(call).remove(item, { signal })) return done()
+      throw new NotFoundError(`No item ${typeof item === 'string' ? `with the id "${item}"` : item} is waiting in the queue`)
+    }
+  }),
+  ...(['pause', 'resume'] as const).map(action => namespaceEndpoint({
+    method: 'POST',
+    path: `/v1/queues/{name}/${action}`,
+    tag,
+    summary: action === 'pause' ? 'Hand out no more items. Pushes and acknowledgements go on' : 'End the pause of a queue',
+    answers: { 204: { description: 'Done' } },
+    handle: async call => {
+      await queueToChange(call)[action]({ signal: call.signal })
+      return done()
+    }
+  })),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/limits',
+    tag,
+    summary: 'Change the given limits for all consumers of a queue together',
+    body: limits.extend({ period: durationSchema().describe('In ms') }).partial().strict(),
+    needsBody: true,
+    answers: { 200: { description: 'The limits as they are now', body: limits } },
+    handle: async call => {
+      const { body, signal } = call
+      const queue = queueToChange(call)
+      await queue.setLimits(body, { signal })
+      return await queue.limits({ signal })
+    }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/purge',
+    tag,
+    summary: 'Delete all items in some states',
+    body: z.strictObject({ states: z.array(state).min(1).max(state.options.length).optional().describe('Default: ready and delayed') }),
+    answers: { 200: { description: 'They are deleted', body: deleted } },
+    handle: async call => ({ deleted: await queueToChange(call).purge({ ...call.body, signal: call.signal }) })
+  }),
+  namespaceEndpoint({
+    method: 'DELETE',
+    path: '/v1/queues/{name}',
+    tag,
+    summary: 'Delete a queue with its items, ids, settings and limits',
+    answers: { 200: { description: 'It is deleted', body: deleted } },
+    handle: async call => ({ deleted: await queueToChange(call).delete({ signal: call.signal }) })
   })
 ]

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
 import { BODY_SHAPE } from '../body.js'
+import { newItemSchema, pushedSchema, toNewItem } from '../queue-schemas.js'
 import {
   bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
 } from '../schemas.js'
@@ -33,6 +34,12 @@ const operation = z.discriminatedUnion('type', [
     keysOnly: z.boolean().optional()
   }),
   z.strictObject({ type: z.literal('count'), ...bytesSchema('prefix', 'Count keys that begin with this'), limit: z.int().optional() }),
+  newItemSchema.extend({ type: z.literal('push'), queue: z.string() }),
+  z.strictObject({
+    type: z.literal('ack'),
+    item: z.strictObject({ queue: z.string(), token: z.int().min(1), sequence: z.int().min(0) })
+      .describe('An item that was taken. If it is not held any more, the transaction is refused')
+  }),
   z.strictObject({ type: z.literal('delete'), ...key }),
   z.strictObject({ type: z.literal('get'), ...key }),
   z.strictObject({
@@ -54,11 +61,12 @@ const result = z.object({
   more: z.boolean().optional().describe('Whether the range of a scan has further rows'),
   count: z.int().optional(),
   value: z.int().optional().describe('The number after an increment'),
+  ...pushedSchema.partial().shape,
   ...bytesSchema('key', 'Key that was appended')
 })
 
-/** Number of JSON values in the largest comparison (24) and in the largest operation of both branches (5 each). */
-const VALUES_PER_ITEM = 34
+/** Number of JSON values in the largest comparison (24) and in the largest operation of both branches (7 each). */
+const VALUES_PER_ITEM = 38
 
 /** Returns the limits for the JSON of a transaction whose lists may have `batch` items each. */
 export function txnShape (batch: number): JsonShape {
@@ -75,6 +83,8 @@ function toComparison (given: z.output<typeof comparison>): Comparison {
 }
 
 function toOperation (given: z.output<typeof operation>): TxnOperation {
+  if (given.type === 'push') return { type: 'push', queue: given.queue, ...toNewItem(given) }
+  if (given.type === 'ack') return given
   if (given.type === 'scan' || given.type === 'count') {
     const range = { prefix: openKey(requiredBytes(given, 'prefix')), limit: given.limit }
     return given.type === 'scan' ? { type: 'scan', ...range, keysOnly: given.keysOnly } : { type: 'count', ...range }
@@ -116,7 +126,8 @@ export const txnEndpoints: readonly Endpoint[] = [
           succeeded: z.boolean().describe('Whether all comparisons held, so that "then" was executed'),
           results: z.array(result).describe('One for each operation that was executed')
         })
-      }
+      },
+      409: { description: 'An item to acknowledge is not held any more. Nothing was written' }
     },
     handle: async ({ body, client, signal }) => {
       const { revision, succeeded, results } = await client.txn({

@@ -1,0 +1,96 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { BODY_SHAPE } from '../../src/gateway/body.js'
+import { serveHttp } from '../../src/gateway/index.js'
+import { HttpCaller } from '../support/http-caller.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { Cluster } from '../../src/index.js'
+import type { HttpServer } from '../../src/gateway/index.js'
+
+const SECRET = 'the secret of the gateway in this test'
+
+let nodes: LocalNodes
+let cluster: Cluster
+let server: HttpServer
+const http = new HttpCaller(() => [server.url], SECRET)
+
+beforeAll(async () => {
+  nodes = await LocalNodes.start(['a'])
+  cluster = await nodes.all[0].join('/raft/queues', { preset: 'local', bootstrap: { mode: 'force' } })
+  await cluster.waitForLeader({ signal: AbortSignal.timeout(60_000) })
+  server = await serveHttp(nodes.all[0], { secret: SECRET })
+})
+afterAll(async () => {
+  await server.close()
+  await nodes[Symbol.asyncDispose]()
+})
+
+interface Taken { token: number, items: Array<{ sequence: number, value: string }> }
+
+const post = async (path: string, body?: string | object): Promise<unknown> => await http.json(`/v1/${path}`, { method: 'POST', body })
+const statusOf = async (path: string, body?: string | object): Promise<number> => await http.status(`/v1/${path}`, { method: 'POST', body })
+const take = async (queue: string, options: object = {}): Promise<Taken> => await post(`queues/${queue}/take`, options) as Taken
+
+describe('a queue over HTTP', () => {
+  it('takes items for later and with a priority', async () => {
+    await post('queues/order', 'plain')
+    await post('queues/order?priority=3', 'urgent')
+    await post('queues/order?delay=1h', 'later')
+    await post('queues/order/batch', { items: [{ value: 'tomorrow', at: new Date(Date.now() + 86_400_000) }, { valueBase64: 'Zmlyc3Q=', priority: 4 }] })
+    expect((await take('order', { limit: 10 })).items.map(({ value }) => value)).toEqual(['first', 'urgent', 'plain'])
+    expect(await http.json('/v1/queues/order?state=delayed')).toMatchObject({
+      ready: 0, delayed: 2, taken: 3, items: [{ value: 'later', state: 'delayed', dueIn: expect.any(Number) }, { value: 'tomorrow' }]
+    })
+  })
+
+  it('refuses wrong options, and then stores nothing', async () => {
+    for (const query of ['priority=256', 'delay=soon', 'at=2030-01-01', 'delay=1s&at=2030-01-01T00:00:00Z']) {
+      expect(await statusOf(`queues/wrong?${query}`, 'v'), query).toBe(400)
+    }
+    for (const item of [{}, { value: 'v', priority: -1 }, { value: 'v', later: true }]) {
+      expect(await statusOf('queues/wrong/batch', { items: [{ value: 'v' }, item] })).toBe(400)
+    }
+    expect(await statusOf('queues/wrong/limits', { concurency: 1 })).toBe(400)
+    expect(await http.status('/v1/queues/wrong?dead=true&state=ready')).toBe(400)
+    expect(await http.json('/v1/queues/wrong')).toMatchObject({ ready: 0, delayed: 0 })
+  })
+
+  it('takes a batch with more JSON values than other requests may have', async () => {
+    const items = Array.from({ length: BODY_SHAPE.values / 2 }, (_, i) => ({ value: 'v', id: `${i}`, priority: 1, delay: '1h' }))
+    expect(await post('queues/large/batch', { items })).toHaveProperty('items.length', items.length)
+    expect(await http.json('/v1/queues/large', { method: 'DELETE' })).toEqual({ deleted: items.length })
+  })
+
+  it('keeps errors, and retries an item after its delay or by hand', async () => {
+    await post('queues/errors', 'v')
+    const first = { token: (await take('errors')).token, item: 1 }
+    expect(await statusOf('queues/errors/fail', { ...first, error: 'busy', delay: 20, worker: 'w' })).toBe(204)
+    expect(await statusOf('queues/errors/fail', { ...first, error: 'again' })).toBe(409)
+    const second = await take('errors', { wait: '50s' })
+    expect(second.items).toMatchObject([{ attempts: 2, errors: [{ attempt: 1, message: 'busy', worker: 'w', time: expect.stringMatching(/Z$/) }] }])
+    await statusOf('queues/errors/fail', { token: second.token, item: 1, error: 'broken', final: true })
+    expect(await http.json('/v1/queues/errors?dead=true')).toMatchObject({ dead: 1, items: [{ errors: [{ message: 'busy' }, { message: 'broken' }] }] })
+    expect(await statusOf('queues/errors/dead/1/retry')).toBe(204)
+    expect(await http.json('/v1/queues/errors')).toMatchObject({ ready: 1, dead: 0 })
+  })
+
+  it('obeys a pause and its limits, and can be emptied', async () => {
+    await post('queues/held/batch', { items: ['a', 'b', 'c', 'd'].map(id => ({ id, value: id })) })
+    await statusOf('queues/held/pause')
+    expect((await take('held')).items).toEqual([])
+    await statusOf('queues/held/resume')
+    expect(await post('queues/held/limits', { concurrency: 1, rate: 5, period: '1m' })).toEqual({ concurrency: 1, rate: 5, period: 60_000 })
+    expect((await take('held', { limit: 4 })).items).toHaveLength(1)
+    expect([await statusOf('queues/held/remove', { item: 'b' }), await statusOf('queues/held/remove', { item: 'b' })]).toEqual([204, 404])
+    expect(await post('queues/held/purge')).toEqual({ deleted: 2 })
+    expect(await post('queues/held/purge', { states: ['taken'] })).toEqual({ deleted: 1 })
+  })
+
+  it('changes in one step with keys', async () => {
+    const pushed = await post('txn', { then: [{ type: 'set', key: 'order', value: 'v' }, { type: 'push', queue: 'mail', value: 'v', id: 'm' }] })
+    expect(pushed).toMatchObject({ results: [{ type: 'set' }, { type: 'push', sequence: 1, fresh: true }] })
+    const ack = { type: 'ack', item: { queue: 'mail', token: (await take('mail')).token, sequence: 1 } }
+    expect(await statusOf('txn', { then: [{ type: 'set', key: 'sent', value: 'once' }, ack] })).toBe(200)
+    expect(await statusOf('txn', { then: [{ type: 'set', key: 'sent', value: 'twice' }, ack] })).toBe(409)
+    expect(await cluster.getText('sent')).toBe('once')
+  })
+})
