@@ -41,7 +41,7 @@ describe('raftmesh dev', () => {
       return (found[field] ?? []).map(({ name }) => name)
     }
     await expect.poll(async () => await names('cron', 'jobs'), wait).toEqual(['cleanup'])
-    await expect.poll(async () => await names('queues', 'queues'), wait).toEqual(['letters'])
+    await expect.poll(async () => await names('queues', 'queues'), wait).toEqual(['letters', 'reports'])
     await expect.poll(async () => await names('locks', 'locks'), wait).toEqual(['printer'])
     child.kill('SIGINT')
     expect(await once(child, 'exit')).toEqual([0, null])

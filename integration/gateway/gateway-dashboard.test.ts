@@ -86,6 +86,26 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await expect.poll(async () => await cluster.get('menu/soup'), wait).toBeUndefined()
   })
 
+  it('shows the errors of items, retries one of them, and pauses and deletes a queue', async () => {
+    const queue = cluster.queue('parcels')
+    await queue.pushMany([{ value: 'books' }, { value: 'shoes' }, { value: 'skis', delay: '2h' }])
+    for (const item of await queue.pop({ limit: 2 })) await item.fail(new Error(`<b>lost ${item.sequence}</b>`), { final: true, worker: 'van' })
+    await page.getByRole('link', { name: 'Queues' }).click()
+    await page.getByRole('button', { name: '1 delayed' }).click()
+    await page.getByText('due in 2 h').waitFor()
+    await page.getByRole('button', { name: '2 dead letters' }).click()
+    const shoes = page.getByRole('listitem').filter({ hasText: 'shoes' })
+    await shoes.getByText('<b>lost 2</b>').waitFor()
+    await shoes.getByText(/attempt 1 · .* · van/).waitFor()
+    await shoes.getByRole('button', { name: 'Retry' }).click()
+    await page.getByRole('button', { name: 'Pause' }).click()
+    await expect.poll(async () => await queue.counts(), wait).toEqual({ ready: 1, delayed: 1, taken: 0, dead: 1, paused: true })
+    expect(await queue.peek()).toMatchObject([{ sequence: 2 }])
+    await page.getByRole('button', { name: 'Delete queue' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await page.getByText('There are no queues').waitFor()
+  })
+
   it('returns dead letters to their queue, and pauses jobs', async () => {
     const queue = cluster.queue('letters')
     await queue.configure({ maxAttempts: 1 })

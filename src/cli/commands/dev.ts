@@ -100,22 +100,33 @@ const samples: readonly Sample[] = [
     }, { signal })))
     await Promise.all(workers.map(async worker => { await worker.closed }))
   },
-  // A queue with a consumer. Every ninth letter cannot be delivered.
+  // A queue with a consumer. Every ninth letter cannot be delivered, every fourth needs a second attempt, and every fifth is urgent.
   async ([producer, consumer], signal) => {
-    const [outbox, inbox] = [producer?.queue('letters'), consumer?.queue('letters')]
-    await outbox?.configure({ maxAttempts: 2 }, { signal })
+    const [outbox, inbox] = [producer, consumer].map(cluster => cluster.json<{ to: string, city?: string }>().queue('letters'))
+    await outbox.configure({ maxAttempts: 3 }, { signal })
+    await outbox.setLimits({ concurrency: 2, rate: 10, period: '5s' }, { signal })
     await Promise.all([
       (async () => {
-        for (let i = 1; ; i++) {
-          await outbox?.push(`letter ${i}${i % 9 === 0 ? ' without an address' : ''}`, { signal })
+        for (let i = 0; ; i++) {
+          const letter = { to: `customer ${i + 1}`, ...(i % 9 === 0 ? {} : { city: cities[i % cities.length] }) }
+          await outbox.push(letter, { priority: i % 5 === 2 ? 10 : 0, signal })
           await sleep(1_500, undefined, { signal })
         }
       })(),
-      inbox?.consume(async ({ value }) => {
+      inbox.consume(async ({ sequence, attempts, value }) => {
         await sleep(1_000, undefined, { signal })
-        if (Buffer.from(value).toString().includes('without')) throw new Error('nobody lives there')
-      }, { signal })
+        if (value.city === undefined) throw new Error(`there is no address for ${value.to}`)
+        if (sequence % 4 === 0 && attempts === 1) throw new Error(`the post office in ${value.city} is closed`)
+      }, { concurrency: 2, retry: { delay: '3s' }, worker: 'postman', signal })
     ])
+  },
+  // A paused queue with items for now and for later.
+  async ([cluster], signal) => {
+    const reports = cluster.json().queue('reports')
+    await reports.pause({ signal })
+    const items = cities.map((city, i) => ({ value: { city }, id: `report-${city}`, delay: `${Math.max(0, i - 1)}h` }))
+    await reports.pushMany(items, { signal })
+    await reports.consume(async () => { await sleep(2_000, undefined, { signal }) }, { signal })
   },
   // A lock that the nodes hold in turn.
   async (clusters, signal) => {

@@ -1,87 +1,163 @@
 import { inPath, request } from './api.js'
 import { act, confirmed, el, say } from './dom.js'
-import { count, plural } from './format.js'
+import { count, duration, plural, shortPeer } from './format.js'
+import { sinceText } from './overview.js'
 import { refreshing } from './refresh.js'
 
-const state = { ns: undefined, queues: [], locks: [], open: undefined, items: [], dead: false }
+/**
+ * `open` is the list that the user looks at: the name of a queue, a state, and `starts`, the sequences after which its further pages begin.
+ * `page` is the last response for that list.
+ */
+const state = { ns: undefined, queues: [], open: undefined, page: undefined }
 const REFRESH_MS = 2_000
+const PAGE_ITEMS = 20
+/** Number of characters of a value that are shown before the user unfolds it. */
+const SHORT_VALUE = 200
+
+const STATES = {
+  ready: { label: 'waiting', one: 'waiting item', none: 'Nothing is waiting' },
+  delayed: { label: 'delayed', one: 'delayed item', none: 'Nothing is delayed' },
+  taken: { label: 'in work', none: 'Nothing is in work' },
+  dead: { label: 'dead letters', one: 'dead letter', none: 'No dead letters' }
+}
 
 async function load (app) {
-  const { ns, open, dead } = state
-  const query = { ns }
-  const [{ queues }, { locks }, { items }] = await Promise.all([
-    request('queues', { query }), request('locks', { query }),
-    open === undefined ? { items: [] } : request(`queues/${inPath(open)}`, { query: { ...query, dead, limit: 50 } })
+  const { ns, open } = state
+  const [{ queues }, page] = await Promise.all([
+    request('queues', { query: { ns } }),
+    open && request(`queues/${inPath(open.name)}`, { query: { ns, state: open.state, after: open.starts.at(-1), limit: PAGE_ITEMS } })
   ])
   // The user may have moved on in the meantime.
   if (ns !== state.ns) return
-  Object.assign(state, { queues, locks, ...(open === state.open && dead === state.dead ? { items } : {}) })
+  Object.assign(state, { queues, ...(open === state.open ? { page } : {}) })
   app.draw()
 }
 
 const refresh = refreshing(REFRESH_MS, load)
 
-function drawQueue (app, { name, ready, taken, dead }) {
-  const isOpen = state.open === name
-  const show = letters => act(async () => {
-    const isSame = isOpen && state.dead === letters
-    Object.assign(state, { open: isSame ? undefined : name, dead: letters, items: [] })
-    await load(app)
-  })
-  const part = (label, number, letters, kind = '') => el('button', {
-    type: 'button', class: `part ${kind} ${isOpen && state.dead === letters ? 'selected' : ''}`, 'aria-expanded': isOpen && state.dead === letters ? 'true' : 'false',
-    onclick: show(letters)
-  }, el('strong', null, count(number)), el('span', null, label))
-  return el('section', { class: 'card queue', 'data-key': name },
-    el('h2', null, name),
-    el('div', { class: 'parts' },
-      part('waiting', ready, false),
-      el('div', { class: 'part' }, el('strong', null, count(taken)), el('span', null, 'in work')),
-      part(dead === 1 ? 'dead letter' : 'dead letters', dead, true, dead > 0 ? 'bad' : '')),
-    isOpen && drawItems(app, name))
+const show = (app, open) => act(async () => {
+  Object.assign(state, { open, page: undefined })
+  await load(app)
+})
+
+/** Returns a button that changes a queue. `ask`: the texts of a question before that. `done` returns the message for the response. */
+function changeButton (app, name, { label, kind = '', method = 'POST', path, body, ask, done }) {
+  const query = { ns: state.ns }
+  return el('button', {
+    type: 'button', class: `small ${kind}`,
+    onclick: act(async () => {
+      if (ask !== undefined && !await confirmed(...ask)) return
+      say(done(await request(`queues/${inPath(name)}${path}`, { method, query, body })))
+      await load(app)
+    })
+  }, label)
 }
 
-function drawItems (app, name) {
-  const query = { ns: state.ns }
-  const done = act(async () => { await load(app) })
-  const retry = act(async () => {
-    if (!await confirmed(`Return all dead letters to ${name}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return')) return
-    const { redriven } = await request(`queues/${inPath(name)}/redrive`, { method: 'POST', query, body: {} })
-    say(`Returned ${plural(redriven, 'item')}`)
-    await done()
-  })
-  const discard = sequence => act(async () => {
-    if (!await confirmed(`Delete item ${sequence}?`, 'Its value is lost.', 'Delete')) return
-    await request(`queues/${inPath(name)}/dead/${sequence}`, { method: 'DELETE', query })
-    await done()
-  })
-  if (state.items.length === 0) return el('p', { class: 'empty' }, state.dead ? 'No dead letters' : 'Nothing is waiting')
-  return el('div', null,
-    state.dead && app.mayChange && el('button', { type: 'button', class: 'primary', onclick: retry }, 'Retry all'),
-    el('ul', { class: 'items' }, state.items.map(({ sequence, attempts, value, valueBase64 }) => el('li', { 'data-key': sequence },
-      el('span', { class: 'note' }, `#${sequence}`),
-      el('code', null, value ?? `base64:${valueBase64}`),
-      el('span', { class: 'note' }, attempts > 0 && `tried ${attempts}×`),
-      state.dead && app.mayChange && el('button', { type: 'button', class: 'small danger', onclick: discard(sequence) }, 'Delete')))))
+function drawQueue (app, queue) {
+  const { name, paused } = queue
+  const open = state.open?.name === name ? state.open : undefined
+  const part = ([which, { label, one }]) => {
+    const isShown = open?.state === which
+    return el('button', {
+      type: 'button', class: `part ${which === 'dead' && queue.dead > 0 ? 'bad' : ''} ${isShown ? 'selected' : ''}`,
+      'aria-expanded': String(isShown), onclick: show(app, isShown ? undefined : { name, state: which, starts: [] })
+    }, el('strong', null, count(queue[which])), el('span', null, which === 'dead' && queue.dead === 1 ? one : label))
+  }
+  return el('section', { class: 'card queue', 'data-key': name },
+    el('div', { class: 'summary' },
+      el('div', { class: 'title' },
+        el('h2', null, name, paused && el('span', { class: 'pill warn' }, 'paused')),
+        open && state.page && el('p', { class: 'note' }, limitsText(state.page.limits)),
+        app.mayChange && drawQueueMenu(app, queue)),
+      el('div', { class: 'parts' }, Object.entries(STATES).map(part))),
+    open && state.page && drawList(app, open, state.page))
 }
+
+function limitsText ({ concurrency, rate, period }) {
+  const span = period % 1_000 === 0 && period < 60_000 || period % 60_000 === 0 ? duration(period) : `${count(period)} ms`
+  const parts = [concurrency > 0 && `${count(concurrency)} at a time`, rate > 0 && `${count(rate)} in ${span}`].filter(Boolean)
+  return parts.length === 0 ? 'No limits' : `At most ${parts.join(' and ')}`
+}
+
+function drawQueueMenu (app, { name, paused }) {
+  return el('menu', null,
+    changeButton(app, name, paused
+      ? { label: 'Resume', path: '/resume', done: () => `${name} continues` }
+      : { label: 'Pause', path: '/pause', done: () => `${name} is paused` }),
+    changeButton(app, name, {
+      label: 'Delete queue', kind: 'danger', method: 'DELETE', path: '', done: () => `${name} is deleted`,
+      ask: [`Delete the queue ${name}?`, 'All its items, ids, settings and limits are lost.', 'Delete']
+    }))
+}
+
+function drawList (app, open, page) {
+  const { name, starts } = open
+  const { items } = page
+  const { one, none } = STATES[open.state]
+  const turn = (label, to) => el('button', { type: 'button', class: 'small', onclick: show(app, { ...open, starts: to }) }, label)
+  const hasMore = items.length > 0 && (starts.length === 0 ? items.length < page[open.state] : items.length === PAGE_ITEMS)
+  return el('div', { class: 'list' },
+    app.mayChange && items.length > 0 && open.state !== 'taken' && el('menu', null,
+      open.state === 'dead' && changeButton(app, name, {
+        label: 'Retry all', kind: 'primary', path: '/redrive', body: {}, done: ({ redriven }) => `Returned ${plural(redriven, 'item')}`,
+        ask: [`Return all dead letters to ${name}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return']
+      }),
+      changeButton(app, name, {
+        label: 'Delete all', kind: 'danger', path: '/purge', body: { states: [open.state] },
+        ask: [`Delete all ${one}s of ${name}?`, 'Their values are lost.', 'Delete'], done: ({ deleted }) => `Deleted ${plural(deleted, one)}`
+      })),
+    items.length === 0
+      ? el('p', { class: 'empty' }, starts.length === 0 ? none : 'No further items')
+      : el('ul', { class: 'items' }, items.map(item => drawItem(app, name, item))),
+    (starts.length > 0 || hasMore) && el('menu', null,
+      starts.length > 0 && turn('Previous', starts.slice(0, -1)),
+      hasMore && turn('Next', [...starts, items.at(-1).sequence])))
+}
+
+function drawItem (app, name, item) {
+  const { sequence, id, attempts, priority, dueIn, errors } = item
+  const value = item.value ?? `base64:${item.valueBase64}`
+  const earlier = errors.slice(0, -1).reverse()
+  return el('li', { 'data-key': sequence },
+    el('div', { class: 'facts' },
+      el('strong', null, `#${sequence}`),
+      id !== undefined && el('span', { class: 'note' }, id),
+      priority > 0 && el('span', { class: 'pill' }, `priority ${priority}`),
+      attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
+      dueIn !== undefined && el('span', { class: 'pill warn' }, `due in ${duration(dueIn)}`),
+      app.mayChange && item.state !== 'taken' && drawItemMenu(app, name, item)),
+    value.length <= SHORT_VALUE
+      ? el('code', null, value)
+      : el('details', null, el('summary', null, el('code', { class: 'short' }, `${value.slice(0, SHORT_VALUE)}…`)), el('code', null, value)),
+    errors.length > 0 && drawFailure(app, errors.at(-1)),
+    earlier.length > 0 && el('details', null,
+      el('summary', { class: 'note' }, plural(earlier.length, 'earlier error')), earlier.map(failure => drawFailure(app, failure))))
+}
+
+function drawItemMenu (app, name, { sequence, state: which }) {
+  return el('menu', null,
+    which === 'dead' && changeButton(app, name, { label: 'Retry', path: `/dead/${sequence}/retry`, done: () => `Returned item ${sequence}` }),
+    changeButton(app, name, {
+      label: 'Delete', kind: 'danger', ask: [`Delete item ${sequence}?`, 'Its value is lost.', 'Delete'], done: () => `Deleted item ${sequence}`,
+      ...(which === 'dead' ? { method: 'DELETE', path: `/dead/${sequence}` } : { path: '/remove', body: { item: sequence } })
+    }))
+}
+
+function drawFailure (app, { attempt, message, time, worker }) {
+  const facts = [`attempt ${attempt}`, time && sinceText(Date.parse(time), app.mesh.at), worker && workerText(worker)]
+  return el('p', { class: 'failure' }, el('code', null, message), el('span', { class: 'note', title: time }, facts.filter(Boolean).join(' · ')))
+}
+
+/** A worker without a name of its own is named by its peer id. */
+const workerText = worker => /^12D3Koo\w{45}$/.test(worker) ? shortPeer(worker) : worker
 
 export const queues = {
   enter (app) {
-    Object.assign(state, { ns: app.group.namespace, queues: [], locks: [], open: undefined, items: [] })
+    Object.assign(state, { ns: app.group.namespace, queues: [], open: undefined, page: undefined })
     refresh.start(app)
   },
   leave () { refresh.stop() },
-  draw (app) {
-    return [
-      state.queues.length === 0 ? el('section', { class: 'card empty' }, el('p', null, 'There are no queues in this namespace')) : el('div', { class: 'grid' }, state.queues.map(queue => drawQueue(app, queue))),
-      el('section', { class: 'card' },
-        el('h2', null, 'Locks'),
-        state.locks.length === 0
-          ? el('p', { class: 'empty' }, 'No lock is held')
-          : el('div', { class: 'scroll' }, el('table', null,
-            el('thead', null, el('tr', null, ['Name', 'Holder', 'Waiting'].map(name => el('th', null, name)))),
-            el('tbody', null, state.locks.map(({ name, holder, waiting }) => el('tr', { 'data-key': name },
-              el('td', null, name), el('td', null, holder === undefined ? 'free' : `lease ${holder.lease}, token ${holder.token}`), el('td', null, String(waiting))))))))
-    ]
-  }
+  draw: app => state.queues.length === 0
+    ? el('section', { class: 'card empty' }, el('p', null, 'There are no queues in this namespace'))
+    : state.queues.map(queue => drawQueue(app, queue))
 }
