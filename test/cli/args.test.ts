@@ -51,7 +51,7 @@ describe('parseCommand', () => {
     [['cron'], /"cron" needs a subcommand: use one of cron add, cron ls/],
     [['cron', '--json'], /"cron" needs a subcommand/],
     [['cron', 'foo'], /no command "cron foo": use one of cron add, cron ls/],
-    [['queue', 'pop', '/raft/demo', 'q'], /no command "queue pop": use one of queue push, queue work/],
+    [['queue', 'pop', '/raft/demo', 'q'], /no command "queue pop": use one of queue push, queue push-many, queue work/],
     [['set', '/raft/demo', 'k', '-1'], /^Unknown option '-1': .* after --, for example: raftmesh set NS KEY -- -1$/],
     [['lock', '/raft/demo', 'n', '-1', '--', 'true'], /^Unknown option '-1'$/],
     [['get', '/raft/demo', 'k', '--timeout', '-5'], /^--timeout has a value that begins with a dash: write it as --timeout=VALUE$/]

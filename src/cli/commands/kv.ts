@@ -6,6 +6,7 @@ import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { printData, printLines, table, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
+import { withTime } from '../times.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler, OptionSpec, Parsed } from '../command.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
@@ -85,12 +86,16 @@ export const runTxn: Handler = async (client, { positionals: [, file = ''] }, { 
 
 function parseTxn (json: string): Txn {
   checkJsonShape(json, { ...JSON_FILE, items: MAX_TXN_OPS }, 'The transaction')
+  let txn: Txn
   try {
-    return JsonSource.parse(json) as Txn
+    txn = JsonSource.parse(json) as Txn
   } catch (cause) {
     const example = '{"compare":[{"key":"k","version":1}],"then":[{"type":"delete","key":"k"}]}'
     throw new InvalidArgumentError(`${messageOf(cause)}. A transaction is JSON such as ${example}`, { cause })
   }
+  // `txn` of the client checks everything else.
+  for (const branch of ['then', 'else'] as const) if (Array.isArray(txn?.[branch])) txn = { ...txn, [branch]: txn[branch].map(withTime) }
+  return txn
 }
 
 function plainResult (result: TxnOperationResult): object {

@@ -1,22 +1,77 @@
 import { NOT_FOUND, runCommand } from '../child.js'
-import { valueOrInput } from '../input-file.js'
+import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { printLines, table, textField, toJson } from '../output.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { checkJsonShape } from '../../base/json-limits.js'
+import { JsonSource } from '../../base/json-source.js'
 import { parseNumber } from '../../base/values.js'
+import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
+import { timeOption, withTime } from '../times.js'
+import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { QueueItem } from '../../recipes/queue/queue.js'
+import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueState } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
 
-async function pushItem (
+const STATES: readonly QueueState[] = ['ready', 'delayed', 'taken', 'dead']
+
+const pushedText = ({ sequence, fresh }: Pushed): string => fresh ? `item ${sequence}` : `item ${sequence}, which was there before`
+const itemsText = (count: number): string => `${count} item${count === 1 ? '' : 's'}`
+
+function toState (text: string, command: string): QueueState {
+  const state = STATES.find(known => known === text)
+  if (state === undefined) throw new UsageError(`The state of an item is one of ${STATES.join(', ')}, got "${text}"`, command)
+  return state
+}
+
+export async function pushItem (
   client: Recipes, { positionals: [, name = '', value = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
-  const pushed = await client.queue(name).push(await valueOrInput(value), { id: parsed.text('id'), signal })
-  output.out(json ? toJson(pushed) : pushed.fresh ? `item ${pushed.sequence}` : `item ${pushed.sequence}, which was there before`)
+  const options = { priority: parsed.number('priority'), delay: parsed.number('delay'), at: timeOption(parsed, 'at') }
+  const pushed = await client.queue(name).push(await valueOrInput(value), { id: parsed.text('id'), ...options, signal })
+  output.out(json ? toJson(pushed) : pushedText(pushed))
+  return 0
+}
+
+export async function pushItems (
+  client: Recipes, { positionals: [, name = '', file = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const pushed = await client.queue(name).pushMany(parseItems(await readTextOrInput(file, 'the items', JSON_FILE.bytes)), { signal })
+  if (json) output.out(toJson(pushed))
+  else printLines(output, pushed.map(pushedText))
+  return 0
+}
+
+function parseItems (json: string): NewItem[] {
+  checkJsonShape(json, { ...JSON_FILE, items: MAX_TXN_OPS }, 'The list of items')
+  let items: unknown
+  try {
+    items = JsonSource.parse(json)
+  } catch (cause) {
+    throw new InvalidArgumentError(`${messageOf(cause)}. The items are JSON such as [{"value":"a"},{"value":"b","id":"b-1"}]`, { cause })
+  }
+  // `pushMany` checks everything else.
+  return (Array.isArray(items) ? items.map(withTime) : items) as NewItem[]
+}
+
+export async function listItems (
+  client: Recipes, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
+  const items = await client.queue(name).list(toState(state, parsed.command), page)
+  const cells = ({ sequence, id, attempts, priority, dueIn, errors, value }: QueueEntryDetails): string[] => [
+    String(sequence), id ?? '', String(attempts), String(priority), dueIn === undefined ? '' : `${Math.ceil(dueIn / 1_000)} s`,
+    errors.at(-1)?.message ?? '', Buffer.from(value).toString()
+  ]
+  if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
+  else if (items.length > 0) {
+    printLines(output, table([['ITEM', 'ID', 'ATTEMPTS', 'PRIORITY', 'DUE IN', 'LAST ERROR', 'VALUE'], ...items.map(cells)]))
+  }
   return 0
 }
 
@@ -34,12 +89,80 @@ export async function peekItems (
   return 0
 }
 
-async function queueLength (
+export async function queueLength (
   client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
-  const length = await client.queue(name).length({ signal })
-  output.out(json ? toJson(length) : `${length.ready} ready, ${length.taken} taken, ${length.dead} dead`)
+  const counts = await client.queue(name).counts({ signal })
+  const { ready, taken, dead, delayed, paused } = counts
+  const more = `${delayed > 0 ? `, ${delayed} delayed` : ''}${paused ? ', paused' : ''}`
+  output.out(json ? toJson(counts) : `${ready} ready, ${taken} taken, ${dead} dead${more}`)
   return 0
+}
+
+export const switchQueue = (action: 'pause' | 'resume') => async (
+  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> => {
+  await client.queue(name)[action]({ signal })
+  output.out(json ? toJson({ paused: action === 'pause' }) : `${action}d ${name}`)
+  return 0
+}
+
+/** Changes the limits that are given, and prints all. */
+export async function limitQueue (
+  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const queue = client.queue(name)
+  const changes = { concurrency: parsed.number('concurrency'), rate: parsed.number('rate'), period: parsed.number('period') }
+  if (Object.values(changes).some(value => value !== undefined)) await queue.setLimits(changes, { signal })
+  const limits = await queue.limits({ signal })
+  const parts = [
+    ...limits.concurrency > 0 ? [`at most ${itemsText(limits.concurrency)} at a time`] : [],
+    ...limits.rate > 0 ? [`at most ${itemsText(limits.rate)} in ${limits.period} ms`] : []
+  ]
+  output.out(json ? toJson(limits) : parts.length === 0 ? 'no limits' : parts.join(', '))
+  return 0
+}
+
+export async function removeItem (
+  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const [id, sequence] = [parsed.text('id'), parsed.number('item')]
+  const item = id ?? sequence
+  if (item === undefined || (id !== undefined && sequence !== undefined)) {
+    throw new UsageError('queue remove needs one of --id and --item', parsed.command)
+  }
+  const removed = await client.queue(name).remove(item, { signal })
+  if (json) output.out(toJson({ removed: Number(removed) }))
+  else if (removed) output.out(`item ${item} removed`)
+  else output.err(`queue ${name} has no waiting item ${item}`)
+  return removed ? 0 : 1
+}
+
+export async function purgeItems (
+  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const states = parsed.list('state').map(state => toState(state, parsed.command))
+  const deleted = await client.queue(name).purge({ states: states.length === 0 ? undefined : states, signal })
+  output.out(json ? toJson({ deleted }) : `deleted ${itemsText(deleted)}`)
+  return 0
+}
+
+export async function deleteQueue (
+  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const deleted = await client.queue(name).delete({ signal })
+  output.out(json ? toJson({ deleted }) : `deleted queue ${name} with ${itemsText(deleted)}`)
+  return 0
+}
+
+export async function retryItem (
+  client: Recipes, { positionals: [, name = '', item = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const redriven = await client.queue(name).deadLetters.retry([parseNumber(item) ?? NaN], { signal })
+  if (json) output.out(toJson({ redriven }))
+  else if (redriven === 1) output.out(`item ${item} is ready again`)
+  else output.err(`queue ${name} has no dead letter ${item}`)
+  return redriven === 1 ? 0 : 1
 }
 
 /** Returns dead letters to their places in the queue. */
@@ -68,6 +191,9 @@ export async function discardItem (
 export async function runWorker (
   client: Recipes, { positionals: [, name = ''], rest, ...parsed }: Parsed, { signal, output }: Context
 ): Promise<number> {
+  // Loaded here, because it needs the storage packages, and the help must start without them.
+  const { FinalError } = await import('../../recipes/queue/queue-failures.js')
+  const [delay, maxDelay, finalCode] = [parsed.number('retry'), parsed.number('max-retry'), parsed.number('final-code')]
   const missing = new AbortController()
   using stopped = new LinkedSignal([signal, missing.signal])
   output.err(`raftmesh: working on queue ${name}`)
@@ -80,10 +206,11 @@ export async function runWorker (
       missing.abort()
       await item.release({ untried: true })
     } else output.err(`raftmesh: item ${item.sequence}, attempt ${item.attempts}: the command ended with ${code}`)
-    throw new Error(`the command ended with ${code}`)
+    throw new (code === finalCode ? FinalError : Error)(`the command ended with ${code}`)
   }, {
     concurrency: parsed.number('concurrency'), visibility: parsed.number('visibility'),
-    backoff: parsed.number('backoff'), signal: stopped.signal
+    backoff: parsed.number('backoff'), retry: (delay ?? maxDelay) === undefined ? undefined : { delay, maxDelay },
+    worker: parsed.text('worker'), signal: stopped.signal
   })
   return missing.signal.aborted ? NOT_FOUND : 0
 }
@@ -107,8 +234,20 @@ export const queueCommands = {
   'queue push': {
     positionals: ['NS', 'NAME', 'VALUE'],
     summary: 'add an item to a queue (VALUE - reads standard input)',
-    options: { id: { type: 'string', value: 'ID', help: 'id of the item: pushing the same id again adds nothing' }, ...reach },
+    options: {
+      id: { type: 'string', value: 'ID', help: 'id of the item: pushing the same id again adds nothing' },
+      priority: { type: 'string', value: 'N', help: 'from 0 (default) to 255: items with a higher priority are taken first' },
+      delay: { type: 'string', value: 'MS', help: 'the item is not taken for this long' },
+      at: { type: 'string', value: 'TIME', help: 'or not before this time, such as 2030-01-01T09:30:00+02:00' },
+      ...reach
+    },
     run: withClient(pushItem)
+  },
+  'queue push-many': {
+    positionals: ['NS', 'NAME', 'FILE'],
+    summary: 'add several items, all or none: a JSON array as for the method pushMany (FILE - reads standard input)',
+    options: reach,
+    run: withClient(pushItems)
   },
   'queue work': {
     positionals: ['NS', 'NAME'],
@@ -118,9 +257,19 @@ export const queueCommands = {
       concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
       visibility: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get its items after this many ms (default 30000)' },
       backoff: { type: 'string', value: 'MS', help: 'pause before a failed item is tried again, doubled for each attempt (default 1000)' },
+      retry: { type: 'string', value: 'MS', help: 'instead of --backoff: a failed item waits this long in the group, not in the worker' },
+      'max-retry': { type: 'string', value: 'MS', help: 'the wait of --retry doubles for each attempt, up to this (default 3600000)' },
+      'final-code': { type: 'string', value: 'N', least: 1, help: 'this exit code makes the item a dead letter at once' },
+      worker: { type: 'string', value: 'NAME', help: 'name of this worker in the errors that the queue keeps (default: its peer id)' },
       ...reach
     },
     run: withClient(runWorker)
+  },
+  'queue retry': {
+    positionals: ['NS', 'NAME', 'ITEM'],
+    summary: 'return one dead letter to the queue, by its number',
+    options: reach,
+    run: withClient(retryItem)
   },
   'queue redrive': {
     positionals: ['NS', 'NAME'],
@@ -136,7 +285,7 @@ export const queueCommands = {
   },
   'queue peek': {
     positionals: ['NS', 'NAME'],
-    summary: 'list the next items of a queue without taking them',
+    summary: 'list the ready items of a queue without taking them',
     options: {
       limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
       dead: { type: 'boolean', help: 'list dead letters instead' },
@@ -146,8 +295,66 @@ export const queueCommands = {
   },
   'queue length': {
     positionals: ['NS', 'NAME'],
-    summary: 'print how many items of a queue are ready, taken and dead',
+    summary: 'print how many items of a queue are ready, taken, dead and delayed',
     options: reach,
     run: withClient(queueLength)
+  },
+  'queue list': {
+    positionals: ['NS', 'NAME', 'STATE'],
+    summary: 'list the items that are ready, delayed, taken or dead, with their errors',
+    options: {
+      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
+      after: { type: 'string', value: 'N', help: 'only items with a higher number' },
+      ...reach
+    },
+    run: withClient(listItems)
+  },
+  'queue pause': {
+    positionals: ['NS', 'NAME'],
+    summary: 'hand out no more items; pushes and acknowledgements go on',
+    options: reach,
+    run: withClient(switchQueue('pause'))
+  },
+  'queue resume': {
+    positionals: ['NS', 'NAME'],
+    summary: 'end the pause of a queue',
+    options: reach,
+    run: withClient(switchQueue('resume'))
+  },
+  'queue limits': {
+    positionals: ['NS', 'NAME'],
+    summary: 'print or change the limits for all consumers of a queue together',
+    options: {
+      concurrency: { type: 'string', value: 'N', help: 'at most N items are taken at a time (0: no limit)' },
+      rate: { type: 'string', value: 'N', help: 'at most N items are taken in one period (0: no limit)' },
+      period: { type: 'string', value: 'MS', help: 'length of that period (default 1000)' },
+      ...reach
+    },
+    run: withClient(limitQueue)
+  },
+  'queue remove': {
+    positionals: ['NS', 'NAME'],
+    summary: 'remove an item that is ready or delayed (exit code 1 if there is none)',
+    options: {
+      id: { type: 'string', value: 'ID', help: 'the id with which it was pushed' },
+      item: { type: 'string', value: 'N', help: 'or its number' },
+      ...reach
+    },
+    run: withClient(removeItem)
+  },
+  'queue purge': {
+    positionals: ['NS', 'NAME'],
+    summary: 'delete all items that are ready or delayed',
+    options: {
+      state: { type: 'string', value: 'STATE', multiple: true, help: 'instead: ready, delayed, taken or dead (repeatable)' },
+      ...reach
+    },
+    run: withClient(purgeItems)
+  },
+  'queue delete': {
+    positionals: ['NS', 'NAME'],
+    summary: 'delete a queue with its items, ids, settings and limits',
+    options: reach,
+    run: withClient(deleteQueue)
   }
 } as const satisfies Record<string, Command>

@@ -1,7 +1,13 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
 import { NOT_FOUND } from '../../../src/cli/child.js'
-import { discardItem, peekItems, redriveItems, runWorker } from '../../../src/cli/commands/queue.js'
+import {
+  deleteQueue, discardItem, limitQueue, listItems, peekItems, purgeItems, pushItem, pushItems, queueLength, redriveItems, removeItem, retryItem,
+  runWorker, switchQueue
+} from '../../../src/cli/commands/queue.js'
 import { World } from '../../recipes/support/world.js'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Recipes } from '../../../src/recipes/recipes.js'
@@ -28,6 +34,8 @@ async function type (command: Command, argv: readonly string[], signal: AbortSig
   while (code === undefined) await Promise.race([running, world.advance(50)])
   return { code, lines }
 }
+
+const run = async (command: Command, name: string, ...rest: string[]): ReturnType<typeof type> => await type(command, ['queue', name, '/raft/a', 'q', ...rest])
 
 async function dead (...values: string[]): Promise<void> {
   const q = client.queue('q')
@@ -61,6 +69,19 @@ describe('queue work', () => {
     expect((await working).code).toBe(0)
   })
 
+  it('goes on while a failed item waits in the group, and gives up on the final exit code', async () => {
+    const q = client.queue('q')
+    await world.run(q.pushMany([{ value: '1' }, { value: '65' }]))
+    const stop = new AbortController()
+    const options = ['--retry', '1000d', '--max-retry', '1000d', '--final-code', '65', '--worker', 'w1']
+    const working = type(runWorker, ['queue', 'work', '/raft/a', 'q', ...options, '--', 'sh', '-c', 'exit $(cat)'], stop.signal)
+    for (;;) if ((await q.length()).dead === 1) break
+    stop.abort()
+    await working
+    expect(await world.run(q.list('delayed'))).toMatchObject([{ sequence: 1, errors: [{ message: expect.stringContaining('ended with 1'), worker: 'w1' }] }])
+    expect((await run(listItems, 'list', 'dead')).lines[1]).toMatch(/^2 +1 +0 +.*the command ended with 65 +65$/)
+  })
+
   it('runs the command for an item whose id does not fit into an environment variable', async () => {
     const q = client.queue('q')
     await world.run(q.push('x', { id: 'a\0b' }))
@@ -82,7 +103,63 @@ it('queue peek prints each item on one line, whatever its content is', async () 
   expect(lines[1]).toBe('1      i\\r   0          two\\nlines \\u001b[31m')
 })
 
+describe('a queue', () => {
+  it('takes items for later and with a priority', async () => {
+    await run(pushItem, 'push', 'plain')
+    await run(pushItem, 'push', 'urgent', '--priority', '9')
+    await run(pushItem, 'push', 'later', '--delay', '1h', '--id', 'l')
+    await expect(run(pushItem, 'push', 'x', '--at', 'noon')).rejects.toThrow('--at must be a time with a zone')
+    expect((await run(queueLength, 'length')).lines).toEqual(['2 ready, 0 taken, 0 dead, 1 delayed'])
+    expect((await run(listItems, 'list', 'delayed')).lines[1]).toMatch(/^3 +l +0 +0 +3\d\d\d s +later$/)
+    await expect(run(listItems, 'list', 'waiting')).rejects.toThrow('one of ready, delayed, taken, dead, got "waiting"')
+    expect(await world.run(client.queue('q').pop())).toMatchObject([{ sequence: 2 }])
+  })
+
+  it('takes all items of a file, or none', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'raftmesh-items-'))
+    onTestFinished(async () => { await rm(directory, { recursive: true }) })
+    const push = async (items: unknown): ReturnType<typeof type> => {
+      await writeFile(join(directory, 'items.json'), JSON.stringify(items))
+      return await run(pushItems, 'push-many', join(directory, 'items.json'))
+    }
+    await expect(push([{ value: 'a' }, { value: 'b', at: 'noon' }])).rejects.toThrow('"at" must be a time')
+    await expect(push({ value: 'a' })).rejects.toThrow('array')
+    const at = new Date(client.process.wall() + 3_600_000)
+    expect((await push([{ value: 'a', id: 'a' }, { value: 'a', id: 'a' }, { value: 'b', at }])).lines).toEqual(['item 1', 'item 1, which was there before', 'item 2'])
+    expect(await world.run(client.queue('q').counts())).toMatchObject({ ready: 1, delayed: 1 })
+  })
+
+  it('can be paused and limited', async () => {
+    expect((await run(switchQueue('pause'), 'pause')).lines).toEqual(['paused q'])
+    expect((await run(queueLength, 'length')).lines).toEqual(['0 ready, 0 taken, 0 dead, paused'])
+    await run(switchQueue('resume'), 'resume')
+    expect(await world.run(client.queue('q').counts())).toMatchObject({ paused: false })
+    expect((await run(limitQueue, 'limits')).lines).toEqual(['no limits'])
+    await run(limitQueue, 'limits', '--concurrency', '1')
+    expect((await run(limitQueue, 'limits', '--rate', '5', '--period', '1m')).lines).toEqual(['at most 1 item at a time, at most 5 items in 60000 ms'])
+  })
+
+  it('loses the items that are removed, purged or deleted', async () => {
+    await dead('a', 'b')
+    await world.run(client.queue('q').pushMany([{ value: 'c', id: '4' }, { value: 'd' }, { value: 'e' }]))
+    expect(await run(removeItem, 'remove', '--id', '4')).toEqual({ code: 0, lines: ['item 4 removed'] })
+    expect(await run(removeItem, 'remove', '--item', '3')).toEqual({ code: 1, lines: ['queue q has no waiting item 3'] })
+    await expect(run(removeItem, 'remove')).rejects.toThrow('needs one of --id and --item')
+    expect((await run(purgeItems, 'purge')).lines).toEqual(['deleted 2 items'])
+    await world.run(client.queue('q').push('f'))
+    expect((await run(purgeItems, 'purge', '--state', 'dead')).lines).toEqual(['deleted 2 items'])
+    expect((await run(deleteQueue, 'delete')).lines).toEqual(['deleted queue q with 1 item'])
+  })
+})
+
 describe('dead letters', () => {
+  it('can be retried by number', async () => {
+    await dead('a', 'b')
+    expect(await run(retryItem, 'retry', '2')).toEqual({ code: 0, lines: ['item 2 is ready again'] })
+    expect(await run(retryItem, 'retry', '2')).toEqual({ code: 1, lines: ['queue q has no dead letter 2'] })
+    expect(await world.run(client.queue('q').peek())).toMatchObject([{ sequence: 2 }])
+  })
+
   it('can be redriven, all or a limited number', async () => {
     await dead('a', 'b', 'c')
     expect(await type(redriveItems, ['queue', 'redrive', '/raft/a', 'q', '--limit', '1'])).toEqual({ code: 0, lines: ['1 dead letter redriven'] })
