@@ -3,7 +3,6 @@ import type { LogReplay, Step } from './replay.js'
 import type { SimNode } from './sim-node.js'
 import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 import type { Entry } from '../../../src/raft/types.js'
-import type { KvCommand } from '../../../src/machine/kv/commands/kv-types.js'
 import type { GroupFrame } from '../../../src/wire/index.js'
 
 export { Violation } from '../oracle.js'
@@ -30,9 +29,7 @@ export abstract class NodeOracle {
   applied (_node: SimNode, _host: NamespaceHost, _from: number, _index: number): void {}
   /** An entry is known to be committed for the first time. */
   committed (_cluster: string, _stored: Stored): void {}
-  /** A committed command is about to run, in log order. `replay` has the state before it. */
-  executing (_replay: LogReplay, _command: KvCommand | undefined): void {}
-  /** The command has run. */
+  /** A committed command has run, in log order. `replay` has the state after it. */
   executed (_replay: LogReplay, _step: Step): void {}
   started (_node: SimNode): void {}
   /** The member has read its storage without an error. */

@@ -31,13 +31,12 @@ export class LogReplay {
   /** The current state, for example with the rows of a queue. */
   get state (): MemoryKv { return this.kv }
 
-  /** Runs the commands of the next entry. `before` and `after` are called for each of them. */
-  run (entry: Entry, before: (command: KvCommand | undefined) => void, after: (step: Step) => void): void {
+  /** Runs the commands of the next entry. `after` is called for each of them. */
+  run (entry: Entry, after: (step: Step) => void): void {
     if (entry.index !== this.index + 1) throw new Error(`entry ${entry.index} cannot be run after ${this.index}`)
     this.index = entry.index
     for (const bytes of commandsOf(entry)) {
       const command = decoded(bytes)
-      before(command)
       const step = { ...this.kv.apply(bytes, entry.time), command }
       if (step.isNew) this.steps.set(step.revision, step)
       for (const event of step.changes) this.note(step.revision, event)

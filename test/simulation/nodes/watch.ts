@@ -144,8 +144,7 @@ export class Watch implements OracleWorld {
     while (replay.index < index) {
       const stored = entryAt(replay.index + 1)
       if (stored === undefined) return
-      replay.run(stored.entry, command => { for (const oracle of this.oracles) oracle.executing(replay, command) },
-        step => { for (const oracle of this.oracles) oracle.executed(replay, step) })
+      replay.run(stored.entry, step => { for (const oracle of this.oracles) oracle.executed(replay, step) })
       // `revision` is 0 if the member is closing its handle while it still applies entries.
       replay.applied.note(replay.revision)
     }

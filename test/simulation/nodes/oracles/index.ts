@@ -10,12 +10,14 @@ import { OneGroup } from './one-group.js'
 import { QueueOrder } from './queue-order.js'
 import { Remembers } from './remembers.js'
 import { StateMachineSafety } from './state-machine-safety.js'
+import { JOBS } from '../programs/dispatchers.js'
+import { QUEUE } from '../programs/handlers.js'
 import type { NodeOracle, OracleWorld } from '../oracle.js'
 
 /** Returns the oracles of a run. The histories of clients are checked at its end, in ../verdict.ts. */
 export const nodeOracles = (world: OracleWorld): NodeOracle[] => [
   new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new AppliedOnce(world), new Remembers(world),
-  new CommitOrder(world), new ConfigurationSafety(world), new QueueOrder(world)
+  new CommitOrder(world), new ConfigurationSafety(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS)
 ]
 
 /** Returns the oracles that compare the groups of nodes with the plan. */

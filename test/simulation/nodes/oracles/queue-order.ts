@@ -1,79 +1,119 @@
+import { byteString } from '../../../../src/base/bytes.js'
+import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'
 import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { prefixEnd } from '../../../../src/storage/index.js'
-import { QUEUE } from '../programs/handlers.js'
 import { NodeOracle } from '../oracle.js'
+import type { OracleWorld } from '../oracle.js'
 import type { LogReplay, Step } from '../replay.js'
-import type { KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable, KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { QueueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
 
-type Table = 'ready' | 'taken' | 'dead'
-interface Item { readonly table: Table, readonly lease: number }
+interface Item { readonly table: ItemTable, readonly lease: number, readonly priority: number }
+type Items = ReadonlyMap<number, Item>
 
-const TABLES: readonly Table[] = ['ready', 'taken', 'dead']
-const keys = queueKeys(QUEUE)
+const TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
 
 /**
- * Checks after each command that no item is lost or in two places, that items are taken in order, and that only their holder acknowledges
- * them.
+ * Checks after each command that no item of a queue is lost or in two places, that items are taken in order and within the limits, and
+ * that only their holder acknowledges them.
  */
 export class QueueOrder extends NodeOracle {
   readonly name = 'a queue keeps its items'
-  private before = new Map<number, Item>()
+  private readonly keys: QueueKeys
+  /** The items after the last command that changed the queue, for each group. */
+  private readonly known = new Map<LogReplay, Items>()
 
-  override executing (replay: LogReplay, command: KvCommand | undefined): void {
-    if (concerns(command) && replay.state.row(keys.counters) !== undefined) this.before = this.itemsOf(replay)
-    else this.before.clear()
+  constructor (world: OracleWorld, private readonly queue: string) {
+    super(world)
+    this.keys = queueKeys(queue)
   }
 
-  override executed (replay: LogReplay, { command, result, revision }: Step): void {
-    if (!concerns(command) || replay.state.row(keys.counters) === undefined) return
+  override executed (replay: LogReplay, step: Step): void {
+    const { command, revision } = step
+    if (command === undefined || !this.concerns(command, step)) return
+    const before: Items = this.known.get(replay) ?? new Map()
     const after = this.itemsOf(replay)
-    const at = `at revision ${revision} (${command.type})`
+    this.known.set(replay, after)
+    const at = `in queue ${this.queue} at revision ${revision} (${command.type})`
     this.count(replay, after, at)
-    for (const [sequence, item] of this.before) if (!after.has(sequence)) this.gone(sequence, item, command, at)
-    const taken = [...after].filter(([sequence, { table, lease }]) => table === 'taken' && this.before.get(sequence)?.lease !== lease)
-    for (const [sequence] of taken) {
-      const was = this.before.get(sequence)?.table
-      if (was !== 'ready' || command.type !== 'queue-take') this.fail(`item ${sequence}, which was ${was ?? 'not there'}, is taken ${at}`)
+    for (const [sequence, item] of before) {
+      const now = after.get(sequence)
+      if (now === undefined && !mayDelete(command, sequence, item)) this.fail(`item ${sequence}, which was ${item.table} under lease ${item.lease}, is gone ${at}`)
+      if (now !== undefined && now.priority !== item.priority) this.fail(`the priority of item ${sequence} changes from ${item.priority} to ${now.priority} ${at}`)
     }
-    const last = Math.max(0, ...taken.map(([sequence]) => sequence))
     for (const [sequence, { table, lease }] of after) {
-      if (table === 'ready' && sequence < last) this.fail(`item ${last} is handed out before item ${sequence} ${at}`)
-      if (table === 'taken' && !leases(replay).has(lease)) this.fail(`item ${sequence} is taken under lease ${lease}, which is not there, ${at}`)
+      if (table === 'taken' && !replay.state.leases().has(lease)) this.fail(`item ${sequence} is taken under lease ${lease}, which is not there, ${at}`)
     }
-    if (command.type === 'queue-push' && result.ok && result.type === 'pushed' && result.fresh && after.get(result.sequence)?.table !== 'ready') this.fail(`what was pushed as ${result.sequence} is not there ${at}`)
+    this.checkTakes(replay, command, before, after, at)
+    this.checkPushes(step, after, at)
   }
 
-  private gone (sequence: number, { table, lease }: Item, command: KvCommand, at: string): void {
-    if (command.type === 'queue-ack' && table === 'taken' && command.lease === lease) return
-    this.fail(`item ${sequence}, which was ${table}${table === 'taken' ? ` under lease ${lease}` : ''}, is gone ${at}`)
+  /** The end of a lease must return the items that were taken with it. */
+  private concerns (command: KvCommand, { changes }: Step): boolean {
+    const prefix = byteString(this.keys.prefix)
+    return command.type === 'revoke' || ('queue' in command && command.queue === this.queue) ||
+      changes.some(event => byteString(event.type === 'put' ? event.row.key : event.key).startsWith(prefix))
   }
 
-  private count (replay: LogReplay, items: ReadonlyMap<number, Item>, at: string): void {
-    const counters = decodeCounters(replay.state.row(keys.counters)?.value)
+  private checkTakes (replay: LogReplay, command: KvCommand, before: Items, after: Items, at: string): void {
+    const held = [...after].filter(([, { table }]) => table === 'taken')
+    const { paused, concurrency } = decodeLimits(replay.state.row(this.keys.limits)?.value)
+    for (const [sequence, { lease, priority }] of held) {
+      const was = before.get(sequence)
+      if (was?.lease === lease) continue
+      if (was?.table !== 'ready' || command.type !== 'queue-take') this.fail(`item ${sequence}, which was ${was?.table ?? 'not there'}, is taken ${at}`)
+      if (paused) this.fail(`item ${sequence} is taken during a pause ${at}`)
+      if (concurrency > 0 && held.length > concurrency) this.fail(`${held.length} items are taken, and the limit is ${concurrency}, ${at}`)
+      for (const [other, item] of after) {
+        const isAhead = item.priority === priority ? other < sequence : item.priority > priority
+        if (item.table === 'ready' && isAhead) this.fail(`item ${sequence} is handed out before item ${other} ${at}`)
+      }
+    }
+  }
+
+  private checkPushes ({ command, result }: Step, after: Items, at: string): void {
+    const check = (sequence: number, { priority, delay }: { priority: number, delay: number }): void => {
+      const item = after.get(sequence)
+      if (item?.table !== (delay > 0 ? 'delayed' : 'ready') || item.priority !== priority) this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
+    }
+    if (!result.ok) return
+    if (command?.type === 'queue-push' && result.type === 'pushed' && result.fresh) check(result.sequence, { priority: 0, delay: 0 })
+    if (command?.type !== 'txn' || result.type !== 'txn') return
+    for (const [i, operation] of (result.succeeded ? command.then : command.else).entries()) {
+      const done = result.results[i]
+      if (operation.type === 'push' && done.type === 'push' && done.fresh) check(done.sequence, operation)
+      if (operation.type === 'ack' && after.has(operation.sequence)) this.fail(`item ${operation.sequence} is acknowledged and still there ${at}`)
+    }
+  }
+
+  private count (replay: LogReplay, items: Items, at: string): void {
+    const { delayed } = decodeExtras(replay.state.row(this.keys.extras)?.value)
+    const counters = { ...decodeCounters(replay.state.row(this.keys.counters)?.value), delayed }
     for (const table of TABLES) {
       const there = [...items.values()].filter(item => item.table === table).length
       if (counters[table] !== there) this.fail(`${there} items are ${table}, and the queue says ${counters[table]}, ${at}`)
     }
   }
 
-  private itemsOf (replay: LogReplay): Map<number, Item> {
+  private itemsOf (replay: LogReplay): Items {
     const items = new Map<number, Item>()
     for (const table of TABLES) {
-      const from = keys.items(table)
+      const from = this.keys.items(table)
       for (const { key, lease } of replay.state.rows({ from, to: prefixEnd(from) })) {
         const sequence = sequenceOf(key) ?? 0
         const other = items.get(sequence)
         if (other !== undefined) this.fail(`item ${sequence} is both ${other.table} and ${table} after revision ${replay.revision}`)
-        items.set(sequence, { table, lease })
+        items.set(sequence, { table, lease, priority: decodeNotes(replay.state.row(this.keys.notes(sequence))?.value).priority })
       }
     }
     return items
   }
 }
 
-/** Returns whether a command can change the queue. The end of a lease returns the items that were taken with it. */
-function concerns (command: KvCommand | undefined): command is KvCommand {
-  return command !== undefined && (command.type === 'revoke' || ('queue' in command && command.queue === QUEUE))
+function mayDelete (command: KvCommand, sequence: number, { table, lease }: Item): boolean {
+  if (command.type === 'queue-ack') return table === 'taken' && command.lease === lease
+  if (command.type === 'queue-remove') return (table === 'ready' || table === 'delayed') && command.items.includes(sequence)
+  if (command.type === 'queue-purge') return table === command.table && sequence >= command.from && sequence < command.to
+  return command.type === 'txn' && table === 'taken' &&
+    command.then.some(operation => operation.type === 'ack' && operation.sequence === sequence && operation.lease === lease)
 }
-
-const leases = (replay: LogReplay): ReadonlySet<number> => new Set(replay.state.leases().keys())

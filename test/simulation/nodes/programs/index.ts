@@ -1,4 +1,5 @@
 import { Expirers } from './expirers.js'
+import { Dispatchers } from './dispatchers.js'
 import { Handlers } from './handlers.js'
 import { Lockers } from './lockers.js'
 import { Readers } from './readers.js'
@@ -9,9 +10,9 @@ import { Writers } from './writers.js'
 import type { Program } from './program.js'
 import type { World } from '../world.js'
 
-export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers', 'expirers'] as const
+export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers', 'expirers', 'dispatchers'] as const
 export type ProgramKind = typeof programKinds[number]
 
-const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers, expirers: Expirers }
+const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers, expirers: Expirers, dispatchers: Dispatchers }
 
 export const programsOf = (world: World, kinds: readonly ProgramKind[]): Program[] => kinds.map(kind => new makers[kind](world))

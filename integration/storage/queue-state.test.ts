@@ -1,0 +1,76 @@
+import { createReadStream, createWriteStream } from 'node:fs'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { restoreGroup } from '../../src/index.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { Cluster, JoinOptions } from '../../src/index.js'
+
+const NS = '/raft/jobs'
+const options: JoinOptions = { preset: 'local', snapshots: { interval: 10, threshold: 1, trailing: 0 } }
+const soon = (): { signal: AbortSignal } => ({ signal: AbortSignal.timeout(60_000) })
+
+let nodes: LocalNodes
+let source: Cluster
+let expected: unknown
+
+/** Returns everything that a program can see of the queue, except the time that is left of a delay. */
+async function stateOf (cluster: Cluster): Promise<unknown> {
+  const queue = cluster.queue('q')
+  const lists = await Promise.all((['ready', 'delayed', 'dead'] as const).map(async state => await queue.list(state)))
+  const items = lists.flat().map(({ dueIn, value, ...item }) => ({ ...item, value: Buffer.from(value).toString(), isFar: (dueIn ?? 0) > 3_600_000 }))
+  return { items, counts: await queue.counts(), limits: await queue.limits() }
+}
+
+beforeAll(async () => {
+  nodes = await LocalNodes.start(['source'])
+  source = await nodes.all[0].join(NS, { ...options, bootstrap: { mode: 'force' } })
+  await source.waitForLeader(soon())
+  const queue = source.queue('q')
+  await queue.setLimits({ concurrency: 2, rate: 3, period: '1d' })
+  await queue.pushMany([{ value: 'broken' }, { value: 'busy' }])
+  const [broken, busy] = await queue.pop({ limit: 2 })
+  await broken.fail(new Error('no address'), { final: true, worker: 'w' })
+  await busy.fail(new Error('try tomorrow'), { delay: '1d' })
+  await queue.pushMany([{ value: 'plain', id: 'p' }, { value: 'urgent', priority: 7 }, { value: 'later', delay: '2d' }])
+  await queue.pause()
+  expected = await stateOf(source)
+  expect(expected).toMatchObject({ counts: { ready: 2, delayed: 2, dead: 1, paused: true } })
+})
+afterAll(async () => { await nodes[Symbol.asyncDispose]() })
+
+/** Checks the state, and that the pause, the priority, the rate limit, the ids and new delays still have their effect. */
+async function checkCopy (copy: Cluster): Promise<void> {
+  expect(await stateOf(copy)).toEqual(expected)
+  const queue = copy.queue('q')
+  expect(await queue.pop()).toEqual([])
+  await queue.resume()
+  // Two of the three takes of this day are used.
+  expect(await queue.pop({ limit: 2 })).toMatchObject([{ sequence: 4 }])
+  expect(await queue.remove('p')).toBe(true)
+  await copy.queue('other').push('soon', { delay: 20 })
+  expect(await copy.queue('other').pop({ wait: '50s' })).toHaveLength(1)
+}
+
+describe('the delays, priorities, errors, pause and limits of a queue', () => {
+  it('survive a backup and its restore', async () => {
+    const file = join(nodes.directory, 'jobs.backup')
+    await pipeline(source.backup(soon()), createWriteStream(file))
+    await restoreGroup(createReadStream(file), { dataDir: join(nodes.directory, 'copy'), namespace: '/raft/copy' })
+    const copy = await (await nodes.add('copy')).join('/raft/copy', { preset: 'local', bootstrap: { mode: 'force' } })
+    await copy.waitForLeader(soon())
+    await checkCopy(copy)
+  })
+
+  it('reach a new member in a snapshot', async () => {
+    const { commitIndex } = source.stats()
+    await expect.poll(() => source.stats().firstIndex, { timeout: 60_000 }).toBeGreaterThan(commitIndex)
+    const add = async (name: string): Promise<Cluster> => await (await nodes.add(name)).join(NS, { ...options, bootstrap: { mode: 'join' } })
+    await add('second')
+    const third = await add('third')
+    await expect.poll(() => third.members().filter(({ voter }) => voter).length, { timeout: 60_000 }).toBe(3)
+    await source.transferLeadership(nodes.all.at(-1)?.peerId, soon())
+    expect(third.stats().snapshotsInstalled).toBeGreaterThan(0)
+    await checkCopy(third)
+  })
+})
