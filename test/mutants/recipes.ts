@@ -180,8 +180,7 @@ export const recipes = [
       bug: 'A cron run starts although the previous one has not ended',
       find: 'if (serial && all.some(',
       replace: 'if (serial && all.every(',
-      caughtBy: 'nodes',
-      seeds: 60
+      caughtBy: 'test/recipes/cron/cron.test.ts'
     }
   ]),
   ...inFile('src/recipes/cron/attempt.ts', [
