@@ -61,6 +61,7 @@ declare module 'raftmesh' {
     key: Key;
     value: Value;
     lease?: number | undefined;
+    ttl?: Duration | undefined;
   } | {
     type: 'delete';
     key: Key;
@@ -373,6 +374,9 @@ declare module 'raftmesh' {
     concurrency?: number | undefined;
     visibility?: Duration | undefined;
     backoff?: Duration | undefined;
+    retry?: RetryOptions | undefined;
+    onError?: ((error: unknown, item: QueueItem) => unknown) | undefined;
+    worker?: string | undefined;
   }
   export interface CreateNodeOptions extends AbortOptions {
     name?: string | undefined;
@@ -402,6 +406,7 @@ declare module 'raftmesh' {
     history: (name: string, options?: CronHistoryOptions) => Promise<Run[]>;
     pause: (name: string, options?: CronUpdateOptions) => Promise<Job>;
     resume: (name: string, options?: CronUpdateOptions) => Promise<Job>;
+    trigger: (name: string, options?: AbortOptions) => Promise<Run>;
     run: (name: string, handler: RunHandler, options?: RunOptions) => Promise<Subscription>;
   }
   export interface CronHistoryOptions extends AbortOptions {
@@ -415,6 +420,7 @@ declare module 'raftmesh' {
     redrive: (options?: {
       limit?: number | undefined;
     } & WriteOptions) => Promise<number>;
+    retry: (sequences: readonly number[], options?: WriteOptions) => Promise<number>;
     remove: (sequences: readonly number[], options?: WriteOptions) => Promise<number>;
   }
   export interface DeleteOptions extends WriteOptions {
@@ -492,6 +498,14 @@ declare module 'raftmesh' {
     sessions?: number | undefined;
     answers?: number | undefined;
   }
+  export interface FailOptions extends AbortOptions {
+    final?: boolean | undefined;
+    delay?: Duration | undefined;
+    worker?: string | undefined;
+  }
+  export class FinalError extends Error {
+    readonly name: string;
+  }
   export interface FollowOptions extends AbortOptions {
     after?: number | undefined;
   }
@@ -534,6 +548,12 @@ declare module 'raftmesh' {
     readonly key: string | Uint8Array;
     readonly value: Value;
   }
+  export interface IncrementOptions extends WriteOptions {
+    ttl?: Duration | undefined;
+  }
+  export interface Incremented extends Written {
+    readonly value: number;
+  }
   export class InvalidArgumentError extends RaftMeshError {
     static readonly name: string;
   }
@@ -542,6 +562,12 @@ declare module 'raftmesh' {
   }
   export class InvalidValueError extends InvalidArgumentError {
     static readonly name: string;
+  }
+  export interface ItemOptions {
+    id?: string | undefined;
+    priority?: number | undefined;
+    delay?: Duration | undefined;
+    at?: Date | number | undefined;
   }
   export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout'>> {
     readonly name: string;
@@ -603,15 +629,19 @@ declare module 'raftmesh' {
     key: Key;
     value: T;
     lease?: number | undefined;
+    ttl?: SetOptions['ttl'];
   } | {
     type: 'delete';
     key: Key;
   };
+  export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
+    onError?: ((error: unknown, item: JsonQueueItem<T>) => unknown) | undefined;
+  }
   export interface JsonContent<T> {
     readonly value: T;
     readonly error: InvalidValueError | undefined;
   }
-  export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history'> {
+  export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history' | 'trigger'> {
     add: (job: Omit<NewJob, 'data'> & {
       readonly data: Input;
     }, options?: CronAddOptions) => Promise<JsonJob<T>>;
@@ -634,7 +664,7 @@ declare module 'raftmesh' {
     readonly key: string;
     readonly keyBytes: Uint8Array;
   }
-  export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'keys'> {
+  export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys'> {
     set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>;
     get: (key: Key, options?: ReadOptions) => Promise<T | undefined>;
     read: (key: Key, options?: ReadOptions) => Promise<JsonReadResult<T>>;
@@ -651,19 +681,26 @@ declare module 'raftmesh' {
   export interface JsonLiveSubscription<T> extends AsyncIterableIterator<JsonLiveEvent<T>>, AsyncDisposable {
     readonly missed: number;
   }
+  export interface JsonNewItem<T> extends ItemOptions {
+    value: T;
+  }
   export interface JsonPage<T> extends Omit<Page, 'rows'> {
     readonly rows: ReadonlyArray<JsonRow<T>>;
   }
-  export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue, 'name' | 'taken' | 'length' | 'settings' | 'configure'> {
+  export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue, 'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete'> {
     push: (value: Input, options?: PushOptions) => Promise<Pushed>;
+    pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>;
     pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T>>>;
-    consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: ConsumeOptions) => Promise<void>;
+    consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: JsonConsumeOptions<T>) => Promise<void>;
+    list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>;
     peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>;
     readonly deadLetters: Omit<DeadLetters, 'list'> & {
       list: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>;
     };
   }
   export interface JsonQueueEntry<T> extends Omit<QueueEntry, 'value'>, JsonContent<T> {
+  }
+  export interface JsonQueueEntryDetails<T> extends Omit<QueueEntryDetails, 'value'>, JsonContent<T> {
   }
   export interface JsonQueueItem<T> extends Omit<QueueItem, 'value'>, JsonContent<T> {
   }
@@ -679,6 +716,7 @@ declare module 'raftmesh' {
   export interface JsonUpdateOptions extends WriteOptions {
     maxAttempts?: number | undefined;
     lease?: number | undefined;
+    ttl?: SetOptions['ttl'];
   }
   export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input> {
     queue: (name: string) => JsonQueue<T, Input>;
@@ -723,6 +761,7 @@ declare module 'raftmesh' {
     readonly namespace: string;
     set: (key: Key, value: Value, options?: SetOptions) => Promise<Written>;
     setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>;
+    increment: (key: Key, by?: number, options?: IncrementOptions) => Promise<Incremented>;
     get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>;
     getText: (key: Key, options?: ReadOptions) => Promise<string | undefined>;
     getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>;
@@ -794,6 +833,7 @@ declare module 'raftmesh' {
     readonly ttl: number;
     readonly remaining: number;
     readonly keys: readonly Uint8Array[];
+    readonly holder?: string | undefined;
   }
   export interface LeaveOptions extends AbortOptions {
     timeout?: Duration | undefined;
@@ -951,6 +991,9 @@ declare module 'raftmesh' {
     readonly group?: OldGroup | undefined;
     readonly problem?: string | undefined;
   }
+  export interface NewItem extends ItemOptions {
+    value: Value;
+  }
   export interface NewJob extends JobOptions {
     readonly name: string;
   }
@@ -1065,8 +1108,10 @@ declare module 'raftmesh' {
   export class ProtocolVersionError extends RaftMeshError {
     static readonly name: string;
   }
-  export interface PushOptions extends WriteOptions {
-    id?: string | undefined;
+  export interface PurgeOptions extends WriteOptions {
+    states?: readonly QueueState[] | undefined;
+  }
+  export interface PushOptions extends ItemOptions, WriteOptions {
   }
   export interface Pushed {
     readonly sequence: number;
@@ -1076,38 +1121,88 @@ declare module 'raftmesh' {
     readonly name: string;
     readonly deadLetters: DeadLetters;
     readonly taken: TakenItems;
-    push(value: Value, { id, ...options }?: PushOptions): Promise<Pushed>;
+    push(value: Value, options?: PushOptions): Promise<Pushed>;
+    pushMany(items: readonly NewItem[], options?: WriteOptions): Promise<Pushed[]>;
     pop(options?: PopOptions): Promise<QueueItem[]>;
     consume(handler: (item: QueueItem) => unknown, options?: ConsumeOptions): Promise<void>;
     peek(options?: PeekOptions): Promise<QueueEntry[]>;
+    list(state: QueueState, options?: PeekOptions): Promise<QueueEntryDetails[]>;
+    counts(options?: AbortOptions): Promise<QueueCounts>;
     length(options?: AbortOptions): Promise<QueueLength>;
     settings(options?: AbortOptions): Promise<QueueSettings>;
     configure(settings: Changes<QueueSettings>, options?: WriteOptions): Promise<void>;
+    limits(options?: AbortOptions): Promise<QueueLimits>;
+    setLimits(limits: Changes<Omit<QueueLimits, 'period'> & {
+      period: Duration;
+    }>, options?: WriteOptions): Promise<void>;
+    pause(options?: WriteOptions): Promise<void>;
+    resume(options?: WriteOptions): Promise<void>;
+    remove(item: string | number, options?: WriteOptions): Promise<boolean>;
+    purge(options?: PurgeOptions): Promise<number>;
+    delete(options?: WriteOptions): Promise<number>;
   }
   export type { Queue };
+  export interface QueueCounts extends QueueLength {
+    readonly delayed: number;
+    readonly paused: boolean;
+  }
   export interface QueueEntry {
     readonly sequence: number;
     readonly id: string | undefined;
     readonly value: Uint8Array;
     readonly attempts: number;
   }
+  export interface QueueEntryDetails extends QueueEntry {
+    readonly state: QueueState;
+    readonly priority: number;
+    readonly errors: readonly QueueFailure[];
+    readonly dueIn: number | undefined;
+  }
+  export interface QueueFailure {
+    readonly attempt: number;
+    readonly message: string;
+    readonly time: number | undefined;
+    readonly worker: string | undefined;
+    readonly expired: boolean;
+  }
   export interface QueueItem extends QueueEntry {
+    readonly queue: string;
+    readonly errors: readonly QueueFailure[];
     readonly token: number;
     readonly signal: AbortSignal;
     ack: (options?: AbortOptions) => Promise<void>;
     extend: (options?: AbortOptions) => Promise<void>;
     release: (options?: ReleaseOptions) => Promise<void>;
+    fail: (error: unknown, options?: FailOptions) => Promise<void>;
   }
   export interface QueueLength {
     readonly ready: number;
     readonly taken: number;
     readonly dead: number;
   }
+  export interface QueueLimits {
+    readonly concurrency: number;
+    readonly rate: number;
+    readonly period: number;
+  }
+  export type QueueOperation = ({
+    type: 'push';
+    queue: string;
+    value: Value;
+  } & ItemOptions) | {
+    type: 'ack';
+    item: {
+      readonly queue: string;
+      readonly token: number;
+      readonly sequence: number;
+    };
+  };
   export interface QueueSettings {
     readonly maxAttempts: number;
     readonly maxLength: number;
     readonly dedupe: number;
   }
+  export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead';
   export interface Raft extends TypedEventTarget<RaftEvents> {
     readonly failure: Error | undefined;
     join: (namespace: string, options?: JoinOptions) => Promise<Cluster>;
@@ -1236,6 +1331,11 @@ declare module 'raftmesh' {
     readonly backoff?: Duration | undefined;
     readonly maxBackoff?: Duration | undefined;
   }
+  export interface RetryOptions {
+    delay?: Duration | undefined;
+    maxDelay?: Duration | undefined;
+    jitter?: number | undefined;
+  }
   export type Role = 'none' | 'read' | 'write' | 'admin';
   export interface RoleOptions extends ChangeOptions {
     prefix?: Key | undefined;
@@ -1328,6 +1428,7 @@ declare module 'raftmesh' {
   export interface SetOptions extends WriteOptions {
     version?: number | undefined;
     lease?: number | undefined;
+    ttl?: Duration | undefined;
   }
   export type Size = number | string;
   export interface Skip {
@@ -1403,6 +1504,7 @@ declare module 'raftmesh' {
     release: (token: number, sequences: readonly number[], options?: {
       untried?: boolean | undefined;
     } & WriteOptions) => Promise<number>;
+    fail: (token: number, sequence: number, error: unknown, options?: FailOptions & WriteOptions) => Promise<void>;
   }
   export interface TimeoutOptions {
     heartbeat?: Duration | undefined;
@@ -1426,10 +1528,22 @@ declare module 'raftmesh' {
     then?: readonly TxnOperation[] | undefined;
     else?: readonly TxnOperation[] | undefined;
   }
-  export type TxnOperation = BatchOperation | {
+  export type TxnOperation = BatchOperation | QueueOperation | {
     type: 'get';
     key: Key;
+  } | {
+    type: 'increment';
+    key: Key;
+    by?: number | undefined;
+    ttl?: Duration | undefined;
   } | ({
+    type: 'scan';
+    limit?: number | undefined;
+    keysOnly?: boolean | undefined;
+  } & KeyRange) | ({
+    type: 'count';
+    limit?: number | undefined;
+  } & KeyRange) | ({
     type: 'deleteRange';
     limit?: number | undefined;
   } & KeyRange) | {
@@ -1439,7 +1553,23 @@ declare module 'raftmesh' {
     lease?: number | undefined;
   };
   export type TxnOperationResult = {
+    readonly type: 'push';
+    readonly sequence: number;
+    readonly fresh: boolean;
+  } | {
+    readonly type: 'ack';
+  } | {
     readonly type: 'set';
+  } | {
+    readonly type: 'increment';
+    readonly value: number;
+  } | {
+    readonly type: 'scan';
+    readonly rows: readonly Row[];
+    readonly more: boolean;
+  } | {
+    readonly type: 'count';
+    readonly count: number;
   } | {
     readonly type: 'delete' | 'deleteRange';
     readonly deleted: number;
@@ -1569,6 +1699,42 @@ declare module 'raftmesh/gateway' {
   }
   export function gateway(node: GatewayNode, options?: GatewayOptions): Gateway;
   export function serveHttp(node: GatewayNode, { host, port, tls, ...options }?: HttpServerOptions): Promise<HttpServer>;
+}
+
+declare module 'raftmesh/keyv' {
+  import type { EventEmitter } from 'node:events';
+  import { KeyValue } from 'raftmesh';
+  export {};
+  export class RaftmeshStore extends EventEmitter {
+    readonly opts: {
+      dialect: string;
+    };
+    namespace: string | undefined;
+    constructor(handle: KeyValue, options?: RaftmeshStoreOptions);
+    get<Value = string>(key: string): Promise<Value | undefined>;
+    set(key: string, value: string, ttl?: number): Promise<void>;
+    delete(key: string): Promise<boolean>;
+    clear(): Promise<void>;
+    iterator<Value = string>(): AsyncGenerator<[
+      string,
+      Awaited<Value>
+    ], void>;
+  }
+  export interface RaftmeshStoreOptions {
+    readonly prefix?: string | undefined;
+  }
+}
+
+declare module 'raftmesh/node-cron' {
+  import { KeyValue } from 'raftmesh';
+  export {};
+  export class RaftmeshCoordinator {
+    constructor(handle: KeyValue, options?: RaftmeshCoordinatorOptions);
+    shouldRun(run: string, ttlMs: number): Promise<boolean>;
+  }
+  export interface RaftmeshCoordinatorOptions {
+    readonly prefix?: string | undefined;
+  }
 }
 
 declare module 'raftmesh/testing' {
