@@ -52,7 +52,7 @@ export class Dispatchers extends Program {
   start (): void {
     const bodies = [this.produce, this.produce, this.work, this.work, this.consume, this.workAsBefore, this.operate]
     for (const namespace of this.world.plan.namespaces) {
-      this.ledgers.set(namespace.group, new Ledger(this.random.pick([0, 3, 10]), this.random.pick([100, 300])))
+      this.ledgers.set(namespace.group, new Ledger(this.random.pick([0, 2, 5]), this.random.pick([100, 300])))
       for (const body of bodies) this.run(this.somewhere(namespace), namespace, body.bind(this))
     }
   }
@@ -98,10 +98,13 @@ export class Dispatchers extends Program {
       const early = ledger.takes.find(take => take.value === value && take.token > token && take.received < until)
       if (early !== undefined) fail(`${value} was taken under token ${early.token} at ${early.received}, and had to wait until ${until}`)
     }
-    const limited = ledger.takes.filter(({ sent }) => sent >= ledger.limitedSince)
-    for (const { sent: from } of limited) {
-      const within = limited.filter(({ sent, received }) => sent >= from && received < from + this.atLeast(ledger.period))
-      if (within.length > ledger.rate) fail(`${within.length} items were taken in the ${ledger.period} ms after ${from}, and the limit is ${ledger.rate}`)
+    // Tokens are in the order of the log, so a take also happened after the requests of all earlier takes were sent.
+    const limited = ledger.takes.filter(({ sent }) => sent >= ledger.limitedSince).sort((a, b) => a.token - b.token)
+    let from = 0
+    for (const [i, { sent }] of limited.entries()) {
+      from = Math.max(from, sent)
+      const next = limited.at(i + ledger.rate)
+      if (next !== undefined && next.received < from + this.atLeast(ledger.period)) fail(`${ledger.rate + 1} items were taken from ${from} to ${next.received}, and the limit is ${ledger.rate} in ${ledger.period} ms`)
     }
   }
 
