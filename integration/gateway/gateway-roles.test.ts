@@ -116,6 +116,7 @@ const cases: Record<string, Case[]> = {
     ['write keys', 404, ['/v1/kv/bills/2?lease=999999999', { body: 'v' }]],
     ['write others', 200, ['/v1/kv/other', { body: 'v' }]]
   ],
+  'POST /v1/kv/{key*}': [['write keys', 200, ['/v1/kv/bills/count?increment=1']], ['write others', 200, ['/v1/kv/count?increment=1']]],
   'DELETE /v1/kv/{key*}': [['write keys', 200, ['/v1/kv/bills/2']], ['write others', 200, ['/v1/kv/other']]],
   'GET /v1/kv': [['read keys', 200, ['/v1/kv?prefix=bills/']], ['read others', 200, ['/v1/kv?prefix=other']]],
   'POST /v1/txn': [
