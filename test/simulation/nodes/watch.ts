@@ -101,7 +101,7 @@ export class Watch implements OracleWorld {
     host.cluster.addEventListener('state', look)
     host.cluster.addEventListener('state', () => {
       const { damage } = host.member
-      if (damage !== undefined && !node.damaged) this.fail('damage never spreads', `the disk of ${node.name} is intact, and it says: ${damage}`)
+      if (node.life === life && damage !== undefined && !node.damaged) this.fail('damage never spreads', `the disk of ${node.name} is intact, and it says: ${damage}`)
     })
   }
 
