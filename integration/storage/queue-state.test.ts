@@ -53,18 +53,21 @@ async function checkCopy (copy: Cluster): Promise<void> {
 }
 
 describe('the delays, priorities, errors, pause and limits of a queue', () => {
-  it('survive a backup and its restore', async () => {
+  it('survive a backup and its restore, and so does the ttl of a key', async () => {
+    await source.batch([{ type: 'set', key: 'brief', value: 'v', ttl: '1s' }, { type: 'set', key: 'lasting', value: 'v', ttl: '1d' }])
     const file = join(nodes.directory, 'jobs.backup')
     await pipeline(source.backup(soon()), createWriteStream(file))
     await restoreGroup(createReadStream(file), { dataDir: join(nodes.directory, 'copy'), namespace: '/raft/copy' })
     const copy = await (await nodes.add('copy')).join('/raft/copy', { preset: 'local', bootstrap: { mode: 'force' } })
     await copy.waitForLeader(soon())
     await checkCopy(copy)
+    await expect.poll(async () => await copy.keys(), { timeout: 60_000 }).toEqual(['lasting'])
   })
 
   it('reach a new member in a snapshot', async () => {
     const { commitIndex } = source.stats()
-    await expect.poll(() => source.stats().firstIndex, { timeout: 60_000 }).toBeGreaterThan(commitIndex)
+    // A log is compacted only after it has grown by the size of the last snapshot.
+    while (source.stats().firstIndex <= commitIndex) await source.set('filler', new Uint8Array(1_024), soon())
     const add = async (name: string): Promise<Cluster> => await (await nodes.add(name)).join(NS, { ...options, bootstrap: { mode: 'join' } })
     await add('second')
     const third = await add('third')
