@@ -47,7 +47,7 @@ export class Handlers extends Program {
   override judge (replay: LogReplay, { group }: NamespacePlan): void {
     const done = new Map<number, { readonly lease: number, readonly at: number }>()
     for (const { command, result, revision } of replay.steps.values()) {
-      if (command?.type === 'queue-ack' && result.ok) for (const sequence of command.items) if (!done.has(sequence)) done.set(sequence, { lease: command.lease, at: revision })
+      if (command?.type === 'queue-ack' && command.queue === QUEUE && result.ok) for (const sequence of command.items) if (!done.has(sequence)) done.set(sequence, { lease: command.lease, at: revision })
     }
     for (const { group: of, value, sequence } of this.pushed) {
       if (of === group && !done.has(sequence)) this.fail(`item ${sequence} of ${group} (${value}) was pushed, is not there in the end, and nobody has acked it`)
