@@ -13,7 +13,8 @@ export class Durability extends NodeOracle {
 
   override landed (node: SimNode, namespace: string, { identity, hard, lastIndex }: Image, _entries: readonly Entry[], synced: boolean): void {
     const key = `${node.name} ${namespace}`
-    if (identity === undefined || hard === undefined) {
+    // After a lost block, the node still writes its mark of damage. `remembers.ts` checks that this incarnation never runs again.
+    if (identity === undefined || hard === undefined || node.forgets.get(namespace) === identity.incarnation) {
       this.synced.delete(key)
       return
     }
