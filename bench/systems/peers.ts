@@ -33,7 +33,7 @@ interface GoProgram {
   readonly folder: string
   readonly main: string
   readonly module: string
-  /** What to install if Go is missing. */
+  /** Names the programs to install, in the advice for a machine without Go. */
   readonly needs: string
 }
 

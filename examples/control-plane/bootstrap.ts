@@ -14,7 +14,7 @@ export interface BootstrapSettings {
   readonly bootstrapPreferred?: boolean
 }
 
-/** What a node does if there is no cluster. A `candidate` has not decided yet. */
+/** The role of a node while there is no cluster. A `candidate` has not decided yet. */
 export type Part = 'candidate' | 'founder' | 'joiner'
 
 export const ID = /^[\w.:-]{1,64}$/

@@ -75,7 +75,7 @@ export async function changeByHand (
       }
       if (outcome.type === 'outdated') {
         await ports.requireAppointments()
-        // That was a change of the configuration, but not of the members.
+        // Requiring the command set has moved the index of the configuration, although the members are the same.
         expectedIndex = undefined
       } else if (outcome.type === 'plan') {
         try {

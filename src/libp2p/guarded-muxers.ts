@@ -35,7 +35,7 @@ function guard (muxer: StreamMuxer, connection: MessageStream): StreamMuxer {
 
 /**
  * The same guard without a patch: it gives the muxer a view of the connection whose `send` does not throw once the connection closes.
- * That is slower, and possible only for a muxer that raftmesh configures itself.
+ * The view is slower than the patch, and works only for a muxer that raftmesh configures itself.
  */
 export class GuardedMuxerFactory implements StreamMuxerFactory {
   readonly protocol: string

@@ -15,7 +15,7 @@ interface Wait { readonly value: string, readonly token: number, readonly until:
 /** The group handed out an item between the times `sent` and `received`. */
 interface Take { readonly value: string, readonly token: number, readonly sent: number, readonly received: number }
 
-/** What the programs of one group did. Times are those of the scheduler, which no node knows. */
+/** Records the pushes, waits and takes in one group. Its times come from the scheduler, whose clock no node can read. */
 class Ledger {
   readonly pushes: Push[] = []
   readonly waits: Wait[] = []
