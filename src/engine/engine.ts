@@ -1,5 +1,6 @@
 import { systemClock } from '../base/async/clock.js'
 import { byteString } from '../base/bytes.js'
+import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../base/async/fifo.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
@@ -12,6 +13,7 @@ import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
+import type { InitialState } from '../raft/types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { OrderedStore } from '../storage/types.js'
@@ -180,6 +182,7 @@ export class Engine implements GroupHost {
     try {
       const initial = await storage.initial(applied)
       this.#assertRunning(namespace)
+      machine.setCommandSet?.(appliedCommandSet(initial))
       group.start(initial)
     } catch (thrown) {
       await machine.close().catch((error: unknown) => {
@@ -261,4 +264,13 @@ export class Engine implements GroupHost {
     const group = this.#groupFor(offer.clusterId)
     return group?.self === offer.to && offer.from !== offer.to ? group.wake() : undefined
   }
+}
+
+/**
+ * Returns the command set at the applied index. Earlier versions could store a snapshot whose configuration is ahead of the state, and that
+ * one is the nearest then.
+ */
+function appliedCommandSet ({ configurations, applied }: InitialState): number {
+  const known = configurations.findLast(({ index }) => index <= applied) ?? configurations.at(0)
+  return commandSetOf(known?.configuration ?? {})
 }

@@ -67,6 +67,11 @@ export interface HostedMachine {
    */
   open: (latest?: { meta: SnapshotMeta, source: () => AsyncIterable<Uint8Array> }) => Promise<number>
   /**
+   * Called after `open` with the group's command set at the last index in the state. The machine learns later ones from the entries and
+   * snapshots that it gets. Missing for a machine whose rules do not depend on the set.
+   */
+  setCommandSet?: (commandSet: number) => void
+  /**
    * Applies entries of all kinds, so that the machine knows the last index. Returns a result for each. It is empty for noop and config
    * entries.
    */

@@ -212,7 +212,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {
     const view = await this.#betweenApplies(async () => await this.#capture())
     if (view === undefined) return undefined
+    const { machine } = this.#parts.init
     try {
+      // A restart knows no configuration from before the snapshot's, and the machine's rules depend on the command set in it.
+      if (machine.isInStore === true && machine.durableIndex < view.meta.configurationIndex) await machine.flush()
       await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#parts.init.snapshots.retain, signal })
     } finally {
       await view.close()

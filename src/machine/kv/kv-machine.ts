@@ -1,7 +1,9 @@
 import { pipe } from 'it-pipe'
 import { nextTurn, systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
+import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
+import { decodeConfiguration } from '../../raft/configuration.js'
 import { deleteRange, plainVault, prefixEnd, prefixRange, u64 } from '../../storage/index.js'
 import { keyAfter } from '../../base/bytes.js'
 import { AppliedContext } from './commands/applied-change.js'
@@ -132,6 +134,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #nextGeneration = 2
   #applied = 0
   #revision = 0
+  /** The group's command set at the applied index. It never falls, and is the newest one unless `setCommandSet` names another. */
+  #commandSet = COMMAND_SET
   /**
    * The index of an entry of which some commands are applied, and others wait. Nothing may be written then, because a restart would run the
    * first ones again.
@@ -246,6 +250,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#history.reset(chunks.filter(isNeeded), revision, compacted)
   }
 
+  setCommandSet (commandSet: number): void { this.#commandSet = commandSet }
+
   // Applying entries.
 
   /**
@@ -296,6 +302,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const { index } = entry
     if (index !== this.#applied + 1) throw new Error(`Cannot apply entry ${index} of ${this.#namespace} after entry ${this.#applied}`)
     this.#incomplete = index
+    if (entry.kind === 'config' && this.#commandSet < COMMAND_SET) this.#commandSet = commandSetOf(decodeConfiguration(entry.data))
     return openEntry(entry)
   }
 
@@ -322,7 +329,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       if (!(error instanceof KvCommandError)) throw error
       return encodeKvRefused(error.reason)
     }
-    const context = new AppliedContext(this.#revision + 1, time)
+    const context = new AppliedContext(this.#revision + 1, time, this.#commandSet)
     const view = new BufferedView(this, run.ranges)
     const result = runAndEncode(view, command, context)
     const { cells, change, compacted, revision } = view.changed(context.revision)
@@ -794,6 +801,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#rows = new RowCache()
         this.#applied = meta.index
         this.#revision = restored.revision
+        this.#commandSet = Math.max(this.#commandSet, commandSetOf(meta.configuration))
         this.#durable = meta.index
         this.#newest = new Overlay()
         this.#pendingBudget?.set(this, 0)

@@ -13,7 +13,7 @@ export class PutCommand {
 }
 
 export class AppliedContext implements CommandContext {
-  constructor (readonly revision: number, readonly time: number) {}
+  constructor (readonly revision: number, readonly time: number, readonly commandSet: number) {}
 }
 
 export class WrittenRow implements KvRow {

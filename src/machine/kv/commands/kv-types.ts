@@ -332,4 +332,6 @@ export interface CommandContext {
   readonly owner?: string
   /** Undefined unless the leader has stamped the command: see `needsTime`. */
   readonly stamp?: Stamp
+  /** The group's command set at this place in the log. Default: the newest. */
+  readonly commandSet?: number
 }

@@ -83,6 +83,7 @@ export const MAX_QUEUE_DEDUPE = 1_000_000
 
 const ROOT = new TextEncoder().encode('\0queue/')
 const SLASH = 0x2f
+const NO_KEY = new Uint8Array(0)
 const tags = {
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70
@@ -92,6 +93,12 @@ const tags = {
 export function queueKeys (name: string): QueueKeys {
   return keysUnder(concat(ROOT, utf8Bytes(name), Uint8Array.of(SLASH, 0)))
 }
+
+/**
+ * Returns keys under which the limits and the extras are never found, because no row has an empty key. The other rows of set 4 are read
+ * only if the extras count them.
+ */
+export function withoutRowsOfSet4 (keys: QueueKeys): QueueKeys { return { ...keys, limits: NO_KEY, extras: NO_KEY } }
 
 /** Returns the keys of the queue that a row belongs to, or undefined if it belongs to none. */
 export function queueOfRow (key: Uint8Array): QueueKeys | undefined {

@@ -1,8 +1,9 @@
 import { keyAfter } from '../../../base/bytes.js'
+import { COMMAND_SET, NEEDED_SETS } from '../../../base/command-set.js'
 import { equalBytes, u64 } from '../../../storage/index.js'
 import { DueKind, schedule, unschedule } from './clock.js'
 import { decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
-import { decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, sequenceOf } from './queue-rows.js'
+import { decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, sequenceOf, withoutRowsOfSet4 } from './queue-rows.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { CommandContext, ItemTable, KvRow, View } from '../commands/kv-types.js'
 import type { DueEntry } from './clock.js'
@@ -17,16 +18,19 @@ export interface Found { readonly sequence: number, readonly row: KvRow }
 
 /** The rows of a queue, while one command runs. It keeps the counters and the indexes in step with the items. */
 export class QueueState {
+  readonly keys: QueueKeys
   readonly counters: { -readonly [K in keyof QueueCounters]: QueueCounters[K] }
   readonly extras: QueueExtras
   readonly settings: QueueSettings
   /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
   #storedExtras: Uint8Array | undefined
 
-  constructor (readonly view: View, readonly keys: QueueKeys, readonly context: CommandContext) {
+  constructor (readonly view: View, keys: QueueKeys, readonly context: CommandContext) {
+    // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
+    this.keys = (context.commandSet ?? COMMAND_SET) < NEEDED_SETS.kvCommands ? withoutRowsOfSet4(keys) : keys
     this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }
     this.settings = decodeSettings(view.row(keys.settings)?.value)
-    const extras = view.row(keys.extras)?.value
+    const extras = view.row(this.keys.extras)?.value
     this.extras = decodeExtras(extras)
     this.#storedExtras = extras === undefined ? undefined : encodeExtras(this.extras)
   }
