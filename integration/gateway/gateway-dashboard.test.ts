@@ -106,6 +106,33 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByText('There are no queues').waitFor()
   })
 
+  it.each([
+    { what: 'full pages', count: 40, bytes: 10 },
+    { what: 'pages that large values cut short', count: 9, bytes: 300_000 }
+  ])('turns through a queue in $what, and offers no page after the last', async ({ count, bytes }) => {
+    const queue = cluster.queue('long')
+    for (let i = 0; i < count; i++) await queue.push('x'.repeat(bytes))
+    await page.getByRole('link', { name: 'Queues' }).click()
+    await page.getByRole('button', { name: `${count} waiting` }).click()
+    const shown = page.locator('.items .facts strong')
+    const next = page.getByRole('button', { name: 'Next' })
+    const pages: string[][] = []
+    const firstOfPage = async (name: string): Promise<void> => { await shown.first().and(page.getByText(name, { exact: true })).waitFor() }
+    for (;;) {
+      await firstOfPage(`#${pages.flat().length + 1}`)
+      pages.push(await shown.allTextContents())
+      expect(await next.count()).toBe(pages.flat().length < count ? 1 : 0)
+      if (pages.flat().length >= count) break
+      await next.click()
+    }
+    expect(pages.flat()).toEqual(Array.from({ length: count }, (_, i) => `#${i + 1}`))
+    await page.getByRole('button', { name: 'Previous' }).click()
+    await firstOfPage(pages[pages.length - 2][0])
+    await queue.delete()
+    await page.getByText('There are no queues').waitFor()
+    await page.getByRole('link', { name: 'Overview' }).click()
+  })
+
   it('returns dead letters to their queue, and pauses jobs', async () => {
     const queue = cluster.queue('letters')
     await queue.configure({ maxAttempts: 1 })

@@ -92,10 +92,9 @@ function drawQueueMenu (app, { name, paused }) {
 
 function drawList (app, open, page) {
   const { name, starts } = open
-  const { items } = page
+  const { items, more } = page
   const { one, none } = STATES[open.state]
   const turn = (label, to) => el('button', { type: 'button', class: 'small', onclick: show(app, { ...open, starts: to }) }, label)
-  const hasMore = items.length > 0 && (starts.length === 0 ? items.length < page[open.state] : items.length === PAGE_ITEMS)
   return el('div', { class: 'list' },
     app.mayChange && items.length > 0 && open.state !== 'taken' && el('menu', null,
       open.state === 'dead' && changeButton(app, name, {
@@ -109,9 +108,9 @@ function drawList (app, open, page) {
     items.length === 0
       ? el('p', { class: 'empty' }, starts.length === 0 ? none : 'No further items')
       : el('ul', { class: 'items' }, items.map(item => drawItem(app, name, item))),
-    (starts.length > 0 || hasMore) && el('menu', null,
+    (starts.length > 0 || more) && el('menu', null,
       starts.length > 0 && turn('Previous', starts.slice(0, -1)),
-      hasMore && turn('Next', [...starts, items.at(-1).sequence])))
+      more && turn('Next', [...starts, items.at(-1).sequence])))
 }
 
 function drawItem (app, name, item) {

@@ -98,7 +98,11 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: {
       200: {
         description: 'The numbers of items, the limits, and the items',
-        body: counts.extend({ limits, items: z.array(details.partial({ state: true, priority: true, errors: true })) })
+        body: counts.extend({
+          limits,
+          items: z.array(details.partial({ state: true, priority: true, errors: true })),
+          more: z.boolean().describe('Whether further items follow. A page of large values has fewer items than limit')
+        })
       }
     },
     handle: async ({ client, params, query: { dead, state = dead ? 'dead' : undefined, ...page }, signal }) => {
@@ -107,7 +111,9 @@ export const queueEndpoints: readonly Endpoint[] = [
       const items = state === undefined
         ? (await queue.peek({ ...page, signal })).map(toItemJson)
         : (await queue.list(state, { ...page, signal })).map(toDetailsJson)
-      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), items }
+      const after = items.at(-1)?.sequence
+      const more = after !== undefined && (await queue.list(state ?? 'ready', { after, limit: 1, signal })).length > 0
+      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), items, more }
     }
   }),
   namespaceEndpoint({
