@@ -65,6 +65,45 @@ describe('counters and keys that expire', () => {
   })
 })
 
+describe('the file of raftmesh txn', () => {
+  async function txn (...then: object[]): Promise<unknown> {
+    const file = join(directory, 'items.json')
+    await writeFile(file, JSON.stringify({ then }))
+    return JSON.parse(await type(['txn', NS, file, '--json']))
+  }
+  const lengthOf = async (queue: string): Promise<unknown> => JSON.parse(await type(['queue', 'length', NS, queue, '--json']))
+
+  it('pushes items with an id, a priority, a delay or a time', async () => {
+    const push = { type: 'push', queue: 'filed', value: 'v' }
+    const timings = [{ id: 'one', priority: 3 }, { id: 'one' }, { delay: '1h' }, { at: new Date(Date.now() + 3_600_000) }]
+    expect(await txn(...timings.map(timing => ({ ...push, ...timing })))).toMatchObject({
+      results: [{ sequence: 1, fresh: true }, { sequence: 1, fresh: false }, { sequence: 2 }, { sequence: 3 }]
+    })
+    await expect(txn(push, { ...push, at: 'tomorrow' })).rejects.toThrow('"at" must be')
+    expect(await lengthOf('filed')).toMatchObject({ ready: 1, delayed: 2 })
+  })
+
+  it('acknowledges the item of a worker together with a write, and only once', async () => {
+    const [leave, file] = [new AbortController(), join(directory, 'held')]
+    await type(['queue', 'push', NS, 'held', 'job'])
+    const script = `echo "$RAFTMESH_QUEUE_TOKEN $RAFTMESH_QUEUE_ITEM" > ${file}; while [ ! -e ${file}.go ]; do sleep 0.05; done`
+    const working = type(['queue', 'work', NS, 'held', '--', 'sh', '-c', script], { signal: leave.signal })
+    try {
+      await expect.poll(async () => await readFile(file, 'utf8'), { timeout: 30_000 }).toMatch(/\n/)
+      const [token, sequence] = (await readFile(file, 'utf8')).split(' ').map(Number)
+      const ack = { type: 'ack', item: { queue: 'held', token, sequence } }
+      expect(await txn({ type: 'set', key: 'result', value: 'first' }, ack)).toMatchObject({ results: [{ type: 'set' }, { type: 'ack' }] })
+      await expect(txn({ type: 'set', key: 'result', value: 'second' }, ack)).rejects.toMatchObject({ name: 'LockLostError' })
+    } finally {
+      leave.abort(new Error('enough'))
+      await writeFile(`${file}.go`, '')
+      await working
+    }
+    expect(await type(['get', NS, 'result'])).toBe('first')
+    expect(await lengthOf('held')).toMatchObject({ ready: 0, taken: 0, dead: 0 })
+  })
+})
+
 describe('raftmesh cron', () => {
   it('adds, lists, pauses, resumes and removes a job', async () => {
     expect(await type(['cron', 'add', NS, 'report', '--schedule', '0 30 3 * * *', '--time-zone', 'Europe/Berlin', '--delivery', 'at-least-once'])).toMatch(/^added report, next at \d{4}-/)

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { restoreGroup } from '../../src/index.js'
+import { recoverGroup } from '../../src/offline/recover.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Cluster, JoinOptions } from '../../src/index.js'
 
@@ -22,11 +23,9 @@ async function stateOf (cluster: Cluster): Promise<unknown> {
   return { items, counts: await queue.counts(), limits: await queue.limits() }
 }
 
-beforeAll(async () => {
-  nodes = await LocalNodes.start(['source'])
-  source = await nodes.all[0].join(NS, { ...options, bootstrap: { mode: 'force' } })
-  await source.waitForLeader(soon())
-  const queue = source.queue('q')
+async function fill (cluster: Cluster): Promise<void> {
+  await cluster.waitForLeader(soon())
+  const queue = cluster.queue('q')
   await queue.setLimits({ concurrency: 2, rate: 3, period: '1d' })
   await queue.pushMany([{ value: 'broken' }, { value: 'busy' }])
   const [broken, busy] = await queue.pop({ limit: 2 })
@@ -34,14 +33,37 @@ beforeAll(async () => {
   await busy.fail(new Error('try tomorrow'), { delay: '1d' })
   await queue.pushMany([{ value: 'plain', id: 'p' }, { value: 'urgent', priority: 7 }, { value: 'later', delay: '2d' }])
   await queue.pause()
+}
+
+/** Writes a key and an item that are due soon, and a key that is not. */
+async function startTimers (cluster: Cluster): Promise<void> {
+  await cluster.txn({
+    then: [
+      { type: 'set', key: 'brief', value: 'v', ttl: '2s' },
+      { type: 'set', key: 'lasting', value: 'v', ttl: '1d' },
+      { type: 'push', queue: 'reminders', value: 'due', delay: '2s' }
+    ]
+  })
+}
+
+/** Checks that the times of {@link startTimers} end by themselves, before any new write with a time could start the clock. */
+async function checkTimers (copy: Cluster): Promise<void> {
+  await expect.poll(async () => await copy.keys(), { timeout: 60_000 }).toEqual(['lasting'])
+  await expect.poll(async () => await copy.queue('reminders').counts(), { timeout: 60_000 }).toMatchObject({ ready: 1, delayed: 0 })
+}
+
+beforeAll(async () => {
+  nodes = await LocalNodes.start(['source'])
+  source = await nodes.all[0].join(NS, { ...options, bootstrap: { mode: 'force' } })
+  await fill(source)
   expected = await stateOf(source)
   expect(expected).toMatchObject({ counts: { ready: 2, delayed: 2, dead: 1, paused: true } })
 })
 afterAll(async () => { await nodes[Symbol.asyncDispose]() })
 
 /** Checks the state, and that the pause, the priority, the rate limit, the ids and new delays still have their effect. */
-async function checkCopy (copy: Cluster): Promise<void> {
-  expect(await stateOf(copy)).toEqual(expected)
+async function checkCopy (copy: Cluster, state = expected): Promise<void> {
+  expect(await stateOf(copy)).toEqual(state)
   const queue = copy.queue('q')
   expect(await queue.pop()).toEqual([])
   await queue.resume()
@@ -54,14 +76,30 @@ async function checkCopy (copy: Cluster): Promise<void> {
 
 describe('the delays, priorities, errors, pause and limits of a queue', () => {
   it('survive a backup and its restore, and so does the ttl of a key', async () => {
-    await source.batch([{ type: 'set', key: 'brief', value: 'v', ttl: '1s' }, { type: 'set', key: 'lasting', value: 'v', ttl: '1d' }])
+    await startTimers(source)
     const file = join(nodes.directory, 'jobs.backup')
     await pipeline(source.backup(soon()), createWriteStream(file))
     await restoreGroup(createReadStream(file), { dataDir: join(nodes.directory, 'copy'), namespace: '/raft/copy' })
     const copy = await (await nodes.add('copy')).join('/raft/copy', { preset: 'local', bootstrap: { mode: 'force' } })
     await copy.waitForLeader(soon())
+    await checkTimers(copy)
     await checkCopy(copy)
-    await expect.poll(async () => await copy.keys(), { timeout: 60_000 }).toEqual(['lasting'])
+  })
+
+  it('survive a recovery, and so does the ttl of a key', async () => {
+    await using own = await LocalNodes.start(['lost', 'b', 'c'])
+    const [lost] = await Promise.all(own.all.map(async node => await node.join(NS, { ...options, bootstrap: { mode: 'expect', expect: 3 } })))
+    await fill(lost)
+    const before = await stateOf(lost)
+    await startTimers(lost)
+    await lost.barrier(soon())
+    await Promise.all(own.all.splice(0).map(async node => { await node.stop() }))
+    await recoverGroup({ dataDir: join(own.directory, 'lost'), namespace: NS, confirm: async () => true })
+    const recovered = await (await own.add('lost')).join(NS, options)
+    await recovered.waitForLeader(soon())
+    expect(recovered.clusterId).not.toBe(lost.clusterId)
+    await checkTimers(recovered)
+    await checkCopy(recovered, before)
   })
 
   it('reach a new member in a snapshot', async () => {
