@@ -4,6 +4,7 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
+import { corruptError } from '../../storage/damage.js'
 import { deleteRange, plainVault, prefixEnd, prefixRange, u64 } from '../../storage/index.js'
 import { keyAfter } from '../../base/bytes.js'
 import { AppliedContext } from './commands/applied-change.js'
@@ -18,6 +19,7 @@ import { History, selectChanges } from './history/history.js'
 import { HISTORY_BATCH_BYTES } from './kv-budgets.js'
 import { pendingChunks, readPendingChunks, readStoredChunks } from './store/read-history.js'
 import { KvTables, rowWithoutValue } from './store/kv-tables.js'
+import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
@@ -38,6 +40,7 @@ import type { Changes, ChangesOptions, HistoryChunk } from './history/history.js
 import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
+import type { Region } from './rows/name-index.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KvChange, KvCommand, KvRow } from './commands/kv-types.js'
@@ -58,6 +61,8 @@ const MAX_READ_BYTES = 8 * 1024 * 1024
  * heartbeats.
  */
 const TURN_MS = 5
+/** Maximum number of cells that a range reads one by one. Each may come from the disk, and nothing else runs meanwhile. */
+const MAX_CELLS_NOW = 128
 /** Number of commands between two looks at the clock. */
 const STEP = 16
 /** A run has taken its time, and must yield to other work. */
@@ -122,6 +127,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #tables: KvTables
   #leases = new LeaseTable()
   #rows = new RowCache()
+  readonly #names = new NameIndex()
   #tally = new Tally()
   /** False for data of an older format until its first scrub. The tally has only the changes since the start then. */
   #isTallied = true
@@ -275,7 +281,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async #runRest (run: ApplyRun, wait: Wait | undefined): Promise<void> {
     while (wait !== undefined) {
       if (wait === YIELD) await nextTurn(this.#clock)
-      else run.ranges.add(wait, await this.#loadRange(wait))
+      else {
+        const region = this.#names.missed(wait)
+        if (region !== undefined) await this.#loadRegion(region)
+        run.ranges.add(wait, await this.#loadRange(wait))
+      }
       run.since = this.#clock.now()
       wait = this.#runUntilBlocked(run)
     }
@@ -342,6 +352,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
     this.#tally.replace(before, cell)
+    const existed = before?.row !== undefined || before?.value !== undefined
+    if (existed === isDeleted(cell)) this.#names.changed(name, !existed)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
     if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#newest.forget(name)
     else this.#newest.set(name, cell)
@@ -521,6 +533,23 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return (pending ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
   }
 
+  rangeNow (request: RangeRequest): NamedCell[] | undefined {
+    const { table, atLeast, withoutValues } = request
+    const keys = this.#names.keys(request, Math.min(atLeast, MAX_CELLS_NOW + 1))
+    if (keys === undefined || keys.length > MAX_CELLS_NOW) return undefined
+    return keys.map(key => {
+      const name = cellName(table, key)
+      const cell = withoutValues === true && table === 'row' ? this.#cellWithoutValue(name, key) : this.cell(name, table, key)
+      if (cell === undefined || isDeleted(cell)) throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
+      return { name, cell }
+    })
+  }
+
+  #cellWithoutValue (name: string, key: Uint8Array): Cell {
+    const row = this.rowMetadata(name, key)
+    return { table: 'row', key, row: row === undefined ? undefined : { ...row, key, value: EMPTY } }
+  }
+
   // Reads. They look in memory first, and then in the store.
 
   row (key: Uint8Array): Promise<KvRow | undefined> { return this.#reported(this.#readRow(key)) }
@@ -618,6 +647,22 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return cells
   }
 
+  /** Only while a run waits for it, so that no command changes the region meanwhile. */
+  async #loadRegion (region: Region): Promise<void> {
+    const [tables, { room }] = [this.#tables, this.#names]
+    const names: string[] = []
+    let bytes = 0
+    const fits = (): boolean => names.length <= room && bytes <= MAX_READ_BYTES
+    await this.#withSnapshot(async snapshot => {
+      for await (const { name, cell } of tables.scan(snapshot, { ...region, limit: room + 1 })) {
+        names.push(name)
+        bytes += cell.row?.value.length ?? 0
+        if (!fits()) break
+      }
+    })
+    if (tables === this.#tables) this.#names.loaded(region, fits() ? names : undefined)
+  }
+
   /** Calls `read` with a snapshot of the present state. `read` must begin its scan synchronously, because the layers still change. */
   async #withSnapshot (read: (snapshot: TableSnapshot) => Promise<void>): Promise<void> {
     const snapshot = this.#store.snapshot()
@@ -658,12 +703,15 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   dropCache (): void {
     this.#isCold = true
     this.#rows.clear()
+    this.#names.clear()
     this.#history.clearWindow()
     this.#tables.dropCache()
     this.#reportCaches()
   }
 
-  #reportCaches (): void { this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : this.#rows.bytes + this.#history.windowBytes) }
+  #reportCaches (): void {
+    this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : this.#rows.bytes + this.#names.bytes + this.#history.windowBytes)
+  }
 
   // Damage.
 
@@ -799,6 +847,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         const old = this.#tables.generation
         this.#tables = tables
         this.#rows = new RowCache()
+        this.#names.clear()
         this.#applied = meta.index
         this.#revision = restored.revision
         this.#commandSet = Math.max(this.#commandSet, commandSetOf(meta.configuration))

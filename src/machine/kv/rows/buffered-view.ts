@@ -21,6 +21,7 @@ export class LoadedRanges {
 
   /** Returns at least the requested cells, or undefined if the range is not loaded. */
   get (request: RangeRequest): readonly NamedCell[] | undefined {
+    if (this.#byBounds.size === 0) return undefined
     const loaded = this.#byBounds.get(rangeName(request))
     if (loaded === undefined) return undefined
     // If there were fewer cells than requested, the range has no more, whatever is requested now.
@@ -48,6 +49,8 @@ export interface BaseState {
   cell: (name: string, table: Cell['table'], key: Uint8Array) => Cell | undefined
   /** Returns a row whose key and value may be missing. */
   rowMetadata: (name: string, key: Uint8Array) => KvRow | undefined
+  /** Returns the requested cells, or undefined if they must be loaded first. */
+  rangeNow: (request: RangeRequest) => readonly NamedCell[] | undefined
 }
 
 /** The changes of one command. */
@@ -180,8 +183,8 @@ export class BufferedView implements View {
 
   #range (span: TableSpan, limit: number, withoutValues?: boolean): NamedCell[] {
     // Plus as many as this command has deleted in the span.
-    const request = { ...span, atLeast: limit + deletedWithin(this.#cells, span), withoutValues }
-    const found = this.#ranges.get(request)
+    const request = { table: span.table, from: span.from, to: span.to, atLeast: limit + deletedWithin(this.#cells, span), withoutValues }
+    const found = this.#ranges.get(request) ?? this.#base.rangeNow(request)
     if (found === undefined) throw new RangeNotLoaded(request)
     for (const { name, cell } of found) this.#read.set(name, cell)
     return overlay(found, this.#cells, span).slice(0, limit)

@@ -10,6 +10,8 @@ export class SortedNames {
 
   constructor (names: Iterable<string>) { this.#added = [...names] }
 
+  get size (): number { return this.#sorted.length + this.#added.length }
+
   /** Adds a name that the set does not have yet. */
   add (name: string): void { this.#added.push(name) }
 

@@ -35,13 +35,15 @@ export function encodeLease ({ ttl, keys, owner, claim, peer }: LeaseRecord): Ui
 /** @throws CodecError */
 export function decodeLease (value: Uint8Array): LeaseRecord {
   const input = new Reader(value)
-  const lease = { ttl: input.u64(), keys: input.u32() }
-  if (input.left === 0) return lease
+  const ttl = input.u64()
+  const keys = input.u32()
+  if (input.left === 0) return { ttl, keys }
   const owner = input.text()
-  if (input.left === 0) return { ...lease, owner }
-  const [claim, peer] = [input.text(), input.text()]
+  if (input.left === 0) return { ttl, keys, owner }
+  const claim = input.text()
+  const peer = input.text()
   input.end()
-  return { ...lease, ...(owner === '' ? {} : { owner }), claim, ...(peer === '' ? {} : { peer }) }
+  return { ttl, keys, owner: owner === '' ? undefined : owner, claim, peer: peer === '' ? undefined : peer }
 }
 
 /** Returns the lease with this id, or undefined if there is none. */

@@ -219,8 +219,8 @@ describe('applying', () => {
       expect(machine.leases().size).toBe(0)
       return store.reads
     }
-    // Each lease has 20 keys.
-    expect(await reads(40)).toBeLessThan(40 * 50)
+    // So many keys that the machine has no index of them.
+    expect(await reads(250)).toBeLessThan(250 * 50)
   })
 
   it('needs few reads for a transaction with many ranges', async () => {
