@@ -4,23 +4,28 @@
  */
 export class LazyAbortController {
   #controller: AbortController | undefined
-  #reason: Error | undefined
+  #reason: Error | (() => Error) | undefined
 
   get aborted (): boolean { return this.#reason !== undefined }
 
   get signal (): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController()
-      if (this.#reason !== undefined) this.#controller.abort(this.#reason)
+      if (this.#reason !== undefined) this.#controller.abort(this.#error)
     }
     return this.#controller.signal
   }
 
-  /** Aborts the signal. Further calls do nothing. */
-  abort (reason: Error = new Error('this part has stopped')): void {
+  /** Aborts the signal. Further calls do nothing. If `reason` is a function, it is called when the error is first needed. */
+  abort (reason: Error | (() => Error) = new Error('this part has stopped')): void {
     this.#reason ??= reason
-    this.#controller?.abort(this.#reason)
+    this.#controller?.abort(this.#error)
   }
 
-  throwIfAborted (): void { if (this.#reason !== undefined) throw this.#reason }
+  throwIfAborted (): void { if (this.#reason !== undefined) throw this.#error }
+
+  get #error (): Error | undefined {
+    if (typeof this.#reason === 'function') this.#reason = this.#reason()
+    return this.#reason
+  }
 }

@@ -108,6 +108,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** Longest wait of a query at a member for a change or a message, in ms. */
   protected abstract readonly pollMs: number
   #madeLeases: KeptLeases | undefined
+  #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
     const command = toSet(key, value, options)
@@ -294,13 +295,13 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   /** The context for the recipes of this handle. */
   protected get recipes (): RecipeContext {
-    return {
+    if (this.#recipes !== undefined) return this.#recipes
+    const leaseContext = { ...this.context, namespace: this.namespace, leases: this.leases }
+    return this.#recipes = {
       ...this.context,
       kv: this,
       live: this.#live,
-      keepLease: async (grant, options) => {
-        return await keepLease({ ...this.context, namespace: this.namespace, leases: this.leases }, grant, options)
-      },
+      keepLease: async (grant, options) => await keepLease(leaseContext, grant, options),
       run: async (command, options) => {
         const last = command.type === 'queue-take'
         return readResult((await this.propose(command.type, encode(command), last ? { ...options, last } : options)).result)

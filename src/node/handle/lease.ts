@@ -1,6 +1,6 @@
 import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../errors.js'
 import { checkOptions } from '../../base/arguments.js'
-import { pause } from '../../base/async/signals.js'
+import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { startOfLease } from '../../recipes/shared/late-grant.js'
 import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -64,10 +64,11 @@ async function retryHarmless<T> (signal: AbortSignal | undefined, run: () => Pro
 export class HeldLease implements Lease {
   readonly id: number
   readonly ttl: number
-  readonly #lost = new AbortController()
-  readonly #ending = new AbortController()
+  /** Lazy, because most leases of locks end before anybody looks at their signal. */
+  readonly #lost = new LazyAbortController()
   #until: number
   #timer: Timer | undefined
+  #keepTimer: Timer | undefined
   #revoking: Promise<void> | undefined
 
   constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
@@ -77,7 +78,7 @@ export class HeldLease implements Lease {
     if (context.signal.aborted) this.#onClosed()
     else context.signal.addEventListener('abort', this.#onClosed, { once: true })
     this.#watch()
-    void this.#keep(sentAt)
+    this.#keepAt(this.#nextAfter(sentAt))
   }
 
   /** Checks the clock first, because after a pause of the process this getter may run before the timer. */
@@ -88,7 +89,7 @@ export class HeldLease implements Lease {
 
   remaining (): number {
     this.#check()
-    return this.#lost.signal.aborted ? 0 : this.#until - this.context.clock.now()
+    return this.#lost.aborted ? 0 : this.#until - this.context.clock.now()
   }
 
   async revoke (options?: AbortOptions): Promise<void> {
@@ -120,30 +121,28 @@ export class HeldLease implements Lease {
     }
   }
 
-  async #keep (sentAt: number): Promise<void> {
-    const { clock, random, leases, log, namespace } = this.context
-    const { signal } = this.#ending
+  /** Returns when to extend a lease that was last extended at `from`. Random, so that the leases of a program are not all extended at once. */
+  #nextAfter (from: number): number { return from + this.ttl / TRIES * (0.8 + 0.2 * this.context.random()) }
+
+  #keepAt (time: number): void {
+    if (this.#lost.aborted) return
+    const { clock } = this.context
+    this.#keepTimer = clock.setTimer(Math.max(0, time - clock.now()), () => { void this.#keep() })
+  }
+
+  async #keep (): Promise<void> {
+    const { clock, leases, log, namespace } = this.context
     const interval = this.ttl / TRIES
-    // Random, so that the leases of a program are not all extended at once.
-    const spread = (): number => interval * (0.8 + 0.2 * random())
+    const startedAt = clock.now()
     try {
-      for (let next = sentAt + spread(); ;) {
-        await pause(clock, Math.max(0, next - clock.now()), signal)
-        const startedAt = clock.now()
-        try {
-          await this.#attempt(signal, async signal => { await leases.keepAlive(this.id, { signal, timeoutMs: this.ttl / TRIES * 0.75 }) })
-          this.#until = Math.max(this.#until, startedAt + this.ttl)
-          next = startedAt + spread()
-        } catch (error) {
-          if (error instanceof LeaseNotFoundError) throw error
-          signal.throwIfAborted()
-          log('%s: lease %d was not kept alive, and is tried again: %s', namespace, this.id, (error as Error).message)
-          next = clock.now() + Math.min(TRY_AGAIN_MS, interval / 4)
-        }
-      }
+      await this.#attempt(this.#lost.signal, async signal => { await leases.keepAlive(this.id, { signal, timeoutMs: interval * 0.75 }) })
+      this.#until = Math.max(this.#until, startedAt + this.ttl)
+      this.#keepAt(this.#nextAfter(startedAt))
     } catch (error) {
-      const { message } = error as Error
-      this.#lose(error instanceof LeaseNotFoundError ? message : `Lease ${this.id} could not be kept alive: ${message}`, error)
+      if (error instanceof LeaseNotFoundError) this.#lose(error.message, error)
+      if (this.#lost.aborted) return
+      log('%s: lease %d was not kept alive, and is tried again: %s', namespace, this.id, (error as Error).message)
+      this.#keepAt(clock.now() + Math.min(TRY_AGAIN_MS, interval / 4))
     }
   }
 
@@ -167,7 +166,7 @@ export class HeldLease implements Lease {
 
   #watch (): void {
     this.#timer?.cancel()
-    if (this.#lost.signal.aborted) return
+    if (this.#lost.aborted) return
     this.#timer = this.context.clock.setTimer(Math.max(0, this.#until - this.context.clock.now()), () => {
       this.#check()
       this.#watch()
@@ -180,10 +179,10 @@ export class HeldLease implements Lease {
   }
 
   #lose (message: string, cause?: unknown): void {
-    if (this.#lost.signal.aborted) return
+    if (this.#lost.aborted) return
     this.#timer?.cancel()
+    this.#keepTimer?.cancel()
     this.context.signal.removeEventListener('abort', this.#onClosed)
-    this.#lost.abort(new LeaseLostError(message, { cause }))
-    this.#ending.abort(this.#lost.signal.reason)
+    this.#lost.abort(() => new LeaseLostError(message, { cause }))
   }
 }

@@ -101,7 +101,7 @@ export class Line {
     const ahead = known ?? await this.#readAhead(ticket, caller)
     check?.(ahead.tickets)
     // If the process was paused while it waited for the response, the lease may have ended in the meantime.
-    if (ticket.signal.aborted) throw ticket.signal.reason
+    ticket.throwIfEnded()
     return ahead
   }
 
@@ -125,7 +125,7 @@ export class Line {
    * Far back in the line of a lock, a participant watches only the ticket that is two places ahead, and reads the line when that goes. So a
    * release wakes two waiters and not all, and the first of them needs no read.
    */
-  async waitForTurn (ticket: Ticket, ahead: LineView, permits: number, caller: AbortSignal): Promise<void> {
+  async waitForTurn (ticket: Ticket, ahead: LineView, permits: number, caller: AbortSignal | undefined): Promise<void> {
     using linked = new LinkedSignal([caller, ticket.signal])
     const { signal } = linked
     for (let view = ahead; view.tickets.length >= permits; view = await this.#readAhead(ticket, signal)) {
@@ -136,7 +136,7 @@ export class Line {
       } else if (await this.#follow(ticket, view, permits, signal)) break
     }
     // See `ahead`.
-    if (ticket.signal.aborted) throw ticket.signal.reason
+    ticket.throwIfEnded()
   }
 
   /**

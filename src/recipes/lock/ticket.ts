@@ -1,4 +1,5 @@
 import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
+import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -31,29 +32,25 @@ export interface LineView { readonly tickets: readonly Row[], readonly revision:
 
 /** A participant's position in a line: a key and the lease that it is deleted with. */
 export class Ticket {
-  readonly #ended = new AbortController()
+  /** Lazy, because most locks are released before anybody looks at their signal. */
+  readonly #ended = new LazyAbortController()
   #leaving: Promise<void> | undefined
   #lost = false
 
   constructor (
     private readonly context: RecipeContext, readonly what: string, readonly lease: Lease, readonly key: Uint8Array, readonly token: number
-  ) {
-    const lost = (): void => {
-      this.#lost = true
-      const { reason } = lease.signal
-      this.#end(new LockLostError(`${what} is lost: ${describe(reason)}. Another process may hold it now`, { cause: reason }))
-    }
-    if (lease.signal.aborted) lost()
-    else {
-      lease.signal.addEventListener('abort', lost, { once: true })
-      this.#ended.signal.addEventListener('abort', () => { lease.signal.removeEventListener('abort', lost) }, { once: true })
-    }
+  ) {}
+
+  get signal (): AbortSignal {
+    this.#check()
+    if (!this.#ended.aborted) this.lease.signal.addEventListener('abort', this.#onLost, { once: true })
+    return this.#ended.signal
   }
 
-  /** Reading the lease's signal makes the lease check the clock. After a pause of the process, its timer may not have fired yet. */
-  get signal (): AbortSignal {
-    void this.lease.signal
-    return this.#ended.signal
+  /** @throws LockLostError */
+  throwIfEnded (): void {
+    this.#check()
+    this.#ended.throwIfAborted()
   }
 
   fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
@@ -62,8 +59,9 @@ export class Ticket {
    * Gives up the ticket. Rejects if the group cannot be reached. The lease is no longer kept alive, so the ticket then ends after its ttl.
    */
   async leave (options?: AbortOptions): Promise<void> {
+    this.#check()
     if (this.#lost) return
-    this.#end(new LockLostError(`${this.what} was released`))
+    this.#ended.abort(() => new LockLostError(`${this.what} was released`))
     this.#leaving ??= this.lease.revoke(options).catch((error: unknown) => {
       this.#leaving = undefined
       throw error
@@ -73,11 +71,20 @@ export class Ticket {
 
   /** Like `leave`, but waits for a second at most and never rejects. */
   async giveUp (): Promise<void> {
-    this.#end(new LockLostError(`${this.what} was given up`))
+    this.#check()
+    this.#ended.abort(() => new LockLostError(`${this.what} was given up`))
     await revokeSoon(this.context, this.lease)
   }
 
-  #end (reason: Error): void { this.#ended.abort(reason) }
+  /** Makes the lease check the clock. After a pause of the process, its timer may not have fired yet. */
+  #check (): void { if (this.lease.remaining() <= 0 && this.lease.signal.aborted) this.#onLost() }
+
+  readonly #onLost = (): void => {
+    if (this.#ended.aborted) return
+    this.#lost = true
+    const { reason } = this.lease.signal
+    this.#ended.abort(new LockLostError(`${this.what} is lost: ${describe(reason)}. Another process may hold it now`, { cause: reason }))
+  }
 }
 
 /** Waits for something that the ticket is needed for. If that fails, gives up the ticket and throws the reason. */

@@ -35,22 +35,25 @@ export async function takeTurn (
   signal?.throwIfAborted()
   const { what } = line
   const { value, permits, check } = turn
-  const limit = (linked: LinkedSignal, ms: number, late: () => Error): void => {
-    if (wait !== undefined && Number.isFinite(wait)) linked.limit(clock, ms, late)
+  const limited = (ms: number, late: () => Error): LinkedSignal | undefined => {
+    if (wait === undefined || !Number.isFinite(wait)) return undefined
+    const linked = new LinkedSignal([signal])
+    linked.limit(clock, ms, late)
+    return linked
   }
 
-  using joining = new LinkedSignal([signal])
-  limit(joining, Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => new UnavailableError(
+  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => new UnavailableError(
     `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
   ))
-  const place = await line.enter(value, check !== undefined, { ttl, signal: joining.signal })
+  const joining = joinLimit?.signal ?? signal
+  const place = await line.enter(value, check !== undefined, { ttl, signal: joining })
   const { ticket } = place
-  const ahead = await giveUpOnError(ticket, joining.signal, async () => await line.ahead(place, joining.signal, check))
+  const ahead = await giveUpOnError(ticket, joining, async () => await line.ahead(place, joining, check))
   if (ahead.tickets.length < permits) return ticket
 
-  using waiting = new LinkedSignal([signal])
-  limit(waiting, wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
-  await giveUpOnError(ticket, waiting.signal, async () => { await line.waitForTurn(ticket, ahead, permits, waiting.signal) })
+  using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
+  const waiting = waitLimit?.signal ?? signal
+  await giveUpOnError(ticket, waiting, async () => { await line.waitForTurn(ticket, ahead, permits, waiting) })
   return ticket
 }
 
