@@ -121,7 +121,7 @@ export class HeldLease implements Lease {
     }
   }
 
-  /** Returns when to extend a lease that was last extended at `from`. Random, so that the leases of a program are not all extended at once. */
+  /** Returns the time of the keep-alive after the one at `from`. Random, so that a program does not extend all its leases at once. */
   #nextAfter (from: number): number { return from + this.ttl / TRIES * (0.8 + 0.2 * this.context.random()) }
 
   #keepAt (time: number): void {

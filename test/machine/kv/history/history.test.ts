@@ -211,16 +211,16 @@ describe('applying', () => {
       const store = new CountingStore()
       const machine = await open(store)
       const ids = Array.from({ length: leases }, (_, i) => i + 1)
-      const puts = ids.flatMap(lease => Array.from({ length: 20 }, (_, i) => ({ ...kvPut(`${lease}/${i}`, 'v'), lease })))
+      const puts = ids.flatMap(lease => Array.from({ length: 50 }, (_, i) => ({ ...kvPut(`${lease}/${i}`, 'v'), lease })))
       await machine.apply([...ids.map(id => entry(id, { type: 'grant', ttl: 1_000 })), ...puts.map((put, i) => entry(leases + 1 + i, put))])
       await machine.flush()
       store.reads = 0
-      await machine.apply([entry(leases * 21 + 1, { type: 'revoke', leases: ids, expired: true })])
+      await machine.apply([entry(leases * 51 + 1, { type: 'revoke', leases: ids, expired: true })])
       expect(machine.leases().size).toBe(0)
       return store.reads
     }
-    // So many keys that the machine has no index of them.
-    expect(await reads(250)).toBeLessThan(250 * 50)
+    // Each lease has 50 keys. Together they are too many for the index of names.
+    expect(await reads(90)).toBeLessThan(90 * 125)
   })
 
   it('needs few reads for a transaction with many ranges', async () => {
