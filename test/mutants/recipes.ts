@@ -158,8 +158,8 @@ export const recipes = [
     {
       name: 'anybody-acks',
       bug: 'A consumer can acknowledge an item that it no longer holds',
-      find: 'row === undefined || row.lease !== lease || lease === 0 ? []',
-      replace: 'row === undefined ? []',
+      find: 'sequence))?.lease === lease)',
+      replace: 'sequence)) !== undefined)',
       caughtBy: 'nodes',
       seeds: 200
     }

@@ -1,5 +1,5 @@
-import { CodecError, concat, equalBytes, Reader, u64, Writer } from '../../../storage/index.js'
-import { utf8Bytes } from '../../../base/bytes.js'
+import { CodecError, concat, equalBytes, Reader, u64, Writer, writeU32, writeU64 } from '../../../storage/index.js'
+import { allocateShared, utf8Bytes } from '../../../base/bytes.js'
 import type { ItemTable } from '../commands/kv-types.js'
 
 /**
@@ -82,6 +82,7 @@ export const MAX_QUEUE_ATTEMPTS = 1_000_000
 export const MAX_QUEUE_DEDUPE = 1_000_000
 
 const ROOT = new TextEncoder().encode('\0queue/')
+const NOTHING = new Uint8Array(0)
 const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
@@ -89,9 +90,13 @@ const tags = {
   notes: 0x6d, priority: 0x70
 } as const
 
+/** The keys that were asked for last. Commands come in runs for one queue, and making the keys is a large part of a push. */
+let recent: { readonly name: string, readonly keys: QueueKeys } | undefined
+
 /** Returns the keys of the queue with this name. */
 export function queueKeys (name: string): QueueKeys {
-  return keysUnder(concat(ROOT, utf8Bytes(name), Uint8Array.of(SLASH, 0)))
+  if (recent?.name !== name) recent = { name, keys: keysUnder(concat(ROOT, utf8Bytes(name), Uint8Array.of(SLASH, 0))) }
+  return recent.keys
 }
 
 /**
@@ -122,24 +127,34 @@ export function sequenceOf (key: Uint8Array): number | undefined {
 
 function keysUnder (prefix: Uint8Array): QueueKeys {
   const under = (tag: number, rest: Uint8Array): Uint8Array => concat(prefix, Uint8Array.of(tag), rest)
-  const nothing = new Uint8Array(0)
+  const numbered = (tag: number, sequence: number): Uint8Array => {
+    const key = new Uint8Array(prefix.length + 9)
+    key.set(prefix)
+    key[prefix.length] = tag
+    writeU64(key, prefix.length + 1, sequence)
+    return key
+  }
   return {
     prefix,
-    counters: under(tags.counters, nothing),
-    settings: under(tags.settings, nothing),
-    limits: under(tags.limits, nothing),
-    extras: under(tags.extras, nothing),
-    notes: sequence => under(tags.notes, u64(sequence)),
+    counters: under(tags.counters, NOTHING),
+    settings: under(tags.settings, NOTHING),
+    limits: under(tags.limits, NOTHING),
+    extras: under(tags.extras, NOTHING),
+    notes: sequence => numbered(tags.notes, sequence),
     priority: (priority, sequence) => under(tags.priority, concat(Uint8Array.of(priority), u64(sequence))),
-    items: table => under(tags[table], nothing),
-    item: (table, sequence) => under(tags[table], u64(sequence)),
+    items: table => under(tags[table], NOTHING),
+    item: (table, sequence) => numbered(tags[table], sequence),
     id: id => under(tags.id, id),
-    order: sequence => under(tags.order, u64(sequence))
+    order: sequence => numbered(tags.order, sequence)
   }
 }
 
+/** Encodes the counters. The result may share its buffer; see {@link allocateShared}. */
 export function encodeCounters ({ next, head, ready, taken, dead, ids, firstId }: QueueCounters): Uint8Array {
-  return new Writer().u64(next).u64(head).u64(ready).u64(taken).u64(dead).u64(ids).u64(firstId).finish()
+  const counts = [next, head, ready, taken, dead, ids, firstId]
+  const out = allocateShared(8 * counts.length)
+  counts.forEach((count, i) => { writeU64(out, 8 * i, count) })
+  return out
 }
 
 /**
@@ -178,9 +193,17 @@ export function decodeSettings (value: Uint8Array | undefined): QueueSettings {
   return (value === undefined ? undefined : decodeExactly(value, read)) ?? DEFAULT_QUEUE_SETTINGS
 }
 
-/** Encodes an item. An empty id means no id, because no item may have an empty one. */
-export function encodeItem ({ attempts, id, value }: StoredItem): Uint8Array {
-  return new Writer().u32(attempts).bytes(id ?? new Uint8Array(0)).raw(value).finish()
+/**
+ * Encodes an item: attempts, length of the id, id and value. An empty id means no id, because no item may have an empty one. The result
+ * may share its buffer; see {@link allocateShared}.
+ */
+export function encodeItem ({ attempts, id = NOTHING, value }: StoredItem): Uint8Array {
+  const out = allocateShared(8 + id.length + value.length)
+  writeU32(out, 0, attempts)
+  writeU32(out, 4, id.length)
+  out.set(id, 8)
+  out.set(value, 8 + id.length)
+  return out
 }
 
 /** Decodes an item. A value that cannot be decoded becomes an item with that value. */

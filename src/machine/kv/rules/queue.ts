@@ -15,7 +15,7 @@ import { deleteKey } from './write-row.js'
 import type { CommandContext, KvResult, KvRow, QueueCommand, QueueOp, RefusalReason, TxnOpResult, View } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
-import type { QueueKeys, QueueSettings, StoredItem } from './queue-rows.js'
+import type { QueueSettings, StoredItem } from './queue-rows.js'
 import type { Found } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
@@ -55,7 +55,6 @@ export function runQueueCommand (view: View, command: QueueCommand, context: Com
 export class QueueOperations {
   /** Number of pushes, by the name of the queue. */
   readonly #pushes = new Map<string, number>()
-  readonly #keys = new Map<string, QueueKeys>()
 
   constructor (readonly view: View, readonly context: CommandContext) {}
 
@@ -79,11 +78,7 @@ export class QueueOperations {
   }
 
   /** Reads the counters again each time, because another operation may have written their row. */
-  #open (name: string): Queue {
-    const keys = this.#keys.get(name) ?? queueKeys(name)
-    this.#keys.set(name, keys)
-    return new Queue(this.view, keys, this.context)
-  }
+  #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context) }
 }
 
 /**
@@ -166,13 +161,13 @@ class Queue extends QueueState {
   settle (lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | Command<'queue-fail'>): KvResult {
     const taken = this.#takenBy(lease, items)
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
-    for (const { sequence, row } of taken) {
+    for (const sequence of taken) {
       if (why === 'done') {
         this.delete('taken', sequence)
         continue
       }
+      const item = decodeItem((this.row('taken', sequence) as KvRow).value)
       this.remove('taken', sequence)
-      const item = decodeItem(row.value)
       if (typeof why === 'object') this.#fail(sequence, item, why)
       else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
     }
@@ -290,12 +285,9 @@ class Queue extends QueueState {
     }
   }
 
-  #takenBy (lease: number, items: readonly number[]): Found[] {
+  #takenBy (lease: number, items: readonly number[]): number[] {
     const sequences = items.length > 0 ? [...new Set(items)] : this.#attached(lease)
-    return sequences.flatMap(sequence => {
-      const row = this.row('taken', sequence)
-      return row === undefined || row.lease !== lease || lease === 0 ? [] : [{ sequence, row }]
-    })
+    return sequences.filter(sequence => lease !== 0 && this.view.rowMetadata(this.keys.item('taken', sequence))?.lease === lease)
   }
 
   /** Returns the sequences of this queue's items that the lease holds. A lease that a program granted itself may hold other keys, too. */
