@@ -70,6 +70,17 @@ describe('a queue in a group', () => {
     expect(await queue.length()).toEqual({ ready: 0, taken: 0, dead: 0 })
   })
 
+  it('shares the entry of a round with a push of the same turn', async () => {
+    const queue = client.queue('chain')
+    const rounds = 30
+    await queue.push('first')
+    const before = await client.barrier()
+    const pushes: Array<Promise<unknown>> = []
+    await consume(queue, rounds, () => { pushes.push(queue.push('next')) })
+    await Promise.all(pushes)
+    expect(await client.barrier() - before).toBeLessThan(rounds + 6)
+  })
+
   it('purges and deletes in several steps', async () => {
     const queue = client.queue('large')
     await queue.pushMany(Array.from({ length: 2_100 }, (_, i) => ({ value: 'x', id: i % 9 === 0 ? `${i}` : undefined, delay: i % 2 * 3_600_000 })))

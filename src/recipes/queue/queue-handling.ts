@@ -1,8 +1,8 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { nextTurn } from '../../base/async/clock.js'
 import { LockLostError, MembershipError, messageOf } from '../../errors.js'
 import { FinalError } from './queue-failures.js'
 import { hasEnded } from './queue-item.js'
+import { Rounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
@@ -27,7 +27,9 @@ export interface HandlingInit {
 
 /** Runs the handler of a consumer for single items, and reports each outcome to the group. */
 export class Handling {
-  constructor (private readonly init: HandlingInit) {}
+  readonly #rounds: Rounds
+
+  constructor (private readonly init: HandlingInit) { this.#rounds = new Rounds(init.context.clock) }
 
   /**
    * Handles one item. Never rejects, because nobody would notice before the last handler has ended. Calls `onDone` when the handler has
@@ -42,17 +44,12 @@ export class Handling {
     }
     const stopExtending = this.#keepExtending(item)
     try {
+      this.#rounds.handlerStarted()
       const failed = await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
-      if (failed !== undefined) {
-        await this.#onFailure(item, failed.error, stopExtending)
-        return
-      }
-      // Handlers that end in one turn go on together, so their acknowledgements and the next take share a log entry.
-      await nextTurn(context.clock)
-      const acking = hasEnded(item) ? undefined : item.ack()
-      onDone()
+      this.#rounds.handlerEnded()
       // The item is extended until this is settled, because an acknowledgement may wait for a new leader.
-      await acking
+      if (failed === undefined) await this.#rounds.acknowledge(item, onDone)
+      else await this.#onFailure(item, failed.error, stopExtending)
     } catch (error) {
       context.log('%s: %s', this.#nameOf(item), messageOf(error))
     } finally {

@@ -165,14 +165,30 @@ export class TakenItem implements QueueItem {
   get token (): number { return this.#visibility.lease }
   get signal (): AbortSignal { return this.#visibility.signal }
 
+  /**
+   * Acknowledges those of the items that have not ended, with one command for each take. Returns the outcome for each item. If only some
+   * items of a take are still held, all of them get a LockLostError, because the result does not name them. So `ack` has its own command.
+   */
+  static ackTogether (items: readonly QueueItem[]): Array<Promise<void>> {
+    const takes = new Map<VisibilityLease, TakenItem[]>()
+    for (const item of items) {
+      if (!(item instanceof TakenItem) || item.#end !== undefined || item.#acking !== undefined || item.#isOutcomeUnknown) continue
+      const take = takes.get(item.#visibility)
+      if (take === undefined) takes.set(item.#visibility, [item])
+      else take.push(item)
+    }
+    for (const take of takes.values()) take[0].#startAck(take).catch(() => { /* reported for each item */ })
+    // `ack` joins the request that is under way.
+    return items.map(async item => { if (!hasEnded(item)) await item.ack() })
+  }
+
   async ack (options?: AbortOptions): Promise<void> {
     checkOptions(options, ['signal'], 'the options of ack')
     options?.signal?.throwIfAborted()
     if (this.#end === 'acked') return
     this.#checkNotEnded()
     // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
-    this.#acking ??= this.#ackOnce(this.#context.signal).finally(() => { this.#acking = undefined })
-    await raceSignal(this.#acking, options?.signal)
+    await raceSignal(this.#acking ?? this.#startAck([this]), options?.signal)
   }
 
   async extend (options?: AbortOptions): Promise<void> {
@@ -184,7 +200,8 @@ export class TakenItem implements QueueItem {
   async release (options: ReleaseOptions = {}): Promise<void> {
     checkOptions(options, ['untried', 'signal'], 'the options of release')
     const { untried, signal } = options
-    await this.#giveUp(async () => { await this.#send({ type: 'queue-release', untried }, signal) }, signal)
+    const command = { type: 'queue-release' as const, queue: this.queue, lease: this.token, items: [this.sequence], untried }
+    await this.#giveUp(async () => await this.#context.run(command, { signal }), signal)
   }
 
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
@@ -205,35 +222,44 @@ export class TakenItem implements QueueItem {
     this.#finish('released')
   }
 
-  async #ackOnce (signal: AbortSignal): Promise<void> {
+  /** Starts the acknowledgement of `items`, which are this item and others of its take. */
+  #startAck (items: readonly TakenItem[]): Promise<void> {
+    const acking = this.#ackOnce(items).finally(() => { for (const item of items) item.#acking = undefined })
+    for (const item of items) item.#acking = acking
+    return acking
+  }
+
+  async #ackOnce (items: readonly TakenItem[]): Promise<void> {
+    const count = await this.#sendAck(items)
+    if (count < items.length) {
+      throw new LockLostError(`${items.length - count} of ${items.length} items of queue ${this.queue} that were acknowledged together ` +
+        'were no longer held. The others are done')
+    }
+    for (const item of items) item.#finish('acked')
+  }
+
+  /** Returns the number of items that were still held. */
+  async #sendAck (items: readonly TakenItem[]): Promise<number> {
+    const { signal, clock, random } = this.#context
+    const command = { type: 'queue-ack' as const, queue: this.queue, lease: this.token, items: items.map(({ sequence }) => sequence) }
     for (;;) {
       try {
-        await this.#send({ type: 'queue-ack' }, signal)
-        this.#finish('acked')
-        return
+        const answer = await this.#context.run(command, { signal })
+        return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
         const isHeld = this.#visibility.isSurelyHeld
         // The item is certainly still held, so nobody else took it: an earlier acknowledgement succeeded, and its response was lost.
-        if (error instanceof LockLostError && this.#isOutcomeUnknown && isHeld) {
-          this.#finish('acked')
-          return
-        }
-        this.#isOutcomeUnknown ||= error instanceof RaftMeshError && error.outcome === 'unknown'
+        if (error instanceof LockLostError && this.#isOutcomeUnknown && isHeld) return items.length
+        if (error instanceof RaftMeshError && error.outcome === 'unknown') for (const item of items) item.#isOutcomeUnknown = true
         if (this.#isOutcomeUnknown && !isHeld) {
           throw new UnknownOutcomeError(
             `The acknowledgement of ${this.#name} got no response in time: the item is done, or will be handled again`, { cause: error }
           )
         }
         if (!isTransient(error) || !isHeld) throw error
-        await pause(this.#context.clock, ACK_RETRY_MS * (0.5 + this.#context.random()), signal)
+        await pause(clock, ACK_RETRY_MS * (0.5 + random()), signal)
       }
     }
-  }
-
-  async #send (
-    how: { type: 'queue-ack' } | { type: 'queue-release', untried: boolean | undefined }, signal: AbortSignal | undefined
-  ): Promise<void> {
-    await this.#context.run({ ...how, queue: this.#visibility.queue, lease: this.token, items: [this.sequence] }, { signal })
   }
 
   #checkNotEnded (): void {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ClosedError, InvalidArgumentError } from '../../../src/errors.js'
+import { ClosedError, InvalidArgumentError, LockLostError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
 import type { QueueItem } from '../../../src/recipes/queue/queue.js'
 import type { Fate } from '../support/client.js'
@@ -73,6 +73,57 @@ describe('consume', () => {
     await world.until(() => done === 10)
     expect(most).toBe(3)
     stop.abort()
+    await world.run(working)
+  })
+
+  it.each<Fate>(['done', 'refused', 'lost', 'unanswered'])('acknowledges the items of a take with one command, which is %s', async fate => {
+    const client = world.client()
+    const q = client.queue('q')
+    for (let i = 0; i < 8; i++) await world.run(q.push(`${i}`))
+    const fates = [fate]
+    client.fate = what => what === 'queue-ack' ? fates.shift() ?? 'done' : 'done'
+    const stop = new AbortController()
+    const seen: QueueItem[] = []
+    const working = q.consume(item => { seen.push(item) }, { concurrency: 8, signal: stop.signal })
+    await world.advance(60_000)
+    stop.abort()
+    await world.run(working)
+    expect(seen).toHaveLength(8)
+    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+    // Each item knows that it is done, so this sends nothing.
+    for (const item of seen) await world.run(item.ack())
+    expect(client.sent.get('queue-ack')).toBe(fate === 'done' ? 1 : 2)
+  })
+
+  it('finishes the other items of a take if one is no longer held, and never reports that one as acknowledged', async () => {
+    const q = world.client().queue('q')
+    for (let i = 0; i < 4; i++) await world.run(q.push(`${i}`))
+    const stop = new AbortController()
+    const { promise: finished, resolve: finish } = open()
+    const seen: QueueItem[] = []
+    const working = q.consume(async item => {
+      seen.push(item)
+      await finished
+    }, { concurrency: 4, signal: stop.signal })
+    await world.until(() => seen.length === 4)
+    await world.run(world.client().queue('q').taken.release(seen[1].token, [seen[1].sequence]))
+    stop.abort()
+    finish()
+    await world.run(working)
+    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    await expect(world.run(seen[1].ack())).rejects.toBeInstanceOf(LockLostError)
+  })
+
+  it('acknowledges an item while the handler of its neighbour still runs', async () => {
+    const q = world.client().queue('q')
+    for (const value of ['slow', 'fast']) await world.run(q.push(value))
+    const stop = new AbortController()
+    const { promise: finished, resolve: finish } = open()
+    const working = q.consume(async item => { if (text(item) === 'slow') await finished }, { concurrency: 2, signal: stop.signal })
+    await world.advance(1_000)
+    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 1, dead: 0 })
+    stop.abort()
+    finish()
     await world.run(working)
   })
 
