@@ -35,7 +35,6 @@ const LOCK_LOADS: readonly Load[] = [
   { name: '8 clients, one lock', concurrency: 8, contended: true }
 ]
 const JOB_LOADS: readonly Load[] = [1, 16, 64].map(concurrency => ({ name: String(concurrency), concurrency, contended: false }))
-const WARMUP = { concurrency: 16, contended: false }
 /** Time at the start of a measurement of locks that is not counted. */
 const SETTLE_MS = 250
 /** Pause before each measurement. The system that was measured before may still be tidying its store. */
@@ -102,12 +101,13 @@ function loadProcess (system: string): AsyncDisposable & { readonly child: Child
 async function inTurns (
   contestants: readonly Contestant[], loads: readonly Load[], { warmupSeconds, seconds, rounds }: BenchOptions, say: Say
 ): Promise<RecipeResult[]> {
-  for (const { name, measure } of contestants) {
-    say(`warming up ${name} for ${warmupSeconds} s`)
-    await measure({ ...WARMUP, warmupMs: 0, measureMs: warmupSeconds * 1_000 })
-  }
   const results: RecipeResult[] = []
   for (const { name: load, concurrency, contended } of loads) {
+    // For each load, because each runs other code, which V8 compiles only after some thousand calls.
+    for (const { name, measure } of contestants) {
+      say(`warming up ${name} for ${warmupSeconds} s`)
+      await measure({ concurrency, contended, warmupMs: 0, measureMs: warmupSeconds * 1_000 })
+    }
     const rates = contestants.map((): number[] => [])
     for (let round = 0; round < rounds; round++) {
       for (const [i, { name, measure }] of contestants.entries()) {
