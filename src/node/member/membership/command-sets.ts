@@ -23,6 +23,9 @@ export interface CommandSetsInit {
   readonly takeTurn: () => number
 }
 
+/** The attempts to tell the leader of one term. `dueAt`: time of the next one, or Infinity once the leader has confirmed one. */
+interface Telling { readonly term: number, readonly backoff: Backoff, dueAt: number }
+
 const RETRY = { minMs: 500, maxMs: 60_000 }
 
 /**
@@ -36,8 +39,7 @@ export class CommandSets {
   readonly #known = new Map<MemberId, number>()
   readonly #repeater: Repeater
   readonly #backoff: Backoff
-  /** Term whose leader this member has told. */
-  #toldInTerm: number | undefined
+  #telling: Telling | undefined
   /** Time of this group's turn for the change. */
   #raiseAt: number | undefined
   /** The change that is under way. All callers share it, because a second one would be refused. */
@@ -91,11 +93,12 @@ export class CommandSets {
   async #step (): Promise<number> {
     const { group, member, clock, log, takeTurn } = this.init
     const { configuration, leader, term } = group.status()
+    // A leader forgets what a member has told once that is removed. And the pauses of an outage must not last beyond it.
+    if (!isMember(configuration, group.self) || (leader === undefined && this.#telling?.dueAt !== Infinity)) this.#telling = undefined
     if (commandSetOf(configuration) >= COMMAND_SET || leader === undefined || group.closed) return Infinity
+    if (leader !== group.self) return isMember(configuration, group.self) ? this.#keepTelling(peerOf(leader), term) : Infinity
     try {
-      if (leader !== group.self) {
-        if (this.#toldInTerm !== term && isMember(configuration, group.self)) await this.#tell(peerOf(leader), term)
-      } else if (member.leading && this.#commonSet(configuration) > commandSetOf(configuration)) {
+      if (member.leading && this.#commonSet(configuration) > commandSetOf(configuration)) {
         this.#raiseAt ??= clock.now() + takeTurn()
         if (this.#raiseAt > clock.now()) return this.#raiseAt - clock.now()
         await this.#raise()
@@ -108,14 +111,34 @@ export class CommandSets {
     }
   }
 
-  async #tell (leader: string, term: number): Promise<void> {
+  /**
+   * Tells the leader until it has confirmed that, and returns the time until the next attempt, in ms. No attempt waits for the one before:
+   * a lost request ends only with its timeout, and the group would refuse new features until then.
+   */
+  #keepTelling (leader: string, term: number): number {
+    const { clock, random } = this.init
+    if (this.#telling?.term !== term) this.#telling = { term, backoff: new Backoff(RETRY, random), dueAt: -Infinity }
+    const telling = this.#telling
+    if (telling.dueAt <= clock.now()) {
+      telling.dueAt = clock.now() + telling.backoff.next()
+      void this.#tell(leader, telling)
+    }
+    return telling.dueAt - clock.now()
+  }
+
+  async #tell (leader: string, telling: Telling): Promise<void> {
+    const { group, log, tell } = this.init
     try {
-      await this.init.tell(leader, { incarnation: incarnationOf(this.init.group.self), commandSet: COMMAND_SET })
+      await tell(leader, { incarnation: incarnationOf(group.self), commandSet: COMMAND_SET })
     } catch (error) {
       // A leader that knows only the first command set does not know this request either.
-      if (!(error instanceof InvalidArgumentError)) throw error
+      if (!(error instanceof InvalidArgumentError)) {
+        log('the leader does not know the command set of this member yet: %s', messageOf(error))
+        return
+      }
     }
-    this.#toldInTerm = term
+    telling.dueAt = Infinity
+    this.changed()
   }
 
   /** Requires the newest command set that all members know. */

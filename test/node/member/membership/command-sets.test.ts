@@ -9,7 +9,8 @@ import type { RaftStatus } from '../../../../src/raft/types.js'
 let clock: ManualClock
 let status: RaftStatus
 let told: string[]
-let refusals: Error[]
+/** What happens to the next requests. A lost one never ends. */
+let refusals: Array<Error | 'lost'>
 let turnMs: number
 
 beforeEach(() => {
@@ -41,7 +42,8 @@ function on (self: string): CommandSets {
     tell: async (leader, { incarnation, commandSet }) => {
       told.push(`${leader} ${incarnation} ${commandSet}`)
       const refusal = refusals.shift()
-      if (refusal !== undefined) throw refusal
+      if (refusal === 'lost') await new Promise(() => {})
+      else if (refusal !== undefined) throw refusal
     }
   })
   sets.changed()
@@ -105,6 +107,52 @@ describe('a follower', () => {
     await clock.advance(0)
     expect(told.slice(2)).toEqual([`C 1 ${COMMAND_SET}`])
     expect(clock.pending).toBe(0)
+  })
+
+  it('tells again without waiting for a lost request', async () => {
+    refusals = ['lost']
+    const sets = on('B.1')
+    sets.changed()
+    await clock.advance(0)
+    expect(told).toHaveLength(1)
+    await clock.advance(1_000)
+    expect(told).toHaveLength(2)
+    expect(clock.pending).toBe(0)
+  })
+
+  it('tells a new leader at once, although the old one has not responded', async () => {
+    refusals = ['lost']
+    const sets = on('B.1')
+    status = { ...status, leader: 'C.1', term: 3 }
+    sets.changed()
+    await clock.advance(0)
+    expect(told).toEqual([`A 1 ${COMMAND_SET}`, `C 1 ${COMMAND_SET}`])
+  })
+
+  it('begins with short pauses again after an outage', async () => {
+    refusals = Array.from({ length: 100 }, () => new UnavailableError('no response'))
+    const sets = on('B.1')
+    await clock.advance(300_000)
+    refusals = [new UnavailableError('no response')]
+    told = []
+    for (const leader of [undefined, 'A.1']) {
+      status = { ...status, leader }
+      sets.changed()
+      await clock.advance(0)
+    }
+    await clock.advance(1_000)
+    expect(told).toHaveLength(2)
+  })
+
+  it('tells the same leader again after it was removed and added', async () => {
+    const sets = on('B.1')
+    for (const voters of [['A.1', 'C.1'], ['A.1', 'B.1', 'C.1']]) {
+      await clock.advance(0)
+      status = statusOf({ voters })
+      sets.changed()
+    }
+    await clock.advance(0)
+    expect(told).toHaveLength(2)
   })
 
   it('leaves a leader of the first version alone after its refusal', async () => {
