@@ -6,7 +6,7 @@ import { byteString } from '../../src/storage/index.js'
 import { random } from '../storage/support.js'
 import { KvModel } from './kv-model.js'
 import { MemoryKv, MemoryView } from './memory-view.js'
-import { bytesOf, commandLists, grant, plainCommands, sessionCommands } from './random-commands.js'
+import { bytesOf, commandLists, grant, lineCommandLists, plainCommands, sessionCommands } from './random-commands.js'
 import type { KvRow } from '../../src/machine/kv/commands/kv-types.js'
 import type { ModelCommand } from './kv-model.js'
 
@@ -24,8 +24,8 @@ function expectSound ({ tables }: MemoryView): void {
 const sorted = (rows: Iterable<KvRow>): KvRow[] => [...rows].sort((a, b) => byteString(a.key) < byteString(b.key) ? -1 : 1)
 
 describe('the machine and a simple model of it', () => {
-  it('return the same results and have the same state', () => {
-    fc.assert(fc.property(commandLists, list => {
+  it.each([['all commands', commandLists], ['waiting lines', lineCommandLists]])('return the same results and have the same state, for %s', (_name, lists) => {
+    fc.assert(fc.property(lists, list => {
       const [kv, model] = [new MemoryKv(), new KvModel()]
       for (const command of list) {
         const { result, changes } = kv.apply(bytesOf(command))

@@ -1,9 +1,12 @@
+import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/line.js'
 import { byteString } from '../../src/storage/index.js'
-import type { Compare, KvCommand, KvResult, KvRow, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvResult, KvRow, LineCommand, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
 
 interface State {
   rows: Map<string, KvRow>
   leases: Map<number, number>
+  /** The lease that each claim of a ticket got last. It may have ended since. */
+  claims: Map<string, number>
   compacted: number
   /** For each lease: the stored results by number, and the number up to which they were acknowledged. */
   sessions: Map<number, { floor: number, secret: string, answers: Map<number, KvResult> }>
@@ -17,13 +20,20 @@ type Inner = Exclude<KvCommand, { type: 'session' }>
 /** Like a command of the machine, but the command of a session is not encoded. */
 export type ModelCommand = Inner | { readonly type: 'session', readonly lease: number, readonly sequence: number, readonly acknowledged: number, readonly secret?: Uint8Array, readonly command: Inner }
 
+/** Returns the key of a ticket in a waiting line. */
+export function ticketKey (prefix: Uint8Array, lease: number): Uint8Array {
+  const id = Buffer.alloc(8)
+  id.writeBigUInt64BE(BigInt(lease))
+  return new Uint8Array([...prefix, ...id])
+}
+
 /** A simple model of the machine without its limits. It copies the whole state for each command. */
 export class KvModel {
   /** The last revision, and that of the present command if it changes something. */
   last = 0
   revision = 0
   touched = false
-  state: State = { rows: new Map(), leases: new Map(), compacted: 0, sessions: new Map() }
+  state: State = { rows: new Map(), leases: new Map(), claims: new Map(), compacted: 0, sessions: new Map() }
 
   apply (command: ModelCommand): KvResult {
     this.revision = this.last + 1
@@ -78,9 +88,15 @@ export class KvModel {
         return { ok: true, type: 'txn', revision, succeeded, results: (succeeded ? command.then : command.else).map((op, place) => this.#op(op, place)) }
       }
       case 'grant':
-        state.leases.set(revision, command.ttl)
-        this.touched = true
+        this.#grant(command.ttl)
         return written
+      case 'line-join': return this.#join(command)
+      case 'line-cancel': {
+        const known = this.#leaseOf(command.claim)
+        if (known !== undefined) this.#revoke(known)
+        this.#grant(command.ttl, command.claim)
+        return written
+      }
       case 'revoke': return { ok: true, type: 'counted', revision, count: command.leases.filter(lease => this.#revoke(lease)).length }
       case 'compact':
         if (command.revision > this.last) throw new Refusal('future-revision')
@@ -88,6 +104,37 @@ export class KvModel {
         return written
       default: throw new Error(`the model has no ${command.type}`)
     }
+  }
+
+  #grant (ttl: number, claim?: Uint8Array): void {
+    this.state.leases.set(this.revision, ttl)
+    if (claim !== undefined) this.state.claims.set(byteString(claim), this.revision)
+    this.touched = true
+  }
+
+  #leaseOf (claim: Uint8Array): number | undefined {
+    const lease = this.state.claims.get(byteString(claim))
+    return lease !== undefined && this.state.leases.has(lease) ? lease : undefined
+  }
+
+  #join ({ claim, ttl, prefix, value, withValues }: Extract<LineCommand, { type: 'line-join' }>): KvResult {
+    const { revision, state: { rows } } = this
+    const known = this.#leaseOf(claim)
+    const lease = known ?? revision
+    const key = ticketKey(prefix, lease)
+    if (known === undefined) {
+      if (rows.has(byteString(key))) throw new Refusal('not-held')
+      this.#grant(ttl, claim)
+      this.#put(key, value, lease)
+    }
+    const own = rows.get(byteString(key))
+    if (own?.lease !== lease || own.createRevision !== lease) throw new Refusal('not-held')
+    const line = [...rows.keys()].filter(name => name.startsWith(byteString(prefix))).sort().map(name => rows.get(name) as KvRow)
+    const ahead = line.filter(row => row.createRevision < lease)
+    const long = withValues ? ahead.findIndex(row => row.value.length > MAX_LISTED_VALUE) : -1
+    const get = (row: KvRow, withValue: boolean): TxnOpResult => ({ type: 'get', row: { ...row, ...(withValue ? {} : { value: new Uint8Array(0) }), modTime: undefined } })
+    const listed = long < 0 ? ahead : ahead.slice(0, long)
+    return { ok: true, type: 'txn', revision, succeeded: long < 0, results: [get(own, false), ...listed.map(row => get(row, withValues))] }
   }
 
   #op (op: TxnOp, place: number): TxnOpResult {
