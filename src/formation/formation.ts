@@ -200,7 +200,7 @@ export class Formation implements AsyncDisposable {
       expect: mode === 'expect' ? expect : undefined,
       founders: mode === 'founders' ? founders : undefined,
       maxFounders,
-      commandSet: COMMAND_SET,
+      commandSet: this.options.commandSet ?? COMMAND_SET,
       entries: this.ports.entryPoints,
       load: this.ports.load
     }, clock.now())

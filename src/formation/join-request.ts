@@ -25,7 +25,7 @@ const PURPOSE = new TextEncoder().encode('raftmesh join v1\0')
  * valid only for the configuration with the given index, so it cannot be replayed after that has changed. Each call uses a new nonce.
  */
 export async function signJoin (
-  privateKey: PrivateKey, claim: Omit<JoinClaim, 'peer' | 'nonce' | 'byHand' | 'commandSet'> & Partial<Pick<JoinClaim, 'byHand'>>
+  privateKey: PrivateKey, claim: Omit<JoinClaim, 'peer' | 'nonce' | 'byHand'> & Partial<Pick<JoinClaim, 'byHand'>>
 ): Promise<SignedJoin> {
   if (!isIncarnation(claim.incarnation)) throw new InvalidArgumentError(`"${claim.incarnation}" is not a valid incarnation`)
   if (claim.clusterId.length !== 32) throw new InvalidArgumentError(`clusterId must have 32 bytes, got ${claim.clusterId.length}`)
@@ -40,7 +40,7 @@ export async function signJoin (
     nonce: new Uint8Array(randomBytes(NONCE_BYTES)),
     configurationIndex: claim.configurationIndex,
     byHand: claim.byHand === true,
-    commandSet: COMMAND_SET
+    commandSet: claim.commandSet ?? COMMAND_SET
   })
   return { body, publicKey: publicKeyToProtobuf(privateKey.publicKey), signature: await privateKey.sign(signed(body)) }
 }

@@ -10,6 +10,8 @@ export interface FormationOptions {
   readonly timeout: number
   /** Fraction of `timeout`, from 0 to 1, after which peers that have found each other found the group. */
   readonly threshold: number
+  /** The newest command set that this node knows. Default: that of this version. */
+  readonly commandSet?: number | undefined
   /** `expect` only: the exact number of founders. */
   readonly expect?: number
   /** `founders` only: peer ids of the founders, sorted. */

@@ -66,6 +66,8 @@ export interface NodeContext {
   readonly keyRings?: GroupKeyRings
   /** Returns 16 random hex digits, which nobody can guess. Used for incarnations, snapshots and the secrets of sessions. */
   readonly newId: () => string
+  /** The command set that this node says it knows. Default: the newest. Simulations lower it, to have members of older versions. */
+  readonly commandSet?: number
   /** Returns the addresses by which this node enters the mesh. Absent if it has none. */
   readonly entryPoints?: () => readonly EntryPoint[]
   /** Returns whether no other node can know this one. Absent if the node's options allow that already. */

@@ -19,5 +19,6 @@ export async function signOwnJoin (
   }
   const { privateKey, addressManager } = node.components
   const addresses = addressManager.getAddresses().map(String)
-  return await signJoin(privateKey, { namespace, ...group, incarnation, voter: true, addresses, byHand: true }) as Join
+  const { commandSet } = node
+  return await signJoin(privateKey, { namespace, ...group, incarnation, voter: true, addresses, byHand: true, commandSet }) as Join
 }

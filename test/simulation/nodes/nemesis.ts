@@ -87,6 +87,18 @@ export class Nemesis {
     })
   }
 
+  /** Stops a node gracefully, and starts it again later. */
+  restart (node: SimNode): void {
+    const { life } = node
+    node.stop().then(() => { this.startLater(node) }, (error: Error) => {
+      // The node crashed while it was stopping.
+      if (node.life !== life) return
+      // An error because of a failed store is allowed. Any other error is not.
+      if (node.disk.store.failure === undefined) this.world.fail('a stop ends', String(error.stack))
+      else this.crash(node)
+    })
+  }
+
   private plan (kind: FaultKind): void {
     const mean = this.world.plan.every[kind]
     if (mean === Infinity) return
@@ -110,17 +122,7 @@ export class Nemesis {
     switch (kind) {
       case 'crash': this.crash(node); break
       case 'crashAll': for (const one of up) this.crash(one); break
-      case 'restart': {
-        const { life } = node
-        node.stop().then(() => { this.startLater(node) }, (error: Error) => {
-          // The node crashed while it was stopping.
-          if (node.life !== life) return
-          // An error because of a failed store is allowed. Any other error is not.
-          if (node.disk.store.failure === undefined) world.fail('a stop ends', String(error.stack))
-          else this.crash(node)
-        })
-        break
-      }
+      case 'restart': this.restart(node); break
       case 'pause': {
         const { life } = node
         const stoodStill = !world.plan.namespaces.some(({ leaseReads }) => leaseReads) && random.chance(0.3)

@@ -44,6 +44,8 @@ export abstract class NodeOracle {
 export class CommittedLog {
   private readonly groups = new Map<string, Map<number, Stored>>()
 
+  get all (): Iterable<ReadonlyMap<number, Stored>> { return this.groups.values() }
+
   of (cluster: string): Map<number, Stored> {
     let group = this.groups.get(cluster)
     if (group === undefined) this.groups.set(cluster, group = new Map())

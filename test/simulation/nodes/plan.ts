@@ -1,3 +1,4 @@
+import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { programKinds } from './programs/index.js'
 import type { ProgramKind } from './programs/index.js'
 import type { Random } from '../random.js'
@@ -33,6 +34,9 @@ export interface NamespacePlan {
   readonly learners: readonly number[]
 }
 
+/** A node that begins with an older version. Without `upgradeAtMs`, counted from the start of the programs, it is upgraded after healing. */
+export interface OlderNode { readonly index: number, readonly commandSet: number, readonly upgradeAtMs?: number }
+
 /** All times are in simulated ms. `every` contains the mean time between two faults of a kind. Infinity means that there are none. */
 export interface Plan {
   readonly nodes: number
@@ -57,6 +61,7 @@ export interface Plan {
   readonly every: Readonly<Record<FaultKind, number>>
   /** Programs that use raftmesh during the run. */
   readonly programs: readonly ProgramKind[]
+  readonly older: readonly OlderNode[]
 }
 
 export const faultKinds = [
@@ -123,7 +128,8 @@ export function drawPlan (random: Random): Plan {
       vote: Infinity,
       ...NO_DAMAGE
     },
-    programs: []
+    programs: [],
+    older: []
   }
 }
 
@@ -139,6 +145,18 @@ export function withDamage (plan: Plan, random: Random): Plan {
 export function withVotes (plan: Plan, random: Random): Plan {
   if (plan.nodes < 4 || plan.meetAfterMs !== undefined || !random.chance(0.6)) return plan
   return { ...plan, every: { ...plan.every, vote: random.int(100, 400) } }
+}
+
+/** Gives some nodes an older version, and adds programs whose commands depend on the set. It has its own random generator, too. */
+export function withOlderNodes (plan: Plan, random: Random): Plan {
+  const first = random.int(0, plan.nodes - 1)
+  const older = Array.from({ length: plan.nodes }, (_, index) => index).filter(index => index === first || random.chance(0.3)).map(index => ({
+    index,
+    commandSet: random.chance(0.5) ? 1 : random.int(1, COMMAND_SET - 1),
+    upgradeAtMs: random.chance(0.85) ? random.int(0, Math.floor(0.7 * plan.chaosMs)) : undefined
+  }))
+  const added: ProgramKind[] = ['lockers', random.pick(['handlers', 'dispatchers', 'expirers'] as const)]
+  return { ...plan, older, programs: programKinds.filter(kind => plan.programs.includes(kind) || added.includes(kind)) }
 }
 
 /** Draws the programs. They have their own random generator, so a new kind of program does not change the rest of a seed. */

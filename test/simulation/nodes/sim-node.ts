@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { AddressBook } from '../../../src/node/peers/address-book.js'
 import { AddressNotes } from '../../../src/node/peers/address-notes.js'
 import { Client } from '../../../src/node/client/client.js'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
 import { PeriodicSweep } from '../../../src/base/async/periodic-sweep.js'
 import { Staggerer } from '../../../src/base/async/staggerer.js'
@@ -54,6 +55,9 @@ export class SimNode {
   joinWith: JoinOptions | undefined
   /** Namespaces that the node joins at each start. */
   readonly wanted = new Map<string, NamespacePlan>()
+  /** The newest command set that its next process will know, and that its latest process knows. */
+  installedSet = COMMAND_SET
+  commandSet = COMMAND_SET
   /** Whether a fault has damaged its disk. */
   damaged = false
   /** The incarnations whose log or vote was lost in a way that the node can detect, by namespace. */
@@ -99,6 +103,7 @@ export class SimNode {
     world.trace(`${this.name} starts`)
     const life = new Life(world.scheduler, this.rate, () => this.wallOffset)
     this.life = life
+    this.commandSet = this.installedSet
     this.network = new SimNetwork(world, this)
     this.components = new SimComponents(world, this, this.identity)
     const { clock } = life
@@ -129,6 +134,7 @@ export class SimNode {
       engine,
       store,
       newId: () => Array.from({ length: 16 }, () => Math.floor(random() * 16).toString(16)).join(''),
+      commandSet: this.commandSet,
       entryPoints: () => this.entryPoints(),
       forming: new FormingSlots(clock),
       rendezvous,

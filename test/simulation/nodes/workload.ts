@@ -75,7 +75,9 @@ export class Workload {
   record (node: SimNode, { group }: NamespacePlan, call: Call): OpenCall { return (this.histories.get(group) as History).begin(`${node.name}.${group}`, call) }
 
   /** Every third value is so long that the history refers to it in the log. */
-  value (): string { return `v${++this.lastValue}`.padEnd(this.lastValue % 3 === 0 ? 1_024 : 0, '.') }
+  value (): string { return this.shortValue().padEnd(this.lastValue % 3 === 0 ? 1_024 : 0, '.') }
+
+  shortValue (): string { return `v${++this.lastValue}` }
 
   private loop (node: SimNode, namespace: NamespacePlan, store: () => Store | undefined): void {
     const again = (): void => {

@@ -2,9 +2,10 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms, withDamage, withVotes } from './plan.js'
+import { drawPlan, drawPrograms, withDamage, withOlderNodes, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
+import { Upgrades } from './upgrades.js'
 import { judge } from './verdict.js'
 import { Watch } from './watch.js'
 import { Workload } from './workload.js'
@@ -16,6 +17,8 @@ import type { NamespacePlan, Plan } from './plan.js'
 
 export interface RunOptions {
   readonly plan?: Partial<Plan>
+  /** Whether some nodes begin with an older version. Default: in a share of the seeds, unless `plan` is given. */
+  readonly mixed?: boolean
   readonly trace?: (line: string) => void
   /** Additional oracles for this run. */
   readonly oracles?: (world: OracleWorld) => NodeOracle[]
@@ -47,6 +50,12 @@ const CLOSE_MS = 30_000
 /** Makes the seed of the damage differ from those of the plan and the programs. */
 const DAMAGE_SEED = 0x5bd1e995
 const VOTES_SEED = 0x707e5
+const OLDER_SEED = 0x01de5
+const MIXED_SHARE = 0.2
+/** Time limit for the leaders to learn that all members are new, in ms. It is shorter than the longest timeout of a request. */
+const TELLING_MS = 2_000
+/** How long the programs go on after an upgrade that ended only after healing. */
+const UPGRADED_MS = 200
 /** More events than this at one moment are treated as an endless loop. */
 const MAX_AT_ONCE = 100_000
 
@@ -63,6 +72,7 @@ export class World {
   readonly workload: Workload
   readonly programs: readonly Program[]
   readonly tracing: boolean
+  private readonly upgrades: Upgrades
   private readonly byPeer = new Map<string, SimNode>()
   private readonly provided = new Map<string, Set<SimNode>>()
   private violation: Violation | undefined
@@ -72,7 +82,10 @@ export class World {
   constructor (readonly seed: number, protected readonly options: RunOptions = {}) {
     this.random = new Random(seed)
     const drawn = withVotes(withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), new Random(seed ^ VOTES_SEED))
-    this.plan = { ...drawn, programs: drawPrograms(new Random(~seed)), ...options.plan }
+    const plan = { ...drawn, programs: drawPrograms(new Random(~seed)), ...options.plan }
+    const versions = new Random(seed ^ OLDER_SEED)
+    const isDrawn = versions.chance(MIXED_SHARE) && options.plan === undefined
+    this.plan = (options.mixed ?? isDrawn) && options.plan?.older === undefined ? withOlderNodes(plan, versions) : plan
     this.tracing = options.trace !== undefined
     const { nodes, clients, network, drift, namespaces } = this.plan
     this.mesh = new Mesh(this.scheduler, this.random.fork(), network, () => this.nodes)
@@ -85,6 +98,7 @@ export class World {
     for (const plan of namespaces) for (const i of [...plan.founders, ...plan.late]) this.nodes[i].wanted.set(plan.name, plan)
     if (this.plan.meetAfterMs !== undefined) this.mesh.apart = (a, b) => !a.isClient && !b.isClient && !namespaces.some(({ founders }) => founders.includes(a.index) && founders.includes(b.index))
     this.nemesis = new Nemesis(this)
+    this.upgrades = new Upgrades(this)
     this.workload = new Workload(this)
     this.programs = programsOf(this, this.plan.programs)
   }
@@ -144,6 +158,7 @@ export class World {
     if (this.plan.meetAfterMs !== undefined) this.scheduler.after(this.plan.meetAfterMs, () => { this.meet() })
     this.workload.start()
     for (const program of this.programs) program.start()
+    this.upgrades.start()
     if (!this.plan.faultsFromStart) this.nemesis.start()
     this.pass(this.plan.chaosMs)
     this.trace('all heals')
@@ -200,6 +215,9 @@ export class World {
     this.await('every group serves again after healing', RECOVERY_MS, async () => {
       await Promise.all(this.plan.namespaces.map(async namespace => { await this.workload.proveAlive(namespace) }))
     })
+    const wasMixed = !this.upgrades.isDone
+    this.upgrades.finish()
+    this.until('every upgrade ends after healing', RECOVERY_MS, () => this.upgrades.isDone)
     // Manually removed members stay out until a person brings them back.
     let over = false
     const bring = (): void => {
@@ -213,6 +231,8 @@ export class World {
       this.await('the members are equal after damage', RECOVERY_MS, async () => { await this.nemesis.damage.whenEqual() })
       this.until('a repaired node is a member again', RECOVERY_MS, () => this.formed())
     }
+    this.until('every leader learns that all members are new', TELLING_MS, () => this.upgrades.isKnown)
+    if (wasMixed) this.pass(UPGRADED_MS)
     over = true
   }
 

@@ -17,6 +17,8 @@ export interface CommandSetsInit {
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log
+  /** The newest command set that this member knows. */
+  readonly commandSet: number
   /** Tells the leader which command set this member knows. */
   readonly tell: (leader: string, known: { incarnation: string, commandSet: number }) => Promise<unknown>
   /** Returns how long to wait before the change, in ms. Most groups of a node can make it at the same time. */
@@ -47,7 +49,7 @@ export class CommandSets {
   #isComplete = false
 
   constructor (private readonly init: CommandSetsInit) {
-    this.#known.set(init.group.self, COMMAND_SET)
+    this.#known.set(init.group.self, init.commandSet)
     this.#backoff = new Backoff(RETRY, init.random)
     this.#repeater = new Repeater(init.clock, async () => await this.#step(), error => { init.log.error('%e', error) })
   }
@@ -127,9 +129,9 @@ export class CommandSets {
   }
 
   async #tell (leader: string, telling: Telling): Promise<void> {
-    const { group, log, tell } = this.init
+    const { group, commandSet, log, tell } = this.init
     try {
-      await tell(leader, { incarnation: incarnationOf(group.self), commandSet: COMMAND_SET })
+      await tell(leader, { incarnation: incarnationOf(group.self), commandSet })
     } catch (error) {
       // A leader that knows only the first command set does not know this request either.
       if (!(error instanceof InvalidArgumentError)) {

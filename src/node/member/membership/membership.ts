@@ -213,6 +213,7 @@ export class Membership {
       ? undefined
       : new CommandSets({
         group, member, clock, random, log, takeTurn,
+        commandSet: this.init.node.commandSet ?? COMMAND_SET,
         tell: async (leader, knownCommands) => await this.peers.request(leader, { knownCommands })
       })
     const own: Incarnation = this.#current = {
@@ -412,7 +413,7 @@ export class Membership {
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
       discovery: this.peers.candidates,
       onProgress: (phase, detail) => { this.#report(phase, detail) }
-    }, formationOptions(options))
+    }, { ...formationOptions(options), commandSet: node.commandSet })
     if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
     return formation
   }
@@ -476,7 +477,7 @@ export class Membership {
 
   /** Signs this node's own request to join. */
   async #sign (group: GroupHandle, configurationIndex: number, byHand: boolean): Promise<SignedJoin> {
-    const { member: { namespace }, node: { components }, options: { role } } = this.init
+    const { member: { namespace }, node: { components, commandSet }, options: { role } } = this.init
     return await signJoin(components.privateKey, {
       namespace,
       clusterId: group.clusterId,
@@ -484,7 +485,8 @@ export class Membership {
       voter: role === 'voter',
       addresses: components.addressManager.getAddresses().map(String),
       configurationIndex,
-      byHand
+      byHand,
+      commandSet
     })
   }
 

@@ -24,6 +24,7 @@ beforeEach(() => {
 function on (self: string): CommandSets {
   const sets = new CommandSets({
     clock,
+    commandSet: COMMAND_SET,
     random: () => 1,
     log: Object.assign(() => {}, { error: () => {} }),
     takeTurn: () => turnMs,

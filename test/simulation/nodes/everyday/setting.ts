@@ -25,7 +25,8 @@ export function planOf ({ nodes, later = 0, founded, namespaces = 1, thinkMs = 1
     chaosMs: 0,
     outageMs: 0,
     every: Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Record<FaultKind, number>,
-    programs: []
+    programs: [],
+    older: []
   }
 }
 

@@ -3,6 +3,7 @@ import { CommitOrder } from './commit-order.js'
 import { ConfigurationSafety } from './configuration-safety.js'
 import { Durability } from './durability.js'
 import { ElectionSafety } from './election-safety.js'
+import { KnownCommands } from './known-commands.js'
 import { LeaderCompleteness } from './leader-completeness.js'
 import { LogMatching } from './log-matching.js'
 import { NoCrossing } from './no-crossing.js'
@@ -17,7 +18,7 @@ import type { NodeOracle, OracleWorld } from '../oracle.js'
 /** Returns the oracles of a run. The histories of clients are checked at its end, in ../verdict.ts. */
 export const nodeOracles = (world: OracleWorld): NodeOracle[] => [
   new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new AppliedOnce(world), new Remembers(world),
-  new CommitOrder(world), new ConfigurationSafety(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS)
+  new CommitOrder(world), new ConfigurationSafety(world), new KnownCommands(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS)
 ]
 
 /** Returns the oracles that compare the groups of nodes with the plan. */

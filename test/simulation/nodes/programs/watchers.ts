@@ -51,7 +51,8 @@ export class Watchers extends Program {
   /** Makes a last write, which all readers must pass. */
   override async lastWish (kv: Handle, namespace: NamespacePlan): Promise<void> {
     const { workload, clients } = this.world
-    const value = workload.value()
+    // A write above `limits.uncommitted` is refused as long as others are uncommitted, and the other programs still write.
+    const value = workload.shortValue()
     const call = workload.record(clients[0], namespace, { type: 'set', key: 'k0', value })
     const { revision } = await kv.set('k0', value)
     call.ok()
