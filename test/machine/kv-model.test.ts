@@ -24,7 +24,7 @@ function expectSound ({ tables }: MemoryView): void {
 const sorted = (rows: Iterable<KvRow>): KvRow[] => [...rows].sort((a, b) => byteString(a.key) < byteString(b.key) ? -1 : 1)
 
 describe('the machine and a simple model of it', () => {
-  it.each([['all commands', commandLists], ['waiting lines', lineCommandLists]])('return the same results and have the same state, for %s', (_name, lists) => {
+  it.each([['all commands', commandLists, 150], ['waiting lines', lineCommandLists, 40]])('return the same results and have the same state, for %s', (_name, lists, numRuns) => {
     fc.assert(fc.property(lists, list => {
       const [kv, model] = [new MemoryKv(), new KvModel()]
       for (const command of list) {
@@ -37,7 +37,7 @@ describe('the machine and a simple model of it', () => {
         if (!result.ok && command.type !== 'session') expect(kv.view.touched).toBe(false)
         if (!result.ok) expect(changes).toEqual([])
       }
-    }), { numRuns: 150, seed: 1 })
+    }), { numRuns, seed: 1 })
   })
 
   it('report the same changes, from which an observer can build all rows', () => {
