@@ -1,4 +1,5 @@
-import { concat, Reader, u64, Writer } from '../../../storage/index.js'
+import { copyOf } from '../../../base/bytes.js'
+import { concat, Reader, readU32, u64, Writer, writeU32 } from '../../../storage/index.js'
 import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, OWNER_SHARE, RESERVED_LEASES } from '../commands/kv-types.js'
 import { forgetSession } from './sessions.js'
 import type { CommandContext, RefusalReason, View } from '../commands/kv-types.js'
@@ -25,6 +26,8 @@ export const attachedKey = (lease: number, key: Uint8Array): Uint8Array => conca
 export const keyOfAttached = (key: Uint8Array): Uint8Array => key.subarray(8)
 
 const NOTHING = new Uint8Array(0)
+/** Position of `keys` in an encoded lease. */
+const KEYS_OFFSET = 8
 
 export function encodeLease ({ ttl, keys, owner, claim, peer }: LeaseRecord): Uint8Array {
   const out = new Writer().u64(ttl).u32(keys)
@@ -69,25 +72,25 @@ export function grant (
   view: View, ttl: number, { revision, owner }: CommandContext, ticket?: Pick<LeaseRecord, 'claim' | 'peer'>
 ): RefusalReason | undefined {
   const refusal = grantRefusal(view, ttl, owner)
-  if (refusal === undefined) putLease(view, revision, { ttl, keys: 0, owner, ...ticket })
+  if (refusal === undefined) view.putRecord('lease', leaseKey(revision), encodeLease({ ttl, keys: 0, owner, ...ticket }))
   return refusal
 }
 
 /** Attaches a key that is not attached yet to a lease. Returns the reason if it is refused; nothing is changed then. */
 export function attach (view: View, id: number, key: Uint8Array): RefusalReason | undefined {
-  const lease = leaseAt(view, id)
-  if (lease === undefined) return 'no-such-lease'
-  if (lease.keys >= MAX_LEASE_KEYS) return 'lease-full'
-  putLease(view, id, { ...lease, keys: lease.keys + 1 })
+  const record = view.record('lease', leaseKey(id))
+  if (record === undefined) return 'no-such-lease'
+  if (readU32(record, KEYS_OFFSET) >= MAX_LEASE_KEYS) return 'lease-full'
+  countKeys(view, id, record, 1)
   view.putRecord('attached', attachedKey(id, key), NOTHING)
   return undefined
 }
 
 /** Detaches a key from its lease. Does nothing if the lease has ended meanwhile. */
 export function detach (view: View, id: number, key: Uint8Array): void {
-  const lease = leaseAt(view, id)
-  if (lease === undefined) return
-  putLease(view, id, { ...lease, keys: lease.keys - 1 })
+  const record = view.record('lease', leaseKey(id))
+  if (record === undefined) return
+  countKeys(view, id, record, -1)
   view.deleteRecord('attached', attachedKey(id, key))
 }
 
@@ -97,6 +100,9 @@ export function deleteLease (view: View, id: number): void {
   forgetSession(view, id)
 }
 
-function putLease (view: View, id: number, lease: LeaseRecord): void {
-  view.putRecord('lease', leaseKey(id), encodeLease(lease))
+/** Changes the number of keys in an encoded lease. To decode and encode its texts would take a tenth of the time of a queue's item. */
+function countKeys (view: View, id: number, record: Uint8Array, change: number): void {
+  const changed = copyOf(record)
+  writeU32(changed, KEYS_OFFSET, readU32(record, KEYS_OFFSET) + change)
+  view.putRecord('lease', leaseKey(id), changed)
 }
