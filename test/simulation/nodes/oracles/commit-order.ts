@@ -66,7 +66,8 @@ export class CommitOrder extends NodeOracle {
     const { self, namespace } = group
     const key = `${node.name} ${namespace}`
     const before = this.known.get(key)
-    if (before?.self === self && before.life === node.life) {
+    // Writes also land during a crash, when the node has no process. Two crashes end different processes, so they are not compared.
+    if (before?.self === self && node.up && before.life === node.life) {
       if (commit < before.commit) this.fail(`${self} of ${namespace} went back from commit index ${before.commit} to ${commit}`)
       if (applied < before.applied) this.fail(`${self} of ${namespace} had applied ${before.applied} entries, and now ${applied}`)
     }
