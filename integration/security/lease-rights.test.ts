@@ -52,6 +52,23 @@ async function takeRoleAway (): Promise<void> {
   await settle()
 }
 
+describe('callers that write at the same time', () => {
+  it.each([['leader', leader], ['follower', follower]])('at the %s share log entries, and keep their own rights and results', async (name, at) => {
+    const { id } = await issue({ role: 'write', prefix: `${name}/mine/` })
+    const { raft } = nodes.all[at()]
+    const callers = Array.from({ length: 40 }, (_, i) => raft.clientFor(i % 2 === 0 ? `token:${id}` : nodes.all[at()].peerId, NS))
+    const before = await clusters[0].barrier()
+    const ends = await Promise.allSettled(callers.map(async (caller, i) => await caller.set(`${name}/${i % 4 === 0 ? 'other' : 'mine'}/${i}`, 'v')))
+    expect(await clusters[0].barrier() - before).toBeLessThan(10)
+    for (const [i, end] of ends.entries()) {
+      if (i % 4 === 0) expect(end).toMatchObject({ reason: expect.any(NotAuthorizedError) })
+      else expect(end).toMatchObject({ value: { revision: (await clusters[0].scan({ prefix: `${name}/mine/${i}`, limit: 1 })).rows[0].modRevision } })
+    }
+    expect(await rowsUnder(`${name}/`)).toBe(30)
+    await Promise.all(callers.map(async caller => { await caller.close() }))
+  })
+})
+
 describe('a token that waits', () => {
   it.each([['leader', leader], ['follower', follower]])('for a lock at the %s loses its place when it is revoked', async (name, at) => {
     await using held = await clusters[0].lock(name)

@@ -66,6 +66,7 @@ export class Engine implements GroupHost {
   readonly #opening = new Set<string>()
   readonly #groupsWithWork = new Fifo<ActiveGroup>()
   #turnTimer: Timer | undefined
+  readonly #beforeTurn = new Set<() => void>()
   #started = false
   #stopped = false
   #failure: Error | undefined
@@ -113,6 +114,7 @@ export class Engine implements GroupHost {
   async stop (): Promise<void> {
     await Promise.all(this.groups().map(async handle => { await handle.close() }))
     this.#stopped = true
+    this.#runBeforeTurn()
     this.ticker.stop()
     this.restTimer.stop()
     this.peers.stop()
@@ -197,7 +199,26 @@ export class Engine implements GroupHost {
     this.#turnTimer ??= this.clock.setImmediate(this.#turn)
   }
 
+  /** Calls back at the start of the next turn, so that what the callback proposes is still part of that turn. */
+  readonly nextTurn: Pick<Clock, 'setImmediate'> = {
+    setImmediate: fire => {
+      if (this.#stopped) return this.clock.setImmediate(fire)
+      const call = (): void => { fire() }
+      this.#beforeTurn.add(call)
+      this.#schedule()
+      return { cancel: () => { this.#beforeTurn.delete(call) } }
+    }
+  }
+
+  #runBeforeTurn (): void {
+    for (const call of this.#beforeTurn) {
+      this.#beforeTurn.delete(call)
+      call()
+    }
+  }
+
   readonly #turn = (): void => {
+    this.#runBeforeTurn()
     this.#turnTimer = undefined
     this.#turns++
     const now = this.clock.now()

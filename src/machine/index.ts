@@ -1,5 +1,5 @@
 export { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from './kv/commands/bundle.js'
-export { decodeKvCommand, encodeKvCommand, KvCommandError } from './kv/commands/kv-command.js'
+export { decodeKvCommand, encodeKvCommand, isPlainWrite, KvCommandError } from './kv/commands/kv-command.js'
 export { TooManyItemsError } from './kv/commands/kv-bytes.js'
 export { neededSet } from './kv/commands/needed-set.js'
 export { KvBudgets } from './kv/kv-budgets.js'

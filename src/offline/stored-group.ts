@@ -77,7 +77,7 @@ export async function highestRevision ({ store }: NodeStore, { storage, initial 
 
 /** Returns the highest revision that a group of revision `before` can have after an entry. */
 export function highestAfter (before: number, data: Uint8Array): number {
-  if (isBundle(data)) return before + decodeBundle(data).length
+  if (isBundle(data)) return decodeBundle(data).reduce(highestAfter, before)
   // A merge or an earlier recovery raises the revision.
   const command = isKvCommand(data) ? decodeKvCommand(data) : undefined
   return command?.type === 'raise' ? Math.max(before, command.revision) : before + 1

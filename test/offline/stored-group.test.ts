@@ -10,6 +10,7 @@ describe('the highest revision after an entry', () => {
     expect(highestAfter(10, put)).toBe(11)
     expect(highestAfter(10, encodeBundle([put, put, put]))).toBe(13)
     expect(highestAfter(10, raise)).toBe(1_000)
+    expect(highestAfter(10, encodeBundle([put, raise, put]))).toBe(1_001)
     expect(highestAfter(2_000, raise)).toBe(2_000)
     expect(highestAfter(10, Uint8Array.of(99))).toBe(11)
   })

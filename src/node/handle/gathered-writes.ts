@@ -1,9 +1,8 @@
 import { unshared } from '../../base/bytes.js'
-import { UnknownOutcomeError } from '../../errors.js'
 import { copyCommands } from '../../wire/index.js'
 import { Gatherer } from '../../base/async/gatherer.js'
-import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
-import { unreadableResult } from '../protocol/kv-results.js'
+import { encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
+import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
 import { withRefused } from '../protocol/refused-items.js'
 import type { ProposeOptions } from './handle.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -18,8 +17,6 @@ export interface GatheredWritesInit {
   readonly send: (what: string, command: Uint8Array, options: ProposeOptions) => Promise<Proposed>
 }
 
-/** Results up to this size stay views of the response. Larger ones are copied, so that a caller who keeps one does not keep all. */
-const SMALL_RESULT = 64
 /** The most bytes that a bundle adds to a command. */
 const LENGTH_BYTES = 4
 const PLAIN: ProposeOptions = {}
@@ -41,8 +38,7 @@ export class GatheredWrites {
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
       send: async (writes, options, signal) => await this.#send(writes, { ...options, signal }),
-      givenUp: ({ what }, reason) => new UnknownOutcomeError(`${what} in ${init.namespace} was given up by its caller while under way: ` +
-        'it may have happened or may still happen', { cause: reason })
+      givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
     })
   }
 
@@ -67,14 +63,5 @@ export class GatheredWrites {
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
     return all
-  }
-}
-
-/** Returns the results of the commands in a bundle. */
-function resultsIn (bundle: Uint8Array): Uint8Array[] {
-  try {
-    return decodeBundle(bundle).map(result => result.byteLength > SMALL_RESULT ? result.slice() : result)
-  } catch (cause) {
-    throw unreadableResult((cause as Error).message, cause)
   }
 }

@@ -2,7 +2,7 @@ import {
   BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, SessionExpiredError, TooLargeError,
   UnknownOutcomeError
 } from '../../errors.js'
-import { decodeKvResult } from '../../machine/index.js'
+import { decodeBundle, decodeKvResult } from '../../machine/index.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES } from '../../machine/kv/commands/kv-types.js'
 import type { RaftMeshError } from '../../errors.js'
 import type { KvAnswer, KvResult, RefusalReason } from '../../machine/kv/commands/kv-types.js'
@@ -53,6 +53,24 @@ export function readResultOf<T extends KvAnswer['type']> (type: T, bytes: Uint8A
   const result = readResult(bytes)
   if (result.type !== type) throw unreadableResult(`it is "${result.type}" in place of "${type}"`)
   return result as AnswerOf<T>
+}
+
+/** Results up to this size stay views of the response. Larger ones are copied, so that a caller who keeps one does not keep all. */
+const SMALL_RESULT = 64
+
+/** Returns the results of the commands in a bundle. */
+export function resultsIn (bundle: Uint8Array): Uint8Array[] {
+  try {
+    return decodeBundle(bundle).map(result => result.byteLength > SMALL_RESULT ? result.slice() : result)
+  } catch (cause) {
+    throw unreadableResult((cause as Error).message, cause)
+  }
+}
+
+/** Returns the error for a write that was sent, and whose caller has aborted it. */
+export function givenUpError (what: string, reason: unknown): UnknownOutcomeError {
+  return new UnknownOutcomeError(`${what} was given up by its caller while under way: it may have happened or may still happen`,
+    { cause: reason })
 }
 
 export function unreadableResult (why: string, cause?: unknown): UnknownOutcomeError {

@@ -8,11 +8,12 @@ import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { proposeKnown } from './command-gate.js'
+import { append, SharedEntries, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../membership/member-changes.js'
-import { withOwner } from '../../access/kv-rights.js'
 import { applyEdit } from '../../access/policy-edits.js'
 import { parseAddresses } from '../../peers/addresses.js'
 import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
+import { givenUpError } from '../../protocol/kv-results.js'
 import { mayRelay } from '../../protocol/leader-call.js'
 import { explainError, explainRefused, outdatedError } from '../../protocol/outdated.js'
 import { requireField } from '../../protocol/requests.js'
@@ -39,8 +40,8 @@ export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
-  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'random'>
-  readonly options: Pick<ResolvedJoinOptions, 'leaseReads'>
+  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'random'>
+  readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'limits'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
   /** Returns the scrubber of the open group. */
@@ -60,6 +61,10 @@ const POLICY_TRIES = 10
  * Carries out the requests of this node's own program and of peers: here if this member leads, or else by forwarding them to the leader.
  */
 export class MemberOperations {
+  /** Created for the first write that needs it, because a node may have thousands of groups that get none. */
+  #entries: SharedEntries | undefined
+  #forwards: SharedForwards | undefined
+
   constructor (private readonly init: MemberOperationsInit) {}
 
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
@@ -96,7 +101,17 @@ export class MemberOperations {
     return await retryRequest(attempt, { clock, random, signal, timeoutMs, what, write })
   }
 
-  async propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+  /** Writes of the KV that arrive together share a request to the leader, and a log entry. Other commands see the index of their entry. */
+  propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+    const { member, node: { clock } } = this.init
+    if (!kv || (member.leading && this.#forwards?.isIdle !== false)) return this.#propose(command, kv, options)
+    this.#forwards ??= new SharedForwards({
+      namespace: member.namespace, clock, send: async (shared, limits) => await this.#propose(shared, true, limits)
+    })
+    return this.#forwards.propose(command, options)
+  }
+
+  async #propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, guest, node: { clock } } = this.init
     const elsewhere = options.forwarded !== true && options.forward !== false
     const endsAt = clock.now() + options.timeoutMs
@@ -114,15 +129,16 @@ export class MemberOperations {
   async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, membership } = this.init
     const { namespace } = member
-    const stamp = kv ? this.init.stamp : undefined
     try {
       return await this.callLeader({
         what: 'a write',
         write: true,
         here: group => {
+          if (!kv) return append(group, command)
           const sets = membership.commandSets
-          if (!kv || sets === undefined || sets.isComplete) return append(group, command, options, stamp)
-          return proposeKnown(sets, command, async known => await append(group, known, options, stamp))
+          const entries = this.#entriesOf(group)
+          if (sets === undefined || sets.isComplete) return entries.append(command, options.leaseOwner)
+          return proposeKnown(sets, command, async known => await entries.append(known, options.leaseOwner))
         },
         action: { propose: { command, kv } },
         read: (response, peer) => {
@@ -132,6 +148,13 @@ export class MemberOperations {
     } catch (error) {
       throw explainError(error, command, { namespace, peer: member.leader })
     }
+  }
+
+  #entriesOf (group: GroupHandle): SharedEntries {
+    if (this.#entries?.group === group) return this.#entries
+    const { member: { namespace }, node, options: { limits }, stamp } = this.init
+    const nextTurn = node.engine?.nextTurn ?? node.clock
+    return this.#entries = new SharedEntries(group, { namespace, nextTurn, maxBytes: limits.uncommitted, stamp })
   }
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
@@ -337,15 +360,6 @@ export class MemberOperations {
   }
 }
 
-async function append (
-  group: GroupHandle, command: Uint8Array, { leaseOwner }: RequestOptions, stamp: MemberOperationsInit['stamp'] | undefined
-): Promise<Proposed> {
-  const owned = leaseOwner === undefined ? command : withOwner(command, leaseOwner)
-  const [done] = await group.propose([stamp?.(owned) ?? owned])
-  if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
-  return done
-}
-
 function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderError {
   const who = leader === undefined ? ', and knows nobody who does' : `, ${leader.toString()} does`
   return new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
@@ -356,7 +370,6 @@ function unknownOutcome (what: string, timeoutMs: number): { late: () => Error, 
   return {
     late: () => new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
       'it may have happened or may still happen; a majority of the voters may be out of reach'),
-    aborted: reason => new UnknownOutcomeError(`${what} was given up by its caller while under way: ` +
-      'it may have happened or may still happen', { cause: reason })
+    aborted: reason => givenUpError(what, reason)
   }
 }

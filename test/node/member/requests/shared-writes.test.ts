@@ -1,0 +1,125 @@
+import { describe, expect, it } from 'vitest'
+import { NotAuthorizedError, NotLeaderError, UnknownOutcomeError } from '../../../../src/errors.js'
+import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../../src/machine/index.js'
+import { SharedEntries, SharedForwards } from '../../../../src/node/member/requests/shared-writes.js'
+import { ManualClock } from '../../support/manual-clock.js'
+import type { GroupHandle } from '../../../../src/engine/index.js'
+import type { RequestOptions } from '../../../../src/node/protocol/leader-call.js'
+import type { Proposed } from '../../../../src/node/protocol/proposed.js'
+
+const put = (key: number, bytes = 0): Uint8Array => Uint8Array.from(encodeKvCommand({ type: 'put', key: Uint8Array.of(key), value: new Uint8Array(bytes) }))
+const [a, b, c, d] = [1, 2, 3, 4].map(key => put(key))
+
+/** A leader whose result of each command is the command. */
+function leader (maxBytes = Infinity, failure?: Error): { entries: SharedEntries, log: Uint8Array[], clock: ManualClock } {
+  const log: Uint8Array[] = []
+  const clock = new ManualClock()
+  const propose = async ([data]: Uint8Array[]): Promise<Proposed[]> => {
+    if (failure !== undefined) throw failure
+    return [{ index: log.push(data), result: data }]
+  }
+  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', nextTurn: clock, maxBytes, stamp: command => command })
+  return { entries, log, clock }
+}
+
+async function appended (writes: Uint8Array[], maxBytes?: number): Promise<{ log: Uint8Array[], results: Proposed[] }> {
+  const { entries, log, clock } = leader(maxBytes)
+  const results = Promise.all(writes.map(async write => await entries.append(write, undefined)))
+  await clock.advance(0)
+  return { log, results: await results }
+}
+
+describe('writes that reach a leader together', () => {
+  it('share a flat entry, and get their own results', async () => {
+    const { log, results } = await appended([a, encodeBundle([b, c]), d])
+    expect(log).toEqual([encodeBundle([a, b, c, d])])
+    expect(results).toEqual([{ index: 1, result: a }, { index: 1, result: encodeBundle([b, c]), refused: [] }, { index: 1, result: d }])
+  })
+
+  it('keep their order around a large one, which is not wrapped', async () => {
+    const large = put(9, 20_000)
+    expect((await appended([a, b, large, large, c])).log).toEqual([encodeBundle([a, b]), large, large, c])
+  })
+
+  it('stay within the limits of a bundle and of the group', async () => {
+    const many = encodeBundle(Array.from({ length: 1_500 }, () => a))
+    const counts = (await appended([many, many, many, many])).log.map(entry => decodeBundle(entry).length)
+    expect(counts).toEqual([3_000, 3_000])
+    expect(Math.max(...counts)).toBeLessThanOrEqual(MAX_BUNDLE_COMMANDS)
+    expect((await appended([put(1, 400), put(2, 400), put(3, 400)], 1_024)).log.map(isBundle)).toEqual([true, false])
+  })
+
+  it('grant each lease for its own caller', async () => {
+    const { entries, log, clock } = leader()
+    for (const owner of ['one', undefined, 'two']) void entries.append(encodeKvCommand({ type: 'grant', ttl: 1_000 }), owner)
+    await clock.advance(0)
+    expect(decodeBundle(log[0]).map(one => decodeKvCommand(one))).toMatchObject([{ owner: 'one' }, { type: 'grant' }, { owner: 'two' }])
+  })
+
+  it('are all refused if their entry is', async () => {
+    const { entries, clock } = leader(Infinity, new NotLeaderError('no'))
+    const ends = Promise.allSettled([entries.append(a, undefined), entries.append(b, undefined)])
+    await clock.advance(0)
+    expect(await ends).toMatchObject([{ reason: expect.any(NotLeaderError) }, { reason: expect.any(NotLeaderError) }])
+  })
+})
+
+interface Sent { command: Uint8Array, options: RequestOptions, answer: (proposed: Proposed) => void }
+
+/** A follower that has forwarded one write, which is not answered. */
+function follower (): { forwards: SharedForwards, sent: Sent[], clock: ManualClock } {
+  const sent: Sent[] = []
+  const clock = new ManualClock()
+  const send = async (command: Uint8Array, options: RequestOptions): Promise<Proposed> => await new Promise(answer => { sent.push({ command, options, answer }) })
+  const forwards = new SharedForwards({ namespace: '/raft/t', clock, send })
+  void forwards.propose(d, ONE)
+  // A lone write does not wait for the end of the turn.
+  expect(sent.splice(0)).toMatchObject([{ command: d }])
+  return { forwards, sent, clock }
+}
+const ONE = { timeoutMs: 100, origin: 'one' }
+
+describe('writes that reach a follower together', () => {
+  it('share a request, and get the refusals of the leader at their own positions', async () => {
+    const { forwards, sent, clock } = follower()
+    const ends = Promise.allSettled([a, encodeBundle([b, c]), d].map(async write => await forwards.propose(write, ONE)))
+    await clock.advance(0)
+    expect(sent).toMatchObject([{ command: encodeBundle([a, b, c, d]), options: ONE }])
+    const failure = { name: 'NotAuthorizedError', message: 'not yours' }
+    sent[0].answer({ index: 7, result: encodeBundle([b, d]), refused: [{ position: 0, failure }, { position: 2, failure }] })
+    expect(await ends).toMatchObject([
+      { reason: expect.any(NotAuthorizedError) },
+      { value: { index: 7, result: encodeBundle([b]), refused: [{ position: 1, failure }] } },
+      { value: { index: 7, result: d } }
+    ])
+  })
+
+  it.each([{ origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { relayed: true }, { forward: false }])('share none with %j', async other => {
+    const { forwards, sent, clock } = follower()
+    void forwards.propose(a, ONE)
+    void forwards.propose(b, { ...ONE, ...other })
+    await clock.advance(0)
+    expect(sent).toMatchObject([{ command: a, options: ONE }, { command: b, options: other }])
+  })
+
+  it('share none if a result may be large', async () => {
+    const { forwards, sent, clock } = follower()
+    const read = encodeKvCommand({ type: 'txn', compare: [], then: [], else: [{ type: 'get', key: a }] })
+    const writes = [a, read, encodeBundle([b, read]), c]
+    for (const write of writes) void forwards.propose(write, ONE)
+    await clock.advance(0)
+    expect(sent.map(({ command }) => command)).toEqual(writes)
+  })
+
+  it('can be given up one by one', async () => {
+    const { forwards, sent, clock } = follower()
+    const [early, late] = [new AbortController(), new AbortController()]
+    const ends = Promise.allSettled([forwards.propose(a, { ...ONE, signal: early.signal }), forwards.propose(b, { ...ONE, signal: late.signal }), forwards.propose(c, ONE)])
+    early.abort('early')
+    await clock.advance(0)
+    expect(sent).toMatchObject([{ command: encodeBundle([b, c]), options: { signal: undefined } }])
+    late.abort('late')
+    sent[0].answer({ index: 7, result: encodeBundle([b, c]) })
+    expect(await ends).toMatchObject([{ reason: 'early' }, { reason: expect.any(UnknownOutcomeError) }, { value: { result: c } }])
+  })
+})
