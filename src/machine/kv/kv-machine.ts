@@ -37,6 +37,7 @@ import type { TableSnapshot } from './store/kv-tables.js'
 import type { HistoryPart } from './store/read-history.js'
 import type { FlushOptions } from './store/flush-plan.js'
 import type { Changes, ChangesOptions, HistoryChunk } from './history/history.js'
+import type { LoggedCommand } from './history/kv-change.js'
 import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
@@ -371,8 +372,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (changes === undefined) return
     open.changes = undefined
     const refersToLog = this.#log !== undefined && entry.data.length >= REFERRED_ENTRY_BYTES
-    const list = changes.length === 0 ? undefined : new ChangeList(changes, refersToLog ? entry : undefined)
-    this.#newest.change(list, entry.data.length, this.#history.lastChange)
+    const part = takePart(open, entry)
+    const list = changes.length === 0 ? undefined : new ChangeList(changes, refersToLog ? part : undefined)
+    this.#newest.change(list, part.data.length, this.#history.lastChange)
     if (list !== undefined) this.#history.add(list)
   }
 
@@ -943,6 +945,22 @@ interface OpenEntry {
   readonly results: Uint8Array[]
   /** Changes that are not in the history yet. Undefined if there are none, not even of leases or sessions. */
   changes?: KvChange[] | undefined
+  /** Bytes of the entry that {@link takePart} has returned. Default 0. */
+  taken?: number
+}
+
+/**
+ * Returns the part of an entry whose commands have run since the last call. A bundle that yields or waits reaches the history in several
+ * parts, and each of its bytes must count only once.
+ */
+function takePart (open: OpenEntry, entry: Entry): LoggedCommand {
+  const { commands, results, taken: start = 0 } = open
+  const isComplete = results.length === commands.length
+  if (isComplete && start === 0) return entry
+  const { index, data } = entry
+  // The commands of a bundle are views of it.
+  open.taken = isComplete ? data.length : commands[results.length].byteOffset - data.byteOffset
+  return { index, data: data.subarray(start, open.taken), start }
 }
 
 /** Returns the commands of an entry: many for a bundle, and none if it is no command. */

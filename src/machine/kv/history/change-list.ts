@@ -20,7 +20,7 @@ export class ChangeList {
 
   /**
    * @param changes - at least one
-   * @param entry - the log entry whose commands have made the changes. Without it, all values are copied
+   * @param entry - the part of a log entry whose commands have made the changes. Without it, all values are copied
    */
   constructor (changes: readonly KvChange[], entry?: LoggedCommand) {
     this.last = changes[changes.length - 1].revision
@@ -31,7 +31,7 @@ export class ChangeList {
   /** Index of the log entry that the encoded changes refer to. Undefined if they are complete. */
   get logged (): number | undefined { return this.#entry?.index }
 
-  /** Size of the changes, with the log entry that they refer to. */
+  /** Size of the changes, with the part of the log entry that they refer to. */
   get bytes (): number { return this.encoded.length + (this.#entry?.data.length ?? 0) }
 
   /** Estimated size in memory. */
@@ -43,7 +43,7 @@ export class ChangeList {
    */
   detach (): void {
     this.encoded = unshared(this.encoded)
-    if (this.#entry !== undefined) this.#entry = { index: this.#entry.index, data: unshared(this.#entry.data) }
+    if (this.#entry !== undefined) this.#entry = { ...this.#entry, data: unshared(this.#entry.data) }
   }
 
   get changes (): readonly KvChange[] {
@@ -55,7 +55,8 @@ export class ChangeList {
   }
 
   #valueAt (offset: number, length: number): Uint8Array {
-    return (this.#entry as LoggedCommand).data.subarray(offset, offset + length)
+    const { data, start = 0 } = this.#entry as LoggedCommand
+    return data.subarray(offset - start, offset - start + length)
   }
 }
 

@@ -17,17 +17,20 @@ export const COUNT_BYTES = 4
 /** Estimated bytes of a change or an event, besides its keys and values. */
 const CHANGE_OVERHEAD = 64
 
-/** An entry of the log whose commands have made the changes. */
-export type LoggedCommand = Pick<Entry, 'index' | 'data'>
+/** An entry of the log, or the part of it whose commands have made the changes. */
+export interface LoggedCommand extends Pick<Entry, 'index' | 'data'> {
+  /** Offset of `data` in the data of the whole entry. Default 0. */
+  readonly start?: number
+}
 
 /** Returns a value that is in the log. Throws if the log does not have the entry. */
 export type ReadValue = (index: number, offset: number, length: number) => Uint8Array
 
-/** Returns the offset of `value` in the data of `entry`, or -1 if it is not a view of that data, or shorter than a reference. */
+/** Returns the offset of `value` in the whole entry, or -1 if it is not a view of `entry.data`, or shorter than a reference. */
 function offsetIn (entry: LoggedCommand | undefined, value: Uint8Array): number {
   if (entry === undefined || value.length <= REFERENCE || value.buffer !== entry.data.buffer) return -1
   const offset = value.byteOffset - entry.data.byteOffset
-  return offset >= 0 && offset + value.length <= entry.data.length ? offset : -1
+  return offset >= 0 && offset + value.length <= entry.data.length ? (entry.start ?? 0) + offset : -1
 }
 
 /** Returns the key that an event changes. */

@@ -111,8 +111,8 @@ export class Overlay {
   }
 
   /**
-   * Adds the changes of a log entry. `bytes`: size of the entry. It counts, because a restart must replay the entry, and because cells that
-   * are not packed are views of it. `after`: revision of the change before these.
+   * Adds the changes of a log entry, or of a part of it. `bytes`: size of that part. It counts, because a restart must replay it, and
+   * because cells that are not packed are views of it. `after`: revision of the change before these.
    */
   change (changes: ChangeList | undefined, bytes: number, after?: number): void {
     if (changes !== undefined) {
