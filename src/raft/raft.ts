@@ -67,6 +67,7 @@ export class Raft implements Core {
   get term (): number { return this.#s.term }
   get leader (): MemberId | undefined { return this.#s.leader }
   get commit (): number { return this.#s.log.commit }
+  get uncommittedBytes (): number { return this.#s.log.uncommittedBytes }
   get firstIndex (): number { return this.#s.log.prevIndex + 1 }
   get lastIndex (): number { return this.#s.log.lastIndex }
   get replicated (): number { return this.#s.isLeader ? this.#s.tracker.lowestMatch : this.commit }

@@ -414,6 +414,7 @@ export interface Core {
   readonly term: number
   readonly leader: MemberId | undefined
   readonly commit: number
+  readonly uncommittedBytes: number
   readonly firstIndex: number
   readonly lastIndex: number
   /** The last index that all members have. Only a leader knows that, and the others report their commit index. */

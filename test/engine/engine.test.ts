@@ -524,12 +524,38 @@ describe('answers', () => {
     expect(successors.sort()).toEqual(['b', 'b', 'c', 'c'])
   })
 
-  it('a write over the limit of uncommitted bytes is refused as busy', async () => {
+  it('writes over the limit of uncommitted bytes wait, and are refused as busy when as many bytes wait', async () => {
     const world = await World.group(three, { limits: { maxUncommittedBytes: 1_100 } })
     const leader = await world.leader()
     const results = await world.settle(Promise.allSettled([300, 300, 300, 300, 20].map(async size => await leader.handle.propose([new Uint8Array(size)]))))
-    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'rejected', 'fulfilled'])
-    expect(results[3]).toMatchObject({ reason: { name: 'BusyError', outcome: 'refused' } })
+    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'fulfilled', 'rejected'])
+    expect(results[4]).toMatchObject({ reason: { name: 'BusyError', outcome: 'refused' } })
+  })
+
+  it('a write as large as the limit of uncommitted bytes is not starved by small ones', async () => {
+    const world = await World.group(three, { limits: { maxUncommittedBytes: 2_000 } })
+    const { handle } = await world.leader()
+    const writes: Array<Promise<Array<{ index: number }>>> = []
+    for (const size of [10, 10, 1_900, 10, 10]) {
+      writes.push(handle.propose([new Uint8Array(size)]))
+      await world.pass(1)
+    }
+    const indexes = (await world.settle(Promise.all(writes))).map(([{ index }]) => index)
+    expect(indexes).toEqual(indexes.map((_, i) => indexes[0] + i))
+  })
+
+  it('a burst that cannot be applied in time is refused, and its refused writes never reach the log', async () => {
+    const world = await World.group(['a'])
+    const { handle, journal } = await world.leader()
+    const gate = defer()
+    journal.gate = async () => { await gate.promise }
+    const before = handle.status().lastIndex
+    const burst = Promise.allSettled(Array.from({ length: 10 }, async () => await handle.propose([new Uint8Array(1_000_000)], { waitMs: 100 })))
+    await world.pass(500)
+    gate.resolve()
+    const ends = (await world.settle(burst)).map(end => end.status === 'fulfilled' ? 'done' : (end.reason as Error).name)
+    expect(ends).toEqual([...Array<string>(4).fill('done'), ...Array<string>(6).fill('BusyError')])
+    expect(handle.status().lastIndex).toBe(before + 4)
   })
 
   it('a write is refused as busy while too many bytes of committed writes are not applied yet', async () => {

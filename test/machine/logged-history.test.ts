@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest'
+import { nextTurn, systemClock } from '../../src/base/async/clock.js'
 import { defer } from '../../src/base/async/deferred.js'
 import { UnavailableError } from '../../src/errors.js'
 import { encodeBundle } from '../../src/machine/kv/commands/bundle.js'
@@ -64,6 +65,28 @@ it('the history refers to values in the log, and has them when the log is compac
   expect(await valuesOf(again)).toEqual(expected(20))
   expect(again.history.bytes).toBe(machine.history.bytes)
   expect(await stateOf(again)).toBe(await stateOf(machine))
+})
+
+it('a bundle that is applied in parts counts once, in the history and among the pending changes', async () => {
+  let now = 0
+  const clock = Object.assign(new ManualTimers(), { now: () => now += 10, setImmediate: systemClock.setImmediate })
+  const store = new MemoryOrderedStore()
+  const log = new TestLog()
+  const machine = await open({ store, log, clock, flushBytes: 500_000 })
+  // A watch keeps the next changes in memory.
+  await machine.changes({ span: { from: bytes('') }, from: 1, maxBytes: 1 })
+  const names = Array.from({ length: 200 }, (_, k) => `1.${k}`)
+  log.entries.push(entry(1, encodeBundle(names.map(name => encodeKvCommand(kvPut('k', `${name} ${VALUE}`))))))
+  const applying = machine.apply(log.entries)
+  expect(applying).toBeInstanceOf(Promise)
+  await applying
+  await nextTurn(systemClock)
+  expect(machine.durableIndex).toBe(0)
+  expect(await valuesOf(machine)).toEqual(names)
+  await machine.flush()
+  expect(machine.history.bytes).toBeGreaterThan(200 * 1_000)
+  expect(machine.history.bytes).toBeLessThan(200 * 1_100)
+  expect(await valuesOf(await open({ store, log }))).toEqual(names)
 })
 
 it('compacted history is not copied from the log', async () => {

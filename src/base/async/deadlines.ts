@@ -26,7 +26,7 @@ export class Deadlines {
   #timer: Timer | undefined
   #timerSlot = Infinity
 
-  constructor (private readonly clock: Clock) {}
+  constructor (readonly clock: Clock) {}
 
   /** Calls `fire` after `ms`, unless the returned deadline is cancelled. */
   add (ms: number, fire: () => void): Deadline {

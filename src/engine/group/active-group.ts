@@ -124,6 +124,8 @@ export class ActiveGroup {
   /** Term of an election that this member won but has not reported, because it has applied no entry of that term yet. */
   #unannounced: number | undefined
   #hedgeTimer: Timer | undefined
+  /** Bytes of the entries that are not in the apply queue yet. The core's own count falls before they get there. */
+  #uncommittedBytes = 0
 
   readonly #tickPhase: number
   #isTicking = false
@@ -198,12 +200,12 @@ export class ActiveGroup {
 
   // Calls. GroupHandle describes them.
 
-  propose (commands: readonly Uint8Array[], signal?: AbortSignal): Promise<ProposalResult[]> {
+  propose (commands: readonly Uint8Array[], signal?: AbortSignal, waitMs?: number): Promise<ProposalResult[]> {
     const refusal = this.#writeRefusal()
     if (refusal !== undefined) return Promise.reject(refusal)
     if (commands.length === 0) return Promise.resolve([])
     this.requestTurn()
-    return this.#proposals.enqueue(commands, signal)
+    return this.#proposals.enqueue(commands, signal, waitMs === undefined ? Infinity : this.#host.clock.now() + waitMs)
   }
 
   readIndex (lease: boolean, signal?: AbortSignal): Promise<number> {
@@ -362,7 +364,7 @@ export class ActiveGroup {
     try {
       this.#step()
       if (this.#core.takeReturn()) this.#events.push('liveness', undefined)
-      if (this.#proposals.queued > 0) this.#counters.proposals += this.#proposals.submit(this.#core, this.#host.clock.wall())
+      if (this.#proposals.queued > 0) this.#submit(now)
       this.#reads.issue(this.#core, now)
       this.#tickIfDue(now)
       this.#collect()
@@ -416,6 +418,12 @@ export class ActiveGroup {
     }
   }
 
+  #submit (now: number): void {
+    // A member that does not lead any more must refuse its queued writes at once.
+    const unapplied = this.isLeading ? this.#uncommittedBytes + this.#applies.bytes : 0
+    this.#counters.proposals += this.#proposals.submit(this.#core, this.#host.clock.wall(), { now, unapplied })
+  }
+
   #step (): void {
     for (let stepped = 0; stepped < this.#host.options.messagesPerTurn; stepped++) {
       const message = this.#inbox.shift()
@@ -437,6 +445,7 @@ export class ActiveGroup {
 
   #collect (): void {
     while (this.#core.hasReady()) this.#carryOut(this.#core.ready())
+    this.#uncommittedBytes = this.#core.uncommittedBytes
   }
 
   #carryOut ({ soft, configuration, messages, write, committed, reads, fetches, snapshots }: Ready): void {
@@ -473,6 +482,7 @@ export class ActiveGroup {
     if (soft.role === 'candidate' && before.role !== 'candidate') this.#counters.elections++
     if (soft.leader !== undefined && soft.leader !== before.leader) this.#counters.leaderChanges++
     if (soft.role !== 'leader') this.#host.sender.cancel(this.#snapshots)
+    if (this.#proposals.queued > 0) this.requestTurn()
     if (soft.leader !== undefined) this.#reads.retry()
     this.#transfers.onSoftState(soft)
     this.#unannounced = soft.role === 'leader' ? soft.term : undefined
@@ -487,6 +497,7 @@ export class ActiveGroup {
     // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.
     this.#core.dropSent()
     this.#proposals.applied(entries, results)
+    if (this.#proposals.queued > 0) this.requestTurn()
     this.#counters.reads += this.#reads.applied(index)
     // Report the new leader only now. Before, its state may lack writes that the previous leader acknowledged, and programs that learn who
     // leads often read from it at once. (NATS had this bug.)
@@ -572,6 +583,7 @@ export class ActiveGroup {
     const core = this.#core
     this.#reads.retry()
     this.#reads.expire(now)
+    this.#proposals.expire(now)
     this.#transfers.tick(core, now)
     this.#livenessChecks.tick(core, now)
     this.#host.writes.makeUrgent(this)

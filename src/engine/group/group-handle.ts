@@ -11,6 +11,8 @@ export interface ConfigurationOptions extends WaitOptions {
   readonly commandSet?: number
 }
 
+export interface ProposeOptions extends WaitOptions { readonly waitMs?: number }
+
 /**
  * One group on this node, as the service and formation layers use it.
  *
@@ -23,9 +25,10 @@ export interface GroupHandle {
   readonly self: MemberId
   /**
    * Appends commands to the log. Resolves with each command's index and result once it is applied on this node. Only the leader can do
-   * this: other members reject with NotLeaderError, which names the leader.
+   * this: other members reject with NotLeaderError, which names the leader. While the leader has enough work, writes wait in order.
+   * `waitMs`: longest such wait, after which the write is refused with BusyError. Default: no limit.
    */
-  propose: (commands: readonly Uint8Array[], options?: WaitOptions) => Promise<Array<{ index: number, result: Uint8Array }>>
+  propose: (commands: readonly Uint8Array[], options?: ProposeOptions) => Promise<Array<{ index: number, result: Uint8Array }>>
   /**
    * Waits until a local read is linearizable: confirms the leader's commit index with a quorum, and resolves with it once this node has
    * applied that far. Works on any member. Concurrent calls share one heartbeat round. `lease`: use the leader's lease in place of a round,

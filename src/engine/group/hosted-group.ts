@@ -15,7 +15,7 @@ import type { PeerGroup } from '../loop/peers.js'
 import type { Resting } from '../loop/rest-timer.js'
 import type { GroupCounters, GroupEvents, GroupStats } from '../loop/types.js'
 import type { GroupHost } from './active-group.js'
-import type { ConfigurationOptions, GroupHandle, WaitOptions } from './group-handle.js'
+import type { ConfigurationOptions, GroupHandle, ProposeOptions, WaitOptions } from './group-handle.js'
 import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
 
@@ -53,9 +53,9 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get failure (): Error | undefined { return this.#active?.failure }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
-  propose (commands: readonly Uint8Array[], { signal }: WaitOptions = {}): Promise<ProposalResult[]> {
+  propose (commands: readonly Uint8Array[], { signal, waitMs }: ProposeOptions = {}): Promise<ProposalResult[]> {
     if (this.#isOver) return Promise.reject(endedError(this.namespace, this.failure))
-    return this.wake().propose(commands, signal)
+    return this.wake().propose(commands, signal, waitMs)
   }
 
   readIndex ({ signal, lease }: WaitOptions & { lease?: boolean } = {}): Promise<number> {

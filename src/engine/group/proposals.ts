@@ -2,6 +2,7 @@ import { BusyError, ClosedError, NotLeaderError, UnknownOutcomeError } from '../
 import { Fifo } from '../../base/async/fifo.js'
 import { refusalError } from './refusals.js'
 import { abortReason } from '../../base/async/signals.js'
+import { dataBytes } from '../../raft/window.js'
 import type { Core, Entry } from '../../raft/types.js'
 
 /** The log index of one command, and what the state machine returned for it. */
@@ -10,6 +11,11 @@ export interface ProposalResult { readonly index: number, readonly result: Uint8
 /** Larger batches save nothing, and add latency on the followers. */
 const MAX_BATCH_BYTES = 1 << 20
 const MAX_BATCH_ENTRIES = 4_096
+/**
+ * Bytes of unapplied entries that keep network, disks and state machine busy. With more, turns and syncs take so long that the leader loses
+ * its place. And a write that times out in the log has an unknown outcome, while one in the queue is refused.
+ */
+const WINDOW_BYTES = 4 << 20
 
 /**
  * One write of a caller. It is queued, then appended to the log at the indexes `first` to `last` in `term`, then settled exactly once. It
@@ -21,6 +27,10 @@ class Proposal {
   /** 0 until it is appended. */
   term = 0
   settled = false
+  /** Size of its commands, as the core counts it. */
+  bytes = 0
+  /** Monotonic time after which it is refused if it is still queued. */
+  appendBy = Infinity
   readonly results: ProposalResult[] = []
 
   constructor (
@@ -78,11 +88,10 @@ class Proposal {
 export class Proposals {
   readonly #namespace: string
   readonly #maxQueued: number
-  /**
-   * Never more than the limit on uncommitted bytes. The core accepts a single batch of any size, so larger batches
-   * would get around that limit.
-   */
-  readonly #maxBatchBytes: number
+  readonly #maxQueuedBytes: number
+  /** Never more than the limit on uncommitted bytes, so the core does not refuse a write as busy. */
+  readonly #windowBytes: number
+  #queuedBytes = 0
   readonly #queue = new Fifo<Proposal>()
   /** Writes appended since this node last became leader, ascending by index. */
   readonly #appended = new Fifo<Proposal>()
@@ -92,7 +101,8 @@ export class Proposals {
   constructor (namespace: string, maxQueued: number, maxUncommittedBytes: number) {
     this.#namespace = namespace
     this.#maxQueued = maxQueued
-    this.#maxBatchBytes = Math.min(MAX_BATCH_BYTES, maxUncommittedBytes)
+    this.#maxQueuedBytes = maxUncommittedBytes
+    this.#windowBytes = Math.min(WINDOW_BYTES, maxUncommittedBytes)
   }
 
   get queued (): number { return this.#queue.length }
@@ -102,12 +112,17 @@ export class Proposals {
    * Queues a write for the next turn. (This and `HostedGroup.propose` are not `async`, because one more promise would cost
    * more than everything else.)
    */
-  enqueue (commands: readonly Uint8Array[], signal: AbortSignal | undefined): Promise<ProposalResult[]> {
+  enqueue (commands: readonly Uint8Array[], signal: AbortSignal | undefined, appendBy = Infinity): Promise<ProposalResult[]> {
     if (signal?.aborted === true) return Promise.reject(abortReason(signal))
-    if (this.#queue.length >= this.#maxQueued) {
-      return Promise.reject(new BusyError(`${this.#namespace} has ${this.#queue.length} writes in its queue: try again after a pause`))
-    }
-    return new Promise((resolve, reject) => { this.#queue.push(new Proposal(commands, signal, this.#namespace, resolve, reject)) })
+    // The size of this write does not count, or small writes would always take the room that a large one needs.
+    if (this.#queue.length >= this.#maxQueued || this.#queuedBytes >= this.#maxQueuedBytes) return Promise.reject(this.#busy())
+    return new Promise((resolve, reject) => {
+      const proposal = new Proposal(commands, signal, this.#namespace, resolve, reject)
+      proposal.appendBy = appendBy
+      for (const command of commands) proposal.bytes += dataBytes(command)
+      this.#queuedBytes += proposal.bytes
+      this.#queue.push(proposal)
+    })
   }
 
   /** Resolves when an entry that was appended in another way is applied. Used for membership changes. */
@@ -117,27 +132,34 @@ export class Proposals {
     })
   }
 
-  /** Hands all queued writes to the core, in as few batches as its limits allow. Returns the number of appended commands. */
-  submit (core: Core, wallMs: number): number {
+  /**
+   * Hands queued writes to the core, in order, while there is room. Returns the number of appended commands.
+   *
+   * @param unapplied - bytes of the log entries that are not applied yet
+   */
+  submit (core: Core, wallMs: number, { now, unapplied } = { now: 0, unapplied: 0 }): number {
     let appended = 0
     while (this.#queue.length > 0) {
-      const { batch, commands } = this.#nextBatch()
+      const { batch, commands, bytes } = this.#nextBatch(now, unapplied)
       if (batch.length === 0) break
       const proposed = core.propose(commands, wallMs)
       if (proposed.ok) {
         appended += this.#place(batch, proposed.index - commands.length + 1, proposed.term)
-      } else if (proposed.reason === 'busy' && batch.length > 1) {
-        // The batch exceeds the limit on uncommitted bytes. Try its writes one by one, because some may fit.
-        for (const proposal of batch) {
-          const single = core.propose(proposal.commands, wallMs)
-          if (single.ok) appended += this.#place([proposal], single.index - proposal.commands.length + 1, single.term)
-          else proposal.fail(refusalError(this.#namespace, single.reason, single.detail, core.leader))
-        }
+        unapplied += bytes
       } else {
         for (const proposal of batch) proposal.fail(refusalError(this.#namespace, proposed.reason, proposed.detail, core.leader))
       }
     }
     return appended
+  }
+
+  /** Refuses the queued writes that have waited too long, and drops the aborted ones. */
+  expire (now: number): void {
+    if (this.#queue.length === 0) return
+    for (const proposal of this.#queue.drain()) {
+      if (this.#isWanted(proposal, now)) this.#queue.push(proposal)
+      else this.#queuedBytes -= proposal.bytes
+    }
   }
 
   /** Settles the writes that these applied entries decide. `results[i]` belongs to `entries[i]`. */
@@ -172,26 +194,39 @@ export class Proposals {
     for (const proposal of this.#queue.drain()) proposal.fail(refused)
     for (const proposal of [...this.#appended.drain(), ...this.#earlier]) proposal.fail(unknown)
     this.#earlier = []
+    this.#queuedBytes = 0
   }
 
-  #nextBatch (): { batch: Proposal[], commands: readonly Uint8Array[] } {
+  #nextBatch (now: number, unapplied: number): { batch: Proposal[], commands: readonly Uint8Array[], bytes: number } {
     const batch: Proposal[] = []
     const commands: Uint8Array[] = []
     let bytes = 0
     while (this.#queue.first !== undefined) {
       const proposal = this.#queue.first
-      if (!proposal.settled) {
-        let size = 0
-        for (const command of proposal.commands) size += command.length
-        const isFull = bytes + size > this.#maxBatchBytes || commands.length + proposal.commands.length > MAX_BATCH_ENTRIES
+      if (this.#isWanted(proposal, now)) {
+        // A write of any size fits into an empty window. No later write overtakes it, so the window becomes empty.
+        if (unapplied + bytes > 0 && unapplied + bytes + proposal.bytes > this.#windowBytes) break
+        const isFull = bytes + proposal.bytes > MAX_BATCH_BYTES || commands.length + proposal.commands.length > MAX_BATCH_ENTRIES
         if (batch.length > 0 && isFull) break
-        bytes += size
+        bytes += proposal.bytes
         batch.push(proposal)
         for (const command of proposal.commands) commands.push(command)
       }
       this.#queue.shift()
+      this.#queuedBytes -= proposal.bytes
     }
-    return { batch, commands }
+    return { batch, commands, bytes }
+  }
+
+  /** Returns whether a queued write must still be appended. Refuses it if it has waited too long. */
+  #isWanted (proposal: Proposal, now: number): boolean {
+    if (!proposal.settled && now > proposal.appendBy) proposal.fail(this.#busy())
+    return !proposal.settled
+  }
+
+  #busy (): BusyError {
+    return new BusyError(
+      `${this.#namespace} has ${this.#queue.length} writes with ${this.#queuedBytes} bytes in its queue: try again after a pause`)
   }
 
   #place (batch: readonly Proposal[], first: number, term: number): number {

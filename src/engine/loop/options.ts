@@ -58,7 +58,7 @@ export interface GroupLimits {
   readonly maxInflight: number
   /** Maximum size of all append messages in flight to one follower. Default 16 MiB. */
   readonly maxInflightBytes: number
-  /** Maximum size of uncommitted entries. Proposals beyond it are refused with BusyError. Default 64 MiB. */
+  /** Maximum size of uncommitted entries, and of the proposals that wait to be appended. More get BusyError. Default 64 MiB. */
   readonly maxUncommittedBytes: number
   /** Maximum size of the committed entries that the state machine gets at a time. Default 1 MiB. */
   readonly maxCommittedBytes: number
@@ -73,7 +73,7 @@ export interface GroupLimits {
   readonly maxApplyLag: number
   /** Maximum size of these entries. A follower with more accepts no entries until it has applied some. Default 64 MiB. */
   readonly maxApplyLagBytes: number
-  /** Maximum number of proposals that wait for the next turn. More are refused with BusyError. Default 65,536. */
+  /** Maximum number of proposals that wait to be appended. More are refused with BusyError. Default 65,536. */
   readonly maxQueuedProposals: number
   /**
    * Size on disk of the entries after the newest snapshot at which another one is taken, without waiting for the interval. Each member adds

@@ -38,8 +38,8 @@ export interface LeaderCall<T> {
   readonly what: string
   /** True: never tried again once its outcome is unknown, because it could happen twice. */
   readonly write: boolean
-  /** Carries it out on this member, which leads the group. */
-  readonly here: (group: GroupHandle) => Promise<T>
+  /** Carries it out on this member, which leads the group. `ms`: the time that is left. */
+  readonly here: (group: GroupHandle, ms: number) => Promise<T>
   /** The same operation as a request to the leader. */
   readonly action: RequestAction
   /** Reads the leader's response. */

@@ -17,6 +17,9 @@ export interface CommandPort {
 /** Longest timeout that a peer can ask for, in ms. */
 export const MAX_TIMEOUT_MS = 10 * 60_000
 
+/** Part of its remaining time that a write may wait in a queue before it is refused. A write that begins later may end as unknown. */
+export const QUEUED_PART = 1 / 2
+
 export interface SendOptions {
   readonly timeoutMs: number
   /**

@@ -1,7 +1,7 @@
 import { retry } from '../../base/async/backoff.js'
 import {
-  ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError, NoLeaderError, NotAuthorizedError,
-  NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
+  BusyError, ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError, NoLeaderError,
+  NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
 } from '../../errors.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -9,6 +9,8 @@ import type { Clock } from '../../base/async/clock.js'
 const RETRY = { minMs: 5, maxMs: 250 }
 /** Number of attempts that may fail because of the encryption key. */
 const KEY_TRIES = 3
+/** Last part of its timeout in which a write is not sent to a busy group again. Its outcome would likely be unknown, and not refused. */
+const TOO_LATE_PART = 1 / 4
 
 export interface RetryOptions {
   readonly clock: Clock
@@ -32,7 +34,12 @@ export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOption
   const endsAt = clock.now() + timeoutMs
   let last: RaftMeshError | undefined
   let keyless = 0
-  return await retry(async () => await attempt(last === undefined ? timeoutMs : endsAt - clock.now()), {
+  return await retry(async () => {
+    if (last === undefined) return await attempt(timeoutMs)
+    const left = endsAt - clock.now()
+    if (options.write && last instanceof BusyError && left < timeoutMs * TOO_LATE_PART) throw last
+    return await attempt(left)
+  }, {
     clock, random, signal,
     backoff: RETRY,
     check: failure => {

@@ -1,5 +1,7 @@
 import { LinkedSignal } from '../../base/async/signals.js'
 import { RequestLostError } from '../../wire/index.js'
+import { peerTimeout, QUEUED_PART } from '../protocol/requests.js'
+import { WriteWindows } from './write-windows.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
 import type { KeyRing } from '../../crypto/index.js'
@@ -8,15 +10,31 @@ import type { PeerId } from '@libp2p/interface'
 
 /** Sends requests to peers over the node's command streams, each with a timeout. */
 export class CommandStreams implements CommandPort {
+  readonly #windows: WriteWindows
+
   constructor (
     private readonly connections: CommandConnections, private readonly deadlines: Deadlines, private readonly self: PeerId,
     /** Serves requests to this node itself. A node cannot dial itself, but its program may have a client for a namespace that it hosts. */
     private readonly serve: (body: RequestBody) => Promise<Omit<Response, 'id'>>,
     /** Returns the keys of a namespace that this node hosts. */
     private readonly hostedKeys: (namespace: string) => KeyRing | undefined = () => undefined
-  ) {}
+  ) {
+    this.#windows = new WriteWindows(deadlines)
+  }
 
-  async request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
+  request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
+    const bytes = body.propose?.command.length
+    if (bytes === undefined || !this.#windows.concerns(bytes)) return this.#request(peer, body, options)
+    const { clock } = this.deadlines
+    const endsAt = clock.now() + options.timeoutMs
+    const target = `${body.namespace} at peer ${peer.toString()}`
+    return this.#windows.run({ target, bytes, waitMs: options.timeoutMs * QUEUED_PART, signal: options.signal }, async () => {
+      const timeoutMs = endsAt - clock.now()
+      return await this.#request(peer, { ...body, timeoutMs: peerTimeout(timeoutMs) }, { ...options, timeoutMs })
+    })
+  }
+
+  async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
     // Without encryption, because the request does not leave the process.
     if (peer.equals(this.self)) return { id: 0, ...await this.serve(body) }

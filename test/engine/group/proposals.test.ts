@@ -123,14 +123,22 @@ describe('proposals', () => {
     expect((await two)[0].index).toBe(2)
   })
 
-  it('that are too large together are passed one by one', async () => {
+  it('of a burst are appended a few at a time', () => {
     const proposals = made()
     const core = new FakeCore()
-    core.refuse = commands => commands > 1 || core.last >= 2 ? { ok: false, reason: 'busy', detail: 'full' } : undefined
-    const all = Promise.allSettled(Array.from({ length: 3 }, () => proposals.enqueue(data(), undefined)))
-    expect(proposals.submit(core.core, 0)).toBe(2)
-    apply(proposals, [entry(1, 1), entry(2, 1)])
-    expect((await all).map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected'])
+    for (let i = 0; i < 20; i++) void proposals.enqueue(data(1, 1_000_000), undefined)
+    expect(proposals.submit(core.core, 0)).toBe(4)
+    expect(proposals.submit(core.core, 0, { now: 0, unapplied: 4_000_000 })).toBe(0)
+    expect(proposals.submit(core.core, 0, { now: 0, unapplied: 2_000_000 })).toBe(2)
+  })
+
+  it('that have waited too long are refused, wherever they are in the queue, and leave their room to others', async () => {
+    const proposals = made(100, 1_000)
+    const [patient, hasty] = [Infinity, 10].map(async appendBy => await proposals.enqueue(data(1, 600), undefined, appendBy))
+    proposals.expire(11)
+    await expect(hasty).rejects.toMatchObject({ name: 'BusyError', outcome: 'refused' })
+    expect(await outcome(patient)).toBe('waiting')
+    expect(await outcome(proposals.enqueue(data(), undefined))).toBe('waiting')
   })
 
   it('are limited, in the queue and in a batch', async () => {
@@ -139,7 +147,7 @@ describe('proposals', () => {
     const three = Promise.allSettled(Array.from({ length: 3 }, () => proposals.enqueue(data(1, 400), undefined)))
     await expect(proposals.enqueue(data(), undefined)).rejects.toMatchObject({ name: 'BusyError', outcome: 'refused' })
     proposals.submit(core.core, 0)
-    expect(core.proposals).toEqual([2, 1])
+    expect(core.proposals).toEqual([2])
     const ended = new Error('over')
     proposals.end(ended, ended)
     expect((await three).every(({ status }) => status === 'rejected')).toBe(true)

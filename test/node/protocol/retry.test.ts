@@ -25,6 +25,12 @@ async function retryAfter<T> (first: Error, attempt: Attempt<T>, options: RetryO
 }
 
 describe('retryRequest', () => {
+  it('does not send a write to a busy group when its time is nearly over', async () => {
+    const { clock, options } = setup()
+    const attempt = async (ms: number): Promise<void> => { throw ms < 250 ? new UnknownOutcomeError('late') : new BusyError('busy') }
+    await expect(run(clock, retryRequest(attempt, options))).rejects.toMatchObject({ name: 'BusyError', outcome: 'refused' })
+  })
+
   it('repeats an attempt until it succeeds, and passes it the remaining time', async () => {
     const { clock, options } = setup()
     const left: number[] = []

@@ -30,7 +30,40 @@ function setup (): { clock: ManualClock, streams: CommandStreams, connection: Co
   return { clock, connection, get, serve, streams: new CommandStreams({ get, opened: () => opened } as unknown as CommandConnections, new Deadlines(clock), self, serve) }
 }
 
+const write = (bytes: number, namespace = body.namespace): RequestBody =>
+  ({ namespace, forwarded: false, timeoutMs: 900, propose: { command: new Uint8Array(bytes), kv: true } })
+
 describe('CommandStreams', () => {
+  it('sends a burst of large writes a few at a time, in order, and tells the peer how much time is left', async () => {
+    const { clock, streams, connection } = setup()
+    const sizes = [3 << 20, 3 << 20, 3 << 20, 10]
+    const all = Promise.all(sizes.map(async size => await streams.request(other, write(size), { timeoutMs: 1_000 })))
+    await clock.advance(50)
+    expect(connection.request).toHaveBeenCalledTimes(2)
+    await clock.advance(200)
+    await all
+    const sent = connection.request.mock.calls.map(([request]) => request as RequestBody)
+    expect(sent.map(({ propose }) => propose?.command.length)).toEqual(sizes)
+    expect(sent[2].timeoutMs).toBeLessThan(sent[0].timeoutMs)
+  })
+
+  it('does not send a write that has waited too long or is aborted, and other namespaces do not wait', async () => {
+    const { clock, streams, connection } = setup()
+    const abort = new AbortController()
+    const all = Promise.allSettled([
+      streams.request(other, write(8 << 20), { timeoutMs: 1_000 }),
+      streams.request(other, write(1 << 20), { timeoutMs: 60 }),
+      streams.request(other, write(1 << 20), { timeoutMs: 1_000, signal: abort.signal }),
+      streams.request(other, write(1 << 20, '/raft/other'), { timeoutMs: 1_000 })
+    ])
+    abort.abort()
+    await clock.advance(10)
+    expect(connection.request).toHaveBeenCalledTimes(2)
+    await clock.advance(200)
+    expect(await all).toMatchObject([{ value: answer }, { reason: { name: 'BusyError' } }, { reason: { sent: false } }, { value: answer }])
+    expect(connection.request).toHaveBeenCalledTimes(2)
+  })
+
   it('opens a stream once, and uses it again', async () => {
     const { clock, streams, get } = setup()
     for (let i = 0; i < 3; i++) {

@@ -16,7 +16,7 @@ import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
 import { givenUpError } from '../../protocol/kv-results.js'
 import { mayRelay } from '../../protocol/leader-call.js'
 import { explainError, explainRefused, outdatedError } from '../../protocol/outdated.js'
-import { requireField } from '../../protocol/requests.js'
+import { QUEUED_PART, requireField } from '../../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../protocol/retry.js'
 import { verificationOf } from '../../protocol/verification.js'
 import type { LeaderRoute } from './leader-route.js'
@@ -82,7 +82,7 @@ export class MemberOperations {
       this.#checkMember(options)
       const { group, leader } = member
       if (member.leading && group !== undefined) {
-        return await bounded(call.here(group), { deadlines, ms, signal, ...unknownOutcome(what, timeoutMs) })
+        return await bounded(call.here(group, ms), { deadlines, ms, signal, ...unknownOutcome(what, timeoutMs) })
       }
       if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
       // A relay does not use another relay.
@@ -133,12 +133,13 @@ export class MemberOperations {
       return await this.callLeader({
         what: 'a write',
         write: true,
-        here: group => {
-          if (!kv) return append(group, command)
+        here: (group, ms) => {
+          const waitMs = ms * QUEUED_PART
+          if (!kv) return append(group, command, waitMs)
           const sets = membership.commandSets
           const entries = this.#entriesOf(group)
-          if (sets === undefined || sets.isComplete) return entries.append(command, options.leaseOwner)
-          return proposeKnown(sets, command, async known => await entries.append(known, options.leaseOwner))
+          if (sets === undefined || sets.isComplete) return entries.append(command, options.leaseOwner, waitMs)
+          return proposeKnown(sets, command, async known => await entries.append(known, options.leaseOwner, waitMs))
         },
         action: { propose: { command, kv } },
         read: (response, peer) => {

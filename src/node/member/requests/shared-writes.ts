@@ -21,22 +21,23 @@ export interface SharedEntriesInit {
  * caller keeps its own deadline and signal, and tries again by itself.
  */
 export class SharedEntries {
-  readonly #bundles: SharedBundles<undefined>
+  readonly #bundles: SharedBundles<number | undefined>
 
   constructor (readonly group: GroupHandle, { namespace, nextTurn, maxBytes, stamp }: SharedEntriesInit) {
-    this.#bundles = new SharedBundles({ namespace, clock: nextTurn, maxBytes, send: async command => await append(group, stamp(command)) })
+    this.#bundles = new SharedBundles({
+      namespace, clock: nextTurn, maxBytes, send: async (command, waitMs) => await append(group, stamp(command), waitMs)
+    })
   }
 
-  append (command: Uint8Array, leaseOwner: string | undefined): Promise<Proposed> {
-    return this.#bundles.propose(leaseOwner === undefined ? command : withOwner(command, leaseOwner), ANY)
+  /** `waitMs`: see `GroupHandle.propose`. That of the first write counts for a shared entry. */
+  append (command: Uint8Array, leaseOwner: string | undefined, waitMs?: number): Promise<Proposed> {
+    return this.#bundles.propose(leaseOwner === undefined ? command : withOwner(command, leaseOwner), { kind: 'any', options: waitMs })
   }
 }
 
-const ANY = { kind: 'any', options: undefined }
-
 /** Appends a command as an entry of its own. */
-export async function append (group: GroupHandle, command: Uint8Array): Promise<Proposed> {
-  const [done] = await group.propose([command])
+export async function append (group: GroupHandle, command: Uint8Array, waitMs: number | undefined): Promise<Proposed> {
+  const [done] = await group.propose([command], { waitMs })
   if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
   return done
 }
