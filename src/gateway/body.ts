@@ -1,8 +1,11 @@
 import { HttpError } from './http-errors.js'
-import { concat } from '../base/bytes.js'
+import { concatAll } from '../base/bytes.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
 import { checkJsonShape } from '../base/json-limits.js'
 import type { JsonShape } from '../base/json-limits.js'
+import type { Exchange } from './exchange.js'
+
+const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /** Limits for a JSON body. Only a transaction needs more. */
 export const BODY_SHAPE = { depth: 8, values: 1_000, fields: 32 } as const satisfies JsonShape
@@ -13,30 +16,21 @@ export const BODY_SHAPE = { depth: 8, values: 1_000, fields: 32 } as const satis
  * @param count - gets the size of each part before it is kept. It may throw, to refuse the request
  * @throws HttpError as soon as it is longer than `most`, without reading the rest
  */
-export async function readBody (request: Request, most: number, count: (bytes: number) => void = () => {}): Promise<Uint8Array> {
-  const tooLarge = (): HttpError => {
-    return new HttpError(413, 'TooLargeError', `The body of a request may have at most ${most} bytes`, { Connection: 'close' })
-  }
-  if (Number(request.headers.get('content-length') ?? 0) > most) throw tooLarge()
+export async function readBody (exchange: Exchange, most: number, count: (bytes: number) => void = () => {}): Promise<Uint8Array> {
+  if (Number(exchange.request.headers.get('content-length') ?? 0) > most) throw tooLarge(most)
   const parts: Uint8Array[] = []
   let size = 0
-  for await (const part of partsOf(request)) {
+  await exchange.read(part => {
     size += part.byteLength
-    if (size > most) throw tooLarge()
+    if (size > most) throw tooLarge(most)
     count(part.byteLength)
     parts.push(part)
-  }
-  return concat(...parts)
+  })
+  return parts.length === 1 ? parts[0] : concatAll(parts)
 }
 
-async function * partsOf ({ body }: Request): AsyncGenerator<Uint8Array> {
-  if (body === null) return
-  try {
-    yield * body as AsyncIterable<Uint8Array>
-  } catch (cause) {
-    // The client is gone and gets no response. But an unexpected error would be logged, and this one is not.
-    throw new HttpError(400, 'AbortedError', `The request ended before its body was complete: ${messageOf(cause)}`)
-  }
+function tooLarge (most: number): HttpError {
+  return new HttpError(413, 'TooLargeError', `The body of a request may have at most ${most} bytes`, { Connection: 'close' })
 }
 
 /**
@@ -48,7 +42,7 @@ export function parseJsonBody (body: Uint8Array, shape: JsonShape = BODY_SHAPE):
   if (body.byteLength === 0) return {}
   checkJsonShape(body, shape, 'The body')
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body))
+    return JSON.parse(decoder.decode(body))
   } catch (cause) {
     throw new InvalidArgumentError(`The body is not JSON: ${messageOf(cause)}`, { cause })
   }

@@ -1,10 +1,11 @@
-import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
 import { describeToken, isTokenPrincipal, principalOf, publicPartOf } from './tokens.js'
 import type { Connection } from './connection.js'
 import type { ResolvedGatewayOptions } from './options.js'
 import type { Clock } from '../base/async/clock.js'
+import type { RequestHead } from './exchange.js'
 
 /** Who sent a request. */
 export interface Caller {
@@ -64,7 +65,7 @@ export class Callers {
    *
    * @throws HttpError if the caller is unknown, or if the request may come from a page of another website
    */
-  identify (request: Request, connection: Connection): Caller {
+  identify (request: RequestHead, connection: Connection): Caller {
     if (!connection.isPrivate) {
       throw new HttpError(403, 'InsecureError', 'This request came over the network without TLS: use HTTPS, or name the proxy')
     }
@@ -87,7 +88,7 @@ export class Callers {
   }
 
   /** Begins a session for a browser. Returns the value of `Set-Cookie`. */
-  login (credential: string, request: Request, connection: Connection): string {
+  login (credential: string, request: RequestHead, connection: Connection): string {
     if (!connection.isPrivate) throw new HttpError(403, 'InsecureError', 'Log in over HTTPS: others could read the secret')
     checkSameSite(request, connection)
     const caller = this.#check(credential, connection)
@@ -101,7 +102,7 @@ export class Callers {
   }
 
   /** Ends the session of a browser. Returns the value of `Set-Cookie` that deletes the cookie. */
-  logout (request: Request, connection: Connection): string {
+  logout (request: RequestHead, connection: Connection): string {
     checkSameSite(request, connection)
     this.#sessions.delete(hashOf(this.#cookieOf(request)))
     return this.#cookieWith('', 0, connection)
@@ -141,7 +142,8 @@ export class Callers {
     return failures
   }
 
-  #sessionOf (request: Request): Session | undefined {
+  #sessionOf (request: RequestHead): Session | undefined {
+    if (this.#sessions.size === 0) return undefined
     const key = hashOf(this.#cookieOf(request))
     const session = this.#isOpen(key) ? this.#sessions.get(key) : undefined
     return session?.caller.isValid() === true ? session : undefined
@@ -153,7 +155,7 @@ export class Callers {
     for (const key of this.#sessions.keys()) if (!this.#isOpen(key)) this.#sessions.delete(key)
   }
 
-  #cookieOf (request: Request): string {
+  #cookieOf (request: RequestHead): string {
     const pairs = (request.headers.get('cookie') ?? '').split(';').map(pair => pair.trim().split('='))
     return pairs.find(([name]) => name === this.#cookie)?.[1] ?? ''
   }
@@ -167,8 +169,8 @@ export class Callers {
 const WRONG = 'The secret or access token is wrong, has expired or was revoked'
 const NO_SECRET = 'The gateway has no secret, so it serves only this machine, and no proxy: start the node with a secret'
 
-const sha256 = (text: string): Buffer => createHash('sha256').update(text).digest()
-const hashOf = (id: string): string => sha256(id).toString('base64url')
+const sha256 = (text: string): Buffer => hash('sha256', text, 'buffer')
+const hashOf = (id: string): string => hash('sha256', id, 'base64url')
 
 const unauthorized = (message: string): HttpError => new HttpError(401, 'NotAuthorizedError', message, { 'WWW-Authenticate': 'Bearer' })
 
@@ -178,7 +180,7 @@ const unauthorized = (message: string): HttpError => new HttpError(401, 'NotAuth
  *
  * @throws HttpError
  */
-function checkSameSite ({ method, headers }: Request, { host }: Connection): void {
+function checkSameSite ({ method, headers }: RequestHead, { host }: Connection): void {
   const site = headers.get('sec-fetch-site')
   const origin = headers.get('origin')
   const isSame = site !== null

@@ -1,9 +1,11 @@
-import { BlockList, isIP } from 'node:net'
+import { BlockList, isIP, isIPv4 } from 'node:net'
 import type { IncomingMessage } from 'node:http'
 
 const loopback = new BlockList()
 loopback.addSubnet('127.0.0.0', 8, 'ipv4')
 loopback.addAddress('::1', 'ipv6')
+
+const FORWARDING_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip', 'via']
 
 /** How a request reached the gateway. */
 export interface Connection {
@@ -28,10 +30,9 @@ type Incoming = Pick<IncomingMessage, 'headers'> & {
 export function describeConnection (incoming: Incoming | undefined, proxies: BlockList): Connection {
   if (incoming === undefined) return { isLocal: false, isPrivate: false, isHttps: false, client: 'unknown', host: '' }
   const { headers, socket } = incoming
-  const remote = plainAddress(socket.remoteAddress)
-  const isNearby = isIn(loopback, remote) && isIn(loopback, plainAddress(socket.localAddress))
+  const { remote, isNearby, isProxy } = endsOf(socket, proxies)
   const encrypted = socket.encrypted === true
-  if (isIn(proxies, remote)) {
+  if (isProxy) {
     const isHttps = last(headers['x-forwarded-proto']) !== 'http'
     return {
       isLocal: false,
@@ -42,7 +43,7 @@ export function describeConnection (incoming: Incoming | undefined, proxies: Blo
       host: last(headers['x-forwarded-host']) ?? headers.host ?? ''
     }
   }
-  const isForwarded = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip', 'via'].some(name => headers[name] !== undefined)
+  const isForwarded = FORWARDING_HEADERS.some(name => headers[name] !== undefined)
   return {
     isLocal: isNearby && !isForwarded,
     isPrivate: isNearby || encrypted,
@@ -52,13 +53,31 @@ export function describeConnection (incoming: Incoming | undefined, proxies: Blo
   }
 }
 
+/** What the addresses of a socket say, for a gateway with these proxies. */
+interface Ends { readonly proxies: BlockList, readonly remote: string, readonly isNearby: boolean, readonly isProxy: boolean }
+
+/** Kept for each socket, because a `BlockList` parses an address at every check. */
+const knownEnds = new WeakMap<Incoming['socket'], Ends>()
+
+function endsOf (socket: Incoming['socket'], proxies: BlockList): Ends {
+  const known = knownEnds.get(socket)
+  if (known?.proxies === proxies) return known
+  const remote = plainAddress(socket.remoteAddress)
+  const isNearby = isLoopbackAddress(remote) && isLoopbackAddress(plainAddress(socket.localAddress))
+  const ends = { proxies, remote, isNearby, isProxy: isIn(proxies, remote) }
+  knownEnds.set(socket, ends)
+  return ends
+}
+
 /** Returns whether a `Host` header names this machine by a name that no DNS server can give to it. */
 export function isLoopbackHost (host: string): boolean {
   const name = host.replace(/:\d{1,5}$/, '').replace(/^\[(.*)\]$/, '$1').toLowerCase()
   return name === 'localhost' || name.endsWith('.localhost') || isLoopbackAddress(name)
 }
 
-export const isLoopbackAddress = (address: string): boolean => isIn(loopback, address)
+export function isLoopbackAddress (address: string): boolean {
+  return isIPv4(address) ? address.startsWith('127.') : address === '::1' || isIn(loopback, address)
+}
 
 function isIn (list: BlockList, address: string): boolean {
   const version = isIP(address)

@@ -1,4 +1,5 @@
 import { readPackageFile } from './package-files.js'
+import { Reply } from './reply.js'
 
 const FOLDER = 'src/gateway/dashboard/'
 
@@ -25,16 +26,16 @@ const POLICY = [
 ].join('; ')
 
 const headers = {
-  'Content-Security-Policy': POLICY,
-  'Cross-Origin-Opener-Policy': 'same-origin',
-  'Cross-Origin-Resource-Policy': 'same-origin',
-  'Referrer-Policy': 'no-referrer',
-  'X-Frame-Options': 'DENY',
+  'content-security-policy': POLICY,
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-frame-options': 'DENY',
   // The files change with the version, and are small.
-  'Cache-Control': 'no-cache'
+  'cache-control': 'no-cache'
 }
 
-export interface DashboardFile { readonly path: string, readonly respond: () => Response }
+export interface DashboardFile { readonly path: string, readonly respond: () => Reply }
 
 export function dashboardFiles (): DashboardFile[] {
   return files.map(name => {
@@ -42,7 +43,7 @@ export function dashboardFiles (): DashboardFile[] {
     const type = types[name.slice(name.lastIndexOf('.') + 1) as keyof typeof types]
     return {
       path: name === 'index.html' ? '/' : `/${name}`,
-      respond: () => new Response(new Uint8Array(content), { headers: { ...headers, 'Content-Type': type } })
+      respond: () => new Reply(200, { ...headers, 'content-type': type }, content)
     }
   })
 }

@@ -6,6 +6,8 @@ import type { EventSource } from './event-stream.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { JsonShape } from '../base/json-limits.js'
 import type { Client, Cluster } from '../api/api.js'
+import type { RequestHead } from './exchange.js'
+import type { Reply } from './reply.js'
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE'
 
@@ -27,11 +29,11 @@ export interface Call<Q = unknown, B = unknown> {
   readonly params: PathParams
   readonly query: Q
   readonly body: B
-  readonly request: Request
-  /** Aborts when the client has closed the connection. */
+  readonly request: RequestHead
+  /** Aborts when the client has closed the connection, which may be long after the response. */
   readonly signal: AbortSignal
   /** Responds with a stream of server-sent events. */
-  readonly stream: (source: EventSource) => Response
+  readonly stream: (source: EventSource) => Reply
 }
 
 /** A call for one namespace. */
@@ -39,7 +41,7 @@ export interface NamespaceCall<Q = unknown, B = unknown> extends Call<Q, B> {
   readonly namespace: string
   /** The member on this node. Use it only to look at the group: it has the rights of the node. */
   readonly cluster: Cluster
-  /** Has the rights of the caller. It is closed after the response, or at the end of a stream. */
+  /** Has the rights of the caller. Other requests use it too, unless the endpoint has `ownClient`. */
   readonly client: Client
 }
 
@@ -63,11 +65,16 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
   readonly answers: Readonly<Record<number, Answer>>
   /** Only for the operator, and only if the gateway's option `admin` is set. */
   readonly admin?: boolean | undefined
+  /**
+   * The handler leaves something running in its client, such as a watch or the renewal of a lease. So each request gets a client of its
+   * own, which is closed after the response, or at the end of its stream.
+   */
+  readonly ownClient?: boolean | undefined
 }
 
 type BodyOf<B> = B extends z.ZodType ? z.output<B> : B extends 'bytes' ? Uint8Array : undefined
 /** A response, or a value to send as JSON. */
-type Handler<C> = (call: C) => Promise<Response | object>
+type Handler<C> = (call: C) => Promise<Reply | object>
 
 export type Endpoint = Description<z.ZodType, z.ZodType | 'bytes' | undefined> & (
   | { readonly scope: 'namespace', readonly handle: Handler<NamespaceCall> }
@@ -103,27 +110,32 @@ export const pathEncodingQuery = z.object({
 
 /** Decodes the `%XX` in a part of a URL. The result need not be text. */
 export function percentDecode (text: string): Uint8Array {
+  if (!text.includes('%')) return Buffer.from(text, 'latin1')
   return Buffer.from(text.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(parseInt(hex, 16))), 'latin1')
 }
 
+/** The positions of the parameters in a path, by their names. `isRest`: the parameter also has all later segments. */
+export type Places = ReadonlyMap<string, { readonly segment: number, readonly isRest: boolean }>
+
+export function placesIn (template: string): Places {
+  return new Map(template.split('/').flatMap((part, segment) => {
+    const [, name, rest] = /^\{(\w+)(\*?)\}$/.exec(part) ?? []
+    return name === undefined ? [] : [[name, { segment, isRest: rest === '*' }]]
+  }))
+}
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
 /** The parameters in the path of a request. */
 export class PathParams {
-  readonly #values = new Map<string, string>()
-
   /** @param path - path of the request, still percent-encoded */
-  constructor (template: string, path: string, private readonly encoding?: 'base64url') {
-    const given = path.split('/')
-    template.split('/').forEach((part, i) => {
-      const [, name, rest] = /^\{(\w+)(\*?)\}$/.exec(part) ?? []
-      if (name !== undefined) this.#values.set(name, rest === '*' ? given.slice(i).join('/') : given[i] ?? '')
-    })
-  }
+  constructor (private readonly places: Places, private readonly path: string, private readonly encoding?: 'base64url') {}
 
   /** Returns a parameter as text. Throws InvalidArgumentError if it is not valid UTF-8. */
   text (name: string): string {
     const bytes = this.bytes(name)
     try {
-      return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+      return decoder.decode(bytes)
     } catch (cause) {
       throw new InvalidArgumentError(`The ${name} in the path is not UTF-8`, { cause })
     }
@@ -131,7 +143,7 @@ export class PathParams {
 
   /** Returns a parameter as bytes, which need not be text. */
   bytes (name: string): Uint8Array {
-    const bytes = percentDecode(this.#values.get(name) ?? '')
+    const bytes = percentDecode(this.#encoded(name))
     if (this.encoding === undefined || !NAMES.includes(name)) return bytes
     const text = Buffer.from(bytes).toString('latin1').replace(/={1,2}$/, '')
     const decoded = Buffer.from(text, 'base64url')
@@ -145,5 +157,12 @@ export class PathParams {
     const value = parseNumber(this.text(name)) ?? NaN
     if (!Number.isSafeInteger(value) || value < 0) throw new InvalidArgumentError(`The ${name} in the path must be a number`)
     return value
+  }
+
+  #encoded (name: string): string {
+    const place = this.places.get(name)
+    if (place === undefined) return ''
+    const segments = this.path.split('/')
+    return place.isRest ? segments.slice(place.segment).join('/') : segments[place.segment] ?? ''
   }
 }

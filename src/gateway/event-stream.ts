@@ -1,5 +1,6 @@
 import { SharedLimit } from './shared-limit.js'
 import { RaftMeshError } from '../errors.js'
+import { Reply } from './reply.js'
 import type { Caller } from './callers.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 
@@ -20,7 +21,7 @@ const CHECK_MS = 1_000
 const RETRY_MS = 1_000
 
 // Proxies such as nginx would otherwise collect events before they pass them on.
-const headers = { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' }
+const headers = { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' }
 
 const encoder = new TextEncoder()
 const comment = encoder.encode(': still here\n\n')
@@ -41,7 +42,7 @@ export class EventStreams {
   get size (): number { return this.#open.size }
 
   /** @throws HttpError if there are too many streams */
-  respond (caller: Caller, source: EventSource): Response {
+  respond (caller: Caller, source: EventSource): Reply {
     this.#limit.take(caller)
     const stream = new Stream(this.clock, caller, source, this.report, () => {
       this.#open.delete(stream)
@@ -49,7 +50,7 @@ export class EventStreams {
     })
     this.#open.add(stream)
     this.#watch()
-    return new Response(stream.body, { headers })
+    return new Reply(200, { ...headers }, stream.body)
   }
 
   close (): void {
@@ -131,9 +132,9 @@ class Stream {
 }
 
 /** Returns a stream that only reports a temporary error. `EventSource` connects again after it, but gives up after any status but 200. */
-export function retryLater (error: { name: string, message: string }): Response {
+export function retryLater (error: { name: string, message: string }): Reply {
   const event = encodeEvent({ event: 'unavailable', data: error })
-  return new Response(Buffer.concat([encoder.encode(`retry: ${RETRY_MS}\n`), event]), { headers })
+  return new Reply(200, { ...headers }, Buffer.concat([encoder.encode(`retry: ${RETRY_MS}\n`), event]))
 }
 
 /** Advances the id at which a client resumes. A block without data is not an event. */

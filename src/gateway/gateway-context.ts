@@ -1,9 +1,9 @@
 import type { Callers } from './callers.js'
-import type { Connection } from './connection.js'
 import type { EventStreams } from './event-stream.js'
 import type { MeshView } from './mesh-view.js'
 import type { GatewayNode, ResolvedGatewayOptions } from './options.js'
 import type { ServedNamespaces } from './served-namespaces.js'
+import type { SharedClients } from './shared-clients.js'
 import type { SharedWatches } from './shared-watches.js'
 import type { Clock } from '../base/async/clock.js'
 
@@ -14,10 +14,10 @@ export interface GatewayContext {
   readonly clock: Clock
   readonly callers: Callers
   readonly served: ServedNamespaces
+  readonly clients: SharedClients
   readonly streams: EventStreams
   readonly watches: SharedWatches
   readonly mesh: MeshView
-  readonly connectionOf: (request: Request) => Connection
   /** Returns the metrics of these namespaces in Prometheus' text format. */
   readonly metrics: (isOpen: (namespace: string) => boolean) => Promise<string>
   /** The description of the API, as an OpenAPI document. */

@@ -1,6 +1,4 @@
 import { format } from 'node:util'
-import { getRequestListener } from '@hono/node-server'
-import { Hono } from 'hono'
 import { systemClock } from '../base/async/clock.js'
 import { Repeater } from '../base/async/repeater.js'
 import { escapeEntry } from '../base/escape-line.js'
@@ -11,19 +9,24 @@ import { endpoints } from './endpoints/index.js'
 import { toChangeEvent } from './endpoints/watch.js'
 import { EventStreams } from './event-stream.js'
 import { checkAlive, checkReady, checkSafeToStop } from './health.js'
-import { errorResponse, HttpError } from './http-errors.js'
 import { MeshView } from './mesh-view.js'
 import { prometheusMetrics } from './metrics.js'
+import { nodeListener } from './node-listener.js'
 import { describeApi } from './openapi.js'
 import { resolveGatewayOptions } from './options.js'
 import { packageVersion } from './package-files.js'
+import { json, toResponse } from './reply.js'
 import { RequestServer } from './request-server.js'
+import { Routes } from './routes.js'
 import { ServedNamespaces } from './served-namespaces.js'
+import { SharedClients } from './shared-clients.js'
 import { SharedWatches } from './shared-watches.js'
+import { WebExchange } from './web-exchange.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { GatewayNode, GatewayOptions } from './options.js'
 import type { Health } from './health.js'
-import type { HttpBindings } from '@hono/node-server'
+import type { Exchange } from './exchange.js'
+import type { Reply } from './reply.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 /** The HTTP API and dashboard of a node, to mount in a server. */
@@ -39,8 +42,6 @@ export interface Gateway extends AsyncDisposable {
   close: () => void
 }
 
-type Env = { Bindings: Partial<HttpBindings> }
-
 /**
  * Creates the HTTP gateway of a node.
  *
@@ -55,69 +56,40 @@ type Env = { Bindings: Partial<HttpBindings> }
  */
 export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
   const context = makeContext(node, options)
-  const app = new Hono<Env>()
+  const routes = new Routes(report)
   const requests = new RequestServer(context)
   for (const endpoint of endpoints) {
-    for (const path of [endpoint.path, ...endpoint.aliases ?? []]) {
-      app.on(endpoint.method, toPattern(path), async c => await requests.serve(endpoint, path, c.req.raw))
-    }
+    for (const path of [endpoint.path, ...endpoint.aliases ?? []]) routes.add(endpoint.method, path, requests.responderOf(endpoint, path))
   }
-  addSessions(app, context, requests)
-  addHealthChecks(app, context)
-  app.get('/openapi.json', () => Response.json(context.openapi))
-  if (context.options.dashboard) for (const { path, respond } of dashboardFiles()) app.get(path, respond)
-  const nowhere = new HttpError(404, 'NotFoundError', 'There is no such path: GET /openapi.json describes the API')
-  app.notFound(({ req }) => errorResponse(wrongMethod(app, req.path) ?? nowhere, report))
-  app.onError(error => errorResponse(error, report))
+  addSessions(routes, context, requests)
+  addHealthChecks(routes, context)
+  routes.add('GET', '/openapi.json', () => json(context.openapi))
+  if (context.options.dashboard) for (const { path, respond } of dashboardFiles()) routes.add('GET', path, respond)
 
+  const { proxies } = context.options
   const fetch: Gateway['fetch'] = async (request, bindings = {}) => {
-    context.connections.set(request, describeConnection(bindings.incoming, context.options.proxies))
-    const response = await app.fetch(request, bindings)
-    response.headers.set('X-Content-Type-Options', 'nosniff')
-    // Also for errors: a cache may keep a 404 that has no such header.
-    if (!response.headers.has('Cache-Control')) response.headers.set('Cache-Control', 'no-store')
-    return response
-  }
-  const listen = getRequestListener(fetch as Parameters<typeof getRequestListener>[0], { overrideGlobalObjects: false })
-  const listener: Gateway['listener'] = (request, response) => {
-    const folder = folderWithoutSlash(request)
-    if (folder === undefined) void listen(request, response)
-    else response.writeHead(308, { Location: `./${folder}/` }).end()
+    return toResponse(await routes.respond(new WebExchange(request, describeConnection(bindings.incoming, proxies))))
   }
   const close = startRefresh(context)
-  return { fetch, listener, close, [Symbol.asyncDispose]: async () => { close() } }
-}
-
-/**
- * Returns the last part of the path under which a framework has mounted the gateway, if the request names it without a slash at its end.
- * The files of the dashboard have relative paths, so a browser would not find them from there.
- */
-function folderWithoutSlash ({ url, originalUrl }: IncomingMessage & { originalUrl?: string }): string | undefined {
-  return url === '/' ? /\/([^/?]+)$/.exec(originalUrl ?? '')?.[1] : undefined
-}
-
-/** Returns the error for a path that exists with other methods. Undefined if there is no such path. */
-function wrongMethod (app: Hono<Env>, path: string): HttpError | undefined {
-  const methods = ['GET', 'PUT', 'POST', 'DELETE'].filter(method => app.router.match(method, path)[0].length > 0)
-  if (methods.length === 0) return undefined
-  const allow = (methods.includes('GET') ? [...methods, 'HEAD'] : methods).join(', ')
-  return new HttpError(405, 'NotFoundError', `This path has only the methods ${allow}`, { Allow: allow })
+  return { fetch, listener: nodeListener(routes.respond, proxies), close, [Symbol.asyncDispose]: async () => { close() } }
 }
 
 /** Lets browsers log in with the secret or a token, and keep a cookie instead. */
-function addSessions (app: Hono<Env>, { callers, connectionOf }: GatewayContext, requests: RequestServer): void {
-  const withCookie = (cookie: string): Response => Response.json({}, { headers: { 'Set-Cookie': cookie } })
-  app.post('/v1/session', async ({ req: { raw } }) => withCookie(callers.login(await requests.readSecret(raw), raw, connectionOf(raw))))
-  app.delete('/v1/session', ({ req: { raw } }) => withCookie(callers.logout(raw, connectionOf(raw))))
+function addSessions (routes: Routes, { callers }: GatewayContext, requests: RequestServer): void {
+  const withCookie = (cookie: string): Reply => json({}, 200, { 'set-cookie': cookie })
+  routes.add('POST', '/v1/session', async exchange => {
+    return withCookie(callers.login(await requests.readSecret(exchange), exchange.request, exchange.connection))
+  })
+  routes.add('DELETE', '/v1/session', ({ request, connection }) => withCookie(callers.logout(request, connection)))
 }
 
 /** Public, because the programs that ask (systemd, Kubernetes, load balancers) have no secret. So they learn no reasons. */
-function addHealthChecks (app: Hono<Env>, context: GatewayContext): void {
+function addHealthChecks (routes: Routes, context: GatewayContext): void {
   const add = (path: string, check: () => Health): void => {
-    app.get(path, ({ req: { raw } }) => {
+    routes.add('GET', path, exchange => {
       const { ok, reasons } = check()
-      const isKnown = !ok && isIdentified(context, raw)
-      return Response.json({ ok, ...(isKnown ? { reasons } : {}) }, { status: ok ? 200 : 503 })
+      const isKnown = !ok && isIdentified(context, exchange)
+      return json({ ok, ...(isKnown ? { reasons } : {}) }, ok ? 200 : 503)
     })
   }
   add('/health', () => checkAlive(context.node.raft))
@@ -125,13 +97,14 @@ function addHealthChecks (app: Hono<Env>, context: GatewayContext): void {
   add('/safe-to-stop', () => checkSafeToStop(context.served))
 }
 
-/** How often the gateway looks for namespaces that the node has joined, and advances the ids of quiet watches, in ms. */
+/** How often the gateway looks for new namespaces, closes unused clients, and advances the ids of quiet watches, in ms. */
 const REFRESH_MS = 1_000
 
 /** Returns the function that closes the gateway. */
-function startRefresh ({ served, streams, watches, mesh, clock }: GatewayContext): () => void {
+function startRefresh ({ served, clients, streams, watches, mesh, clock }: GatewayContext): () => void {
   const refreshing = new Repeater(clock, async () => {
     served.refresh()
+    clients.sweep()
     watches.reportProgress()
     return REFRESH_MS
   }, report)
@@ -141,38 +114,35 @@ function startRefresh ({ served, streams, watches, mesh, clock }: GatewayContext
     streams.close()
     watches.close()
     mesh.close()
+    clients.close()
     served.close()
   }
 }
 
-type Connections = { connections: WeakMap<Request, ReturnType<typeof describeConnection>> }
-
-function makeContext (node: GatewayNode, given: GatewayOptions | undefined): GatewayContext & Connections {
+function makeContext (node: GatewayNode, given: GatewayOptions | undefined): GatewayContext {
   const options = resolveGatewayOptions(given)
   const clock = systemClock
   const served = new ServedNamespaces(node.raft, options.namespaces, clock)
-  const connections: Connections['connections'] = new WeakMap()
   return {
     node,
     options,
     clock,
     served,
-    connections,
+    clients: new SharedClients(node.raft),
     callers: new Callers({
       options, clock, self: node.peerId.toString(), isGranted: token => served.isGranted(token), isStarting: () => served.isStarting()
     }),
     streams: new EventStreams(clock, options.limits.streams, report),
     watches: new SharedWatches(clock, (principal, namespace) => node.raft.clientFor(principal, namespace), toChangeEvent),
     mesh: new MeshView(node, served, clock),
-    connectionOf: request => connections.get(request) ?? describeConnection(undefined, options.proxies),
     metrics: prometheusMetrics(node.raft, served),
     openapi: describeApi(endpoints, packageVersion())
   }
 }
 
-function isIdentified ({ callers, connectionOf }: GatewayContext, request: Request): boolean {
+function isIdentified ({ callers }: GatewayContext, { request, connection }: Exchange): boolean {
   try {
-    return callers.identify(request, connectionOf(request)).isOperator
+    return callers.identify(request, connection).isOperator
   } catch {
     return false // The check itself is for everybody.
   }
@@ -180,8 +150,3 @@ function isIdentified ({ callers, connectionOf }: GatewayContext, request: Reque
 
 /** Errors that nobody expected, for the log of the process. */
 function report (error: unknown): void { console.error(escapeEntry(format('raftmesh gateway:', error))) }
-
-/** Turns the path of an endpoint into a pattern of Hono: `{name}` matches a segment, `{key*}` also slashes and line breaks. */
-function toPattern (path: string): string {
-  return path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, rest: string) => rest === '*' ? `:${name}{[^]+}` : `:${name}`)
-}

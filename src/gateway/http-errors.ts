@@ -4,6 +4,8 @@ import {
   messageOf, NoLeaderError, NotAuthorizedError, NotFoundError, RaftMeshError, StorePermissionError, TooLargeError, UnavailableError,
   UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
+import { json } from './reply.js'
+import type { Reply } from './reply.js'
 
 /** An error with the HTTP status and headers of its response. */
 export class HttpError extends Error {
@@ -51,7 +53,7 @@ export function describeTemporary (error: unknown): { name: string, message: str
 }
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
-export function errorResponse (error: unknown, report: (error: unknown) => void): Response {
+export function errorResponse (error: unknown, report: (error: unknown) => void): Reply {
   if (error instanceof HttpError) return respond(error.status, error.name, error.message, undefined, error.headers)
   if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
   const status = statusOf(error)
@@ -66,8 +68,9 @@ export function errorResponse (error: unknown, report: (error: unknown) => void)
 
 function respond (
   status: number, name: string, message: string, outcome?: string, headers?: Readonly<Record<string, string>>
-): Response {
-  return Response.json({ error: { name, message, ...(outcome === undefined ? {} : { outcome }) } }, { status, headers })
+): Reply {
+  const own = Object.fromEntries(Object.entries(headers ?? {}).map(([header, value]) => [header.toLowerCase(), value]))
+  return json({ error: { name, message, ...(outcome === undefined ? {} : { outcome }) } }, status, own)
 }
 
 /** Says which fields of a request are wrong. */
@@ -75,6 +78,11 @@ function describeIssues ({ issues }: ZodError): string {
   return issues.slice(0, 5).map(({ path, message }) => {
     return (path.length === 0 ? message : `${path.join('.')}: ${message}`).slice(0, MAX_ISSUE)
   }).join('; ')
+}
+
+/** The client is gone and gets no response. But an unexpected error would be logged, and this one is not. */
+export function incompleteBody (reason: string): HttpError {
+  return new HttpError(400, 'AbortedError', `The request ended before its body was complete: ${reason}`)
 }
 
 export function stillStarting (): UnavailableError {

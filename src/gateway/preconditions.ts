@@ -1,5 +1,7 @@
 import { ConflictError } from '../errors.js'
 import { HttpError } from './http-errors.js'
+import { Reply } from './reply.js'
+import type { RequestHead } from './exchange.js'
 
 /** An ETag is the revision of a key, or the version of a configuration value. */
 export const etagOf = (number: number): string => `"${number}"`
@@ -25,7 +27,7 @@ export const readAnswers = {
 }
 
 /** @throws HttpError if a header is malformed. To write without its condition could destroy a value */
-export function preconditionsOf ({ headers }: Request): Preconditions {
+export function preconditionsOf ({ headers }: RequestHead): Preconditions {
   const tagsOf = (name: ConditionHeader): Tags | undefined => {
     const tags = parseTags(headers, name)
     if (tags !== 'malformed') return tags
@@ -51,14 +53,14 @@ export function failedWrite (subject: string, unit: 'revision' | 'version', curr
  * Responds to a read with its ETag: with 304 or 412 if the conditions say so, otherwise with the response of `respond`. A malformed
  * condition is ignored, because a full response does no harm.
  */
-export function respondToRead ({ headers }: Request, current: number, respond: () => Response): Response {
+export function respondToRead ({ headers }: RequestHead, current: number, respond: () => Reply): Reply {
   const etag = etagOf(current)
   const [match, noneMatch] = [parseTags(headers, 'If-Match'), parseTags(headers, 'If-None-Match')]
   if (match !== undefined && match !== 'malformed' && !matches(match, current)) {
     throw new HttpError(412, ConflictError.name, `The present ETag is ${etag}, and If-Match does not name it`, { ETag: etag })
   }
-  const response = noneMatch !== 'malformed' && matches(noneMatch, current) ? new Response(null, { status: 304 }) : respond()
-  response.headers.set('ETag', etag)
+  const response = noneMatch !== 'malformed' && matches(noneMatch, current) ? new Reply(304) : respond()
+  response.headers['etag'] = etag
   return response
 }
 

@@ -107,7 +107,3 @@ export function durationSchema (ms = z.int()): z.ZodType<number, number | string
 /** Longest wait in one request, in ms. Proxies often end requests after a minute. */
 const MAX_WAIT = 55_000
 export const waitSchema = durationSchema(z.int().min(0).max(MAX_WAIT)).prefault(0)
-
-export function json (value: unknown, status = 200, headers: Record<string, string> = {}): Response {
-  return Response.json(value, { status, headers })
-}

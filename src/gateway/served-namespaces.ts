@@ -91,7 +91,8 @@ export class ServedNamespaces {
   /** Returns whether any namespace gives a role to a token. */
   isGranted (principal: string): boolean {
     this.refresh()
-    return [...this.#served.values()].some(({ tokens }) => tokens.has(principal))
+    for (const { tokens } of this.#served.values()) if (tokens.has(principal)) return true
+    return false
   }
 
   /** Notices which namespaces the node has joined or closed, unless that was done a moment ago. */

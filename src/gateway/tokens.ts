@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { InvalidArgumentError } from '../errors.js'
 
 /**
@@ -31,7 +31,7 @@ export function createToken (label: string, expiresAt: Date): TokenInfo & { toke
 /** Returns the name that has the token's roles, or undefined if the text is no token. */
 export function principalOf (token: string): string | undefined {
   const [, label, end] = TOKEN.exec(token) ?? []
-  return label === undefined ? undefined : `${PREFIX}${label}.${end}.${createHash('sha256').update(token).digest('base64url')}`
+  return label === undefined ? undefined : `${PREFIX}${label}.${end}.${hash('sha256', token, 'base64url')}`
 }
 
 /** Returns the label and the end of a token, or undefined if the text is no token. */

@@ -1,7 +1,10 @@
+import { BlockList } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { readBody } from '../../src/gateway/body.js'
+import { describeConnection } from '../../src/gateway/connection.js'
+import { WebExchange } from '../../src/gateway/web-exchange.js'
 
-function post (parts: readonly Uint8Array[], error?: Error): Request {
+function post (parts: readonly Uint8Array[], error?: Error): WebExchange {
   const body = new ReadableStream({
     start (controller) {
       for (const part of parts) controller.enqueue(part)
@@ -9,7 +12,8 @@ function post (parts: readonly Uint8Array[], error?: Error): Request {
       else controller.error(error)
     }
   })
-  return new Request('http://localhost/', { method: 'POST', body, duplex: 'half' } as RequestInit)
+  const request = new Request('http://localhost/', { method: 'POST', body, duplex: 'half' } as RequestInit)
+  return new WebExchange(request, describeConnection(undefined, new BlockList()))
 }
 
 describe('the body of a request', () => {

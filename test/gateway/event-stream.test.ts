@@ -3,6 +3,7 @@ import { EventStreams } from '../../src/gateway/event-stream.js'
 import { UnavailableError } from '../../src/errors.js'
 import { ManualClock } from '../formation/clock.js'
 import type { ServerEvent } from '../../src/gateway/event-stream.js'
+import type { Reply } from '../../src/gateway/reply.js'
 
 const always = { principal: 'operator', isOperator: true, isValid: () => true }
 const token = { principal: 'token:ci', isOperator: false, isValid: () => true }
@@ -38,7 +39,7 @@ async function * silent (signal: AbortSignal): AsyncGenerator<ServerEvent> {
   yield { event: 'late', data: {} }
 }
 
-const readerOf = (response: Response): ReadableStreamDefaultReader<Uint8Array> => (response.body as ReadableStream<Uint8Array>).getReader()
+const readerOf = (response: Reply): ReadableStreamDefaultReader<Uint8Array> => (response.body as ReadableStream<Uint8Array>).getReader()
 const text = ({ value }: { value?: Uint8Array | undefined }): string => new TextDecoder().decode(value)
 
 describe('an event stream', () => {

@@ -6,7 +6,8 @@ import { namespaceEndpoint } from '../endpoint.js'
 import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
-import { bytesSchema, json, queryNumber, toBytesFields } from '../schemas.js'
+import { bytesSchema, queryNumber, toBytesFields } from '../schemas.js'
+import { json } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Config, ConfigEntry } from '../../index.js'
 
@@ -99,7 +100,7 @@ export const configEndpoints: readonly Endpoint[] = [
       const done = await writeIf(call, async (config, key, version) => version === undefined
         ? await config.create(key, body, { signal })
         : await config.update(key, body, { expectedVersion: version, signal }))
-      return json(done, 200, { ETag: etagOf(done.version) })
+      return json(done, 200, { etag: etagOf(done.version) })
     }
   }),
   namespaceEndpoint({

@@ -4,6 +4,7 @@ import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, durationSchema, optionalBytes, queryNumber, toBytesFields } from '../schemas.js'
 import { jobKey } from '../../recipes/cron/rows.js'
+import { json, noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Job, Run } from '../../index.js'
 
@@ -112,7 +113,7 @@ export const cronEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'The job is removed' } },
     handle: async ({ client, params, signal }) => {
       await client.cron.remove(params.text('name'), { signal })
-      return new Response(null, { status: 204 })
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -122,7 +123,7 @@ export const cronEndpoints: readonly Endpoint[] = [
     summary: 'Run a job now, in addition to its schedule',
     answers: { 202: { description: 'The run, which waits for a worker', body: run } },
     handle: async call => {
-      return Response.json(toRunJson(await call.client.cron.trigger(jobToChange(call), { signal: call.signal })), { status: 202 })
+      return json(toRunJson(await call.client.cron.trigger(jobToChange(call), { signal: call.signal })), 202)
     }
   }),
   ...(['pause', 'resume'] as const).map(action => namespaceEndpoint({

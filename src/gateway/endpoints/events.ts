@@ -4,6 +4,7 @@ import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.js'
 import { isOver, lastEventId, overAnswer, resumes, toCompactedEvent } from './watch.js'
+import { noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
 import type { Listening } from '../../recipes/event-log/event-log-listening.js'
@@ -68,10 +69,11 @@ export const eventEndpoints: readonly Endpoint[] = [
       },
       ...overAnswer
     },
+    ownClient: true,
     handle: async ({ client, query, request, signal, stream }) => {
       const events = client.eventLog(query.log)
       if (accepts(request, 'text/event-stream')) {
-        if (isOver(request)) return new Response(null, { status: 204 })
+        if (isOver(request)) return noContent()
         const after = lastEventId(request) ?? query.after ?? await events.lastIndex({ signal })
         // Before the response, so that missing rights become its status. The end of the stream closes the client, and with it this.
         const heard = await events.listen({ after })

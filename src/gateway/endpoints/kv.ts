@@ -6,13 +6,16 @@ import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
 import {
-  bytesSchema, checkOpenKey, durationSchema, json, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson,
+  bytesSchema, checkOpenKey, durationSchema, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson,
   writtenSchema
 } from '../schemas.js'
 import { showKey } from '../../api/validate.js'
+import { json, Reply } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'
 import type { Comparison, Row, TxnOperation, TxnResult } from '../../api/api.js'
+import type { RequestHead } from '../exchange.js'
+import type { ReplyHeaders } from '../reply.js'
 
 const tag = 'Keys'
 const ttl = durationSchema(z.int().min(1)).optional()
@@ -22,7 +25,9 @@ const conflict = { description: 'Another revision is current. Nothing was writte
  * Stored bytes are not from the gateway, so a browser must neither guess their type nor run them as a page. (The policy of the dashboard
  * applies only to its own files.)
  */
-const asDownload = { 'Content-Type': 'application/octet-stream', 'Content-Disposition': 'attachment' }
+const asDownload = (version: number): ReplyHeaders => {
+  return { 'content-type': 'application/octet-stream', 'content-disposition': 'attachment', 'raft-version': String(version) }
+}
 
 function keyOf ({ params }: Pick<NamespaceCall, 'params'>): Uint8Array {
   const key = params.bytes('key')
@@ -39,9 +44,13 @@ function comparisonsOf (key: Uint8Array, { match, noneMatch = [] }: Precondition
   return [...others, match === '*' ? { key, exists: true } : { key, modRevision: revision ?? { below: 0 } }]
 }
 
+/** A write without conditions needs no transaction that reads, so it can share a bundle. */
+const isUnconditional = ({ match, noneMatch }: Preconditions): boolean => match === undefined && noneMatch === undefined
+
 /** Writes if the conditions hold. Otherwise, the error has the present ETag. */
-async function writeIf ({ client, request, signal }: NamespaceCall, key: Uint8Array, write: TxnOperation): Promise<TxnResult> {
-  const conditions = preconditionsOf(request)
+async function writeIf (
+  { client, signal }: NamespaceCall, conditions: Preconditions, key: Uint8Array, write: TxnOperation
+): Promise<TxnResult> {
   for (let revision = conditions.match === '*' ? undefined : conditions.match?.at(-1); ;) {
     const compare = comparisonsOf(key, conditions, revision)
     const result = await client.txn({ compare, then: [write], else: [{ type: 'get', key }] }, { signal })
@@ -53,9 +62,9 @@ async function writeIf ({ client, request, signal }: NamespaceCall, key: Uint8Ar
   }
 }
 
-function respondWithValue (row: Row, request: Request): Response {
+function respondWithValue (row: Row, request: RequestHead): Reply {
   if (accepts(request, 'application/json')) return json(toRowJson(row))
-  return new Response(new Uint8Array(row.value), { headers: { ...asDownload, 'Raft-Version': String(row.version) } })
+  return new Reply(200, asDownload(row.version), row.value)
 }
 
 export const kvEndpoints: readonly Endpoint[] = [
@@ -69,7 +78,8 @@ export const kvEndpoints: readonly Endpoint[] = [
     answers: { 200: { description: 'The value', body: [rowSchema, 'bytes'] }, ...readAnswers },
     handle: async call => {
       const key = keyOf(call)
-      const { row } = await call.client.read(key, { ...call.query, signal: call.signal })
+      const { query: { consistency, maxAge }, signal } = call
+      const { row } = await call.client.read(key, { consistency, maxAge, signal })
       if (row === undefined) throw new NotFoundError(`There is no key ${showKey(key)} in ${call.namespace}`)
       return respondToRead(call.request, row.modRevision, () => respondWithValue(row, call.request))
     }
@@ -88,8 +98,12 @@ export const kvEndpoints: readonly Endpoint[] = [
     answers: { 200: { description: 'The key is written', body: writtenSchema }, 412: conflict },
     handle: async call => {
       const key = keyOf(call)
-      const { revision } = await writeIf(call, key, { type: 'set', key, value: call.body, ...call.query })
-      return json({ revision }, 200, { ETag: etagOf(revision) })
+      const { client, body: value, query: { lease, ttl }, signal } = call
+      const conditions = preconditionsOf(call.request)
+      const { revision } = isUnconditional(conditions)
+        ? await client.set(key, value, { lease, ttl, signal })
+        : await writeIf(call, conditions, key, { type: 'set', key, value, lease, ttl })
+      return json({ revision }, 200, { etag: etagOf(revision) })
     }
   }),
   namespaceEndpoint({
@@ -116,7 +130,9 @@ export const kvEndpoints: readonly Endpoint[] = [
     },
     handle: async call => {
       const key = keyOf(call)
-      const { revision, results: [result] } = await writeIf(call, key, { type: 'delete', key })
+      const conditions = preconditionsOf(call.request)
+      if (isUnconditional(conditions)) return await call.client.delete(key, { signal: call.signal })
+      const { revision, results: [result] } = await writeIf(call, conditions, key, { type: 'delete', key })
       return { revision, deleted: result?.type === 'delete' ? result.deleted : 0 }
     }
   }),

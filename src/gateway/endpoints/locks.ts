@@ -7,6 +7,7 @@ import { listNames } from '../names.js'
 import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
 import { numberOfKey, ownPrefix } from '../../recipes/shared/names.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
+import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Lock } from '../../recipes/lock/lock.js'
 import type { Client, Row } from '../../api/api.js'
@@ -109,6 +110,7 @@ export const lockEndpoints: readonly Endpoint[] = [
       },
       409: { description: 'Others hold the lock' }
     },
+    ownClient: true,
     handle: async call => {
       const { client, params, body, signal } = call
       const name = params.text('name')
@@ -157,7 +159,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'The lease has ended' }, 404: { description: 'It had ended already' } },
     handle: async ({ client, params, signal }) => {
       await client.leases.revoke(params.number('lease'), { signal })
-      return new Response(null, { status: 204 })
+      return noContent()
     }
   })
 ]

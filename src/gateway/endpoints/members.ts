@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
 import { queryFlag } from '../schemas.js'
+import { json, noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 
 const tag = 'Members'
@@ -58,10 +59,10 @@ export const memberEndpoints: readonly Endpoint[] = [
       if (voter) {
         // A voter is promoted as well, so that its vote lasts.
         const result = present === undefined ? await client.addVoter(peer, undefined, options) : await client.promote(peer, options)
-        if (!result.voter) return Response.json(result, { status: 202 })
+        if (!result.voter) return json(result, 202)
       } else if (present === undefined) await client.addLearner(peer, undefined, options)
       else if (present.voter) await client.demote(peer, options)
-      return new Response(null, { status: 204 })
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -74,7 +75,7 @@ export const memberEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'The change is committed' }, 409: refused },
     handle: async ({ client, params, query, signal }) => {
       await client.removeServer(params.text('peer'), { ...query, signal })
-      return new Response(null, { status: 204 })
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -87,7 +88,7 @@ export const memberEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'Another voter leads' }, 409: refused },
     handle: async ({ client, body, signal }) => {
       await client.transferLeadership(body.peer, { signal })
-      return new Response(null, { status: 204 })
+      return noContent()
     }
   })
 ]

@@ -7,6 +7,7 @@ import { listNames } from '../names.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
 import { bytesSchema, durationSchema, listOf, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Queue, QueueEntry, QueueEntryDetails, QueueFailure } from '../../index.js'
 
@@ -64,7 +65,6 @@ function queueToChange (call: NamespaceCall): Queue {
 /** Number of JSON values in the largest item of a batch. */
 const VALUES_PER_ITEM = 6
 
-const done = (): Response => new Response(null, { status: 204 })
 const deleted = z.object({ deleted: z.int().describe('Number of items') })
 const settled = {
   200: { description: 'Done', body: z.object({ items: z.int().describe('How many of the items were still held') }) },
@@ -155,6 +155,7 @@ export const queueEndpoints: readonly Endpoint[] = [
         })
       }
     },
+    ownClient: true,
     handle: async ({ caller, client, params, body, signal }) => {
       const items = await client.queue(params.text('name')).pop({ ...body, signal })
       if (!caller.isValid()) await Promise.all(items.map(async item => { await item.release({ untried: true }) }))
@@ -200,7 +201,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
     handle: async ({ client, params, body: { token, item, error, ...options }, signal }) => {
       await client.queue(params.text('name')).taken.fail(token, item, error, { ...options, signal })
-      return done()
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -222,7 +223,7 @@ export const queueEndpoints: readonly Endpoint[] = [
       const sequence = params.number('sequence')
       const retried = await client.queue(params.text('name')).deadLetters.retry([sequence], { signal })
       if (retried === 0) throw new NotFoundError(`The queue has no dead letter ${sequence}`)
-      return done()
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -235,7 +236,7 @@ export const queueEndpoints: readonly Endpoint[] = [
       const sequence = params.number('sequence')
       const removed = await client.queue(params.text('name')).deadLetters.remove([sequence], { signal })
       if (removed === 0) throw new NotFoundError(`The queue has no dead letter ${sequence}`)
-      return done()
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -247,7 +248,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'It is deleted' }, 404: { description: 'No such item is waiting' } },
     handle: async call => {
       const { body: { item }, signal } = call
-      if (await queueToChange(call).remove(item, { signal })) return done()
+      if (await queueToChange(call).remove(item, { signal })) return noContent()
       throw new NotFoundError(`No item ${typeof item === 'string' ? `with the id "${item}"` : item} is waiting in the queue`)
     }
   }),
@@ -259,7 +260,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'Done' } },
     handle: async call => {
       await queueToChange(call)[action]({ signal: call.signal })
-      return done()
+      return noContent()
     }
   })),
   namespaceEndpoint({

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { nodeEndpoint } from '../endpoint.js'
 import { unknownNamespace } from '../http-errors.js'
+import { Reply } from '../reply.js'
 import type { Call, Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
 import type { MeshSnapshot } from '../mesh-view.js'
@@ -88,7 +89,7 @@ export const statusEndpoints: readonly Endpoint[] = [
     answers: { 200: { description: 'The metrics', body: 'text' } },
     handle: async call => {
       const text = await call.context.metrics(isOpenTo(call))
-      return new Response(text, { headers: { 'Content-Type': 'text/plain; version=0.0.4; charset=utf-8' } })
+      return new Reply(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, text)
     }
   })
 ]

@@ -1,11 +1,12 @@
 import { z } from 'zod'
 import { NotFoundError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { json, toBytesFields } from '../schemas.js'
+import { toBytesFields } from '../schemas.js'
 import { createToken, describeToken, isTokenPrincipal, principalOfId } from '../tokens.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { checkName, ownPrefix } from '../../recipes/shared/names.js'
 import { roleEdit } from '../../node/access/policy-edits.js'
+import { json, noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { Cluster } from '../../api/api.js'
 
@@ -61,7 +62,7 @@ export const tokenEndpoints: readonly Endpoint[] = [
       for (const { role, prefix } of rules) await client.setRole(principal, role, { prefix, signal })
       // This node may be behind the leader, and would refuse the new token.
       await cluster.barrier({ signal })
-      return json({ ...created, token }, 201, { 'Cache-Control': 'no-store' })
+      return json({ ...created, token }, 201)
     }
   }),
   namespaceEndpoint({
@@ -96,7 +97,7 @@ export const tokenEndpoints: readonly Endpoint[] = [
       if (!tokensOf(cluster).includes(principalOfId(id))) throw new NotFoundError(`There is no access token ${id}`)
       await client.deauthorize(principalOfId(id), { signal })
       await cluster.barrier({ signal })
-      return new Response(null, { status: 204 })
+      return noContent()
     }
   })
 ]

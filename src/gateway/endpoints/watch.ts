@@ -2,9 +2,11 @@ import { z } from 'zod'
 import { CompactedError, InvalidArgumentError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, checkOpenKey, optionalBytes, queryNumber, toBytesFields, toRowJson } from '../schemas.js'
+import { noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
 import type { Client, KeyRange, Watch, WatchEvent } from '../../api/api.js'
+import type { RequestHead } from '../exchange.js'
 
 export const resumes = { 'Last-Event-ID': 'Id of the last event that you have seen: continue after it' }
 
@@ -12,11 +14,11 @@ export const resumes = { 'Last-Event-ID': 'Id of the last event that you have se
 const OVER = 'compacted'
 export const overAnswer = { 204: { description: 'The stream has ended with "compacted". This stops a browser from connecting again' } }
 
-export const isOver = ({ headers }: Request): boolean => headers.get('last-event-id') === OVER
+export const isOver = ({ headers }: RequestHead): boolean => headers.get('last-event-id') === OVER
 export const toCompactedEvent = ({ message }: CompactedError): ServerEvent => ({ event: 'compacted', id: OVER, data: { message } })
 
 /** Returns the number after which a browser resumes a stream that it had open before. */
-export function lastEventId ({ headers }: Request): number | undefined {
+export function lastEventId ({ headers }: RequestHead): number | undefined {
   const id = headers.get('last-event-id')
   if (id === null || id === '') return undefined
   if (!/^\d{1,15}$/.test(id)) throw new InvalidArgumentError('Last-Event-ID must be the id of an event of this stream')
@@ -70,8 +72,9 @@ export const watchEndpoints: readonly Endpoint[] = [
       },
       ...overAnswer
     },
+    ownClient: true,
     handle: async ({ query, client, request, signal, stream, namespace, caller: { principal, isOperator }, context: { watches } }) => {
-      if (isOver(request)) return new Response(null, { status: 204 })
+      if (isOver(request)) return noContent()
       const [key, prefix] = [optionalBytes(query, 'key'), optionalBytes(query, 'prefix')]
       checkOpenKey(key)
       checkOpenKey(prefix)

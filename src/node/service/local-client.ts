@@ -51,7 +51,8 @@ function onlyHere (routing: ClientRouting, { self }: Pick<NodeContext, 'self'>):
   return {
     reach: async () => false,
     refresh () {},
-    search () { routing.add(self) },
+    // No rest after a failure: there is no other peer, and this node may serve the next request, such as a stale read without a leader.
+    search () { routing.seen(self) },
     report: () => '',
     close () {}
   }

@@ -1,0 +1,21 @@
+import type { Connection } from './connection.js'
+import type { Reply } from './reply.js'
+
+/** The parts of a request that are cheap to get. For `node:http`, its `body` and `signal` would each cost more than a write. */
+export type RequestHead = Pick<Request, 'method' | 'url' | 'headers'>
+
+/** A request, whichever kind of server has received it. */
+export interface Exchange {
+  readonly request: RequestHead
+  readonly connection: Connection
+  /** Returns a signal that aborts when the client has closed the connection. All requests of a connection may share it. */
+  signal: () => AbortSignal
+  /**
+   * Passes each part of the body to `take`, and resolves at its end. If `take` throws, this stops reading and rejects with that error.
+   *
+   * @throws HttpError if the request ends before its body is complete
+   */
+  read: (take: (part: Uint8Array) => void) => Promise<void>
+}
+
+export type Responder = (exchange: Exchange) => Reply | Promise<Reply>

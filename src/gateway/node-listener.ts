@@ -1,0 +1,98 @@
+import { setMaxListeners } from 'node:events'
+import { IncomingMessage } from 'node:http'
+import { Socket } from 'node:net'
+import { getRequestListener } from '@hono/node-server'
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
+import { describeConnection } from './connection.js'
+import { HttpError, incompleteBody } from './http-errors.js'
+import { toResponse } from './reply.js'
+import { WebExchange } from './web-exchange.js'
+import type { Connection } from './connection.js'
+import type { Exchange, RequestHead } from './exchange.js'
+import type { Reply } from './reply.js'
+import type { HttpBindings } from '@hono/node-server'
+import type { ServerResponse } from 'node:http'
+import type { BlockList } from 'node:net'
+
+/**
+ * Returns a handler for `node:http`. Hono's adapter checks the URL and the host, sends event streams, and drains bodies that nobody has
+ * read. Other bodies go directly from and to Node's own objects.
+ */
+export function nodeListener (
+  respond: (exchange: Exchange) => Promise<Reply>, proxies: BlockList
+): (request: IncomingMessage, response: ServerResponse) => void {
+  const listen = getRequestListener(async (request, bindings) => {
+    const { incoming, outgoing } = bindings as HttpBindings
+    const connection = describeConnection(incoming, proxies)
+    if (!isUntouched(incoming)) return toResponse(await respond(new WebExchange(request, connection)))
+    return send(await respond(new NodeExchange(request, connection, incoming)), outgoing)
+  }, { overrideGlobalObjects: false })
+  return (request, response) => {
+    const folder = folderWithoutSlash(request)
+    if (folder === undefined) void listen(request, response)
+    else response.writeHead(308, { Location: `./${folder}/` }).end()
+  }
+}
+
+/** Returns false for HTTP/2, for imitations of a request, and if a framework has read the body. The adapter knows all of these. */
+function isUntouched (incoming: IncomingMessage): boolean {
+  return incoming instanceof IncomingMessage && incoming.socket instanceof Socket && !('rawBody' in incoming) &&
+    incoming.readable && !incoming.readableDidRead && incoming.readableEncoding === null
+}
+
+function send (reply: Reply, outgoing: ServerResponse): Response {
+  const { status, headers, body } = reply
+  if (body instanceof ReadableStream) return toResponse(reply)
+  if (body !== null) headers['content-length'] = String(Buffer.byteLength(body))
+  outgoing.writeHead(status, headers)
+  outgoing.end(body ?? undefined)
+  return RESPONSE_ALREADY_SENT
+}
+
+class NodeExchange implements Exchange {
+  readonly #socket: Socket
+
+  constructor (readonly request: RequestHead, readonly connection: Connection, private readonly incoming: IncomingMessage) {
+    this.#socket = incoming.socket
+  }
+
+  signal (): AbortSignal { return signals.get(this.#socket) ?? addSignal(this.#socket) }
+
+  read (take: (part: Uint8Array) => void): Promise<void> {
+    const { incoming } = this
+    return new Promise((resolve, reject) => {
+      const onData = (part: Buffer): void => {
+        try {
+          take(part)
+        } catch (error) {
+          incoming.off('data', onData).pause()
+          reject(error)
+        }
+      }
+      const onClose = (): void => { if (!incoming.readableEnded) reject(incompleteBody(incoming.errored?.message ?? 'aborted')) }
+      if (incoming.destroyed) onClose()
+      incoming.on('data', onData).on('end', resolve).on('close', onClose).resume()
+    })
+  }
+}
+
+const signals = new WeakMap<Socket, AbortSignal>()
+
+function addSignal (socket: Socket): AbortSignal {
+  const closing = new AbortController()
+  const abort = (): void => { closing.abort(new HttpError(400, 'AbortedError', 'The client has closed the connection')) }
+  // A client may send any number of requests without waiting for their responses.
+  setMaxListeners(0, closing.signal)
+  if (socket.destroyed) abort()
+  else socket.once('close', abort)
+  signals.set(socket, closing.signal)
+  return closing.signal
+}
+
+/**
+ * Returns the last part of the path under which a framework has mounted the gateway, if the request names it without a slash at its end.
+ * The files of the dashboard have relative paths, so a browser would not find them from there.
+ */
+function folderWithoutSlash ({ url, originalUrl }: IncomingMessage & { originalUrl?: string }): string | undefined {
+  return url === '/' ? /\/([^/?]+)$/.exec(originalUrl ?? '')?.[1] : undefined
+}
