@@ -1,20 +1,23 @@
 /**
- * Measures throughput, latency, CPU and memory of three real nodes with fsync on, and compares them with etcd, HashiCorp Raft and
- * BullMQ. The load comes from a separate process. `npm run bench -- --help` lists the options.
+ * Measures throughput, latency, CPU and memory of three real nodes with fsync on, and compares them with etcd, HashiCorp Raft, NATS
+ * and BullMQ. The load comes from a separate process. `npm run bench -- --help` lists the options.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { cpus, platform, release } from 'node:os'
 import { join, relative } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Bench, TIMEOUTS } from './scenarios/bench.js'
+import { compareCallers } from './scenarios/callers.js'
+import { callersReport } from './scenarios/callers-report.js'
+import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
-import { DEFAULT_PARTS, help, parseOptions, UsageError } from './support/options.js'
+import { help, parseOptions, UsageError } from './support/options.js'
 import { summarise } from './support/profile.js'
 import { measureRanges, rangesTable } from './scenarios/ranges.js'
 import { compareLocks, compareQueues, recipeTable } from './scenarios/recipes.js'
 import { failoverTable, loadTable, systemsTable, usageTable } from './support/report.js'
 import { measureSizes, sizesTable } from './scenarios/sizes.js'
+import { sourcePath } from './support/source-path.js'
 import { WRITE_CONCURRENCY } from './scenarios/write-load.js'
 import type { ManyResult } from './scenarios/namespaces.js'
 import type { BenchOptions } from './support/options.js'
@@ -23,18 +26,23 @@ const began = performance.now()
 const say = (text: string): void => { console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${text}`) }
 
 async function run (options: BenchOptions): Promise<void> {
-  const results = fileURLToPath(new URL('../../bench/results', import.meta.url))
+  const results = sourcePath('results')
   await mkdir(results, { recursive: true })
   const startedAt = new Date().toISOString()
   const machine = { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, platform: `${platform()} ${release()}`, node: process.version }
   // The processes of the nodes inherit these.
   if (options.tuned) Object.assign(process.env, { BENCH_TUNED: '1', MALLOC_ARENA_MAX: '1' })
+  const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on`
+  const callers = options.parts.includes('callers') ? await compareCallers(options, say) : []
+  if (callers.length > 0) console.log(`\nIndependent callers, values of ${options.valueBytes} B, ${method}\n\n${callersReport(callers)}\n`)
   const bench = new Bench(options, results, say)
-  if (options.parts.some(part => DEFAULT_PARTS.includes(part))) {
+  if (options.parts.some(part => ['writes', 'reads', 'failover'].includes(part))) {
     await using running = bench
     await running.run()
     console.log(`\n${systemsTable(bench.systems)}`)
   }
+  const groups = options.parts.includes('groups') ? await compareGroups(options, say) : []
+  if (groups.length > 0) console.log(`\nWrites of ${options.valueBytes} B to groups in turn, ${WRITE_CONCURRENCY} at a time, ${method}\n\n${groupsReport(groups)}`)
   const namespaces: ManyResult[] = []
   if (options.parts.includes('namespaces')) {
     for (const count of options.namespaces) namespaces.push(await measureNamespaces(count, say))
@@ -48,7 +56,6 @@ async function run (options: BenchOptions): Promise<void> {
   if (ranges.length > 0) console.log(`\nRanges, on a group of one member\n\n${rangesTable(ranges)}`)
   const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
   if (endurance !== undefined) console.log(`\n${writing}\n\n${enduranceTable(endurance)}`)
-  const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on`
   const locks = options.parts.includes('locks') ? await compareLocks(options, say) : []
   const queues = options.parts.includes('queues') ? await compareQueues(options, say) : []
   if (locks.length > 0) console.log(`\nLock and release per second, ${method}\n\n${recipeTable(locks)}`)
@@ -68,7 +75,7 @@ async function run (options: BenchOptions): Promise<void> {
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)
   const { loads, failovers } = bench
-  const report = { startedAt, machine, options, timeouts: TIMEOUTS, loads, failovers, namespaces, sizes, ranges, endurance, locks, queues }
+  const report = { startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, sizes, ranges, endurance, locks, queues }
   await writeFile(path, JSON.stringify(report, null, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)
   for (const { name, path } of bench.profiles) {

@@ -1,20 +1,19 @@
 import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
-import { Child } from '../../test/support/child.js'
+import { now } from '../../test/support/rpc.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { startHashicorp } from '../systems/hashicorp-system.js'
-import { median } from '../support/measure.js'
-import { findPeer } from '../systems/peers.js'
+import { EtcdLoader, NodeLoader } from '../support/loader.js'
+import { describeErrors, median } from '../support/measure.js'
+import { findEtcd, findHashicorp } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { watchUsage } from '../support/usage.js'
-import { programOf } from '../support/program-of.js'
 import type { BenchOptions } from '../support/options.js'
-import type { LoadMethods, LoadOptions } from '../support/load-api.js'
+import type { LoadOptions } from '../support/load-api.js'
+import type { Loader } from '../support/loader.js'
 import type { Measurement } from '../support/measure.js'
 import type { System } from '../systems/system.js'
 import type { Usage } from '../support/usage.js'
-import type { RpcEvent } from '../../test/support/rpc.js'
 
 type Operation = 'write' | 'read'
 
@@ -52,7 +51,7 @@ interface Contestant {
   readonly name: string
   readonly system: System
   /** The load process. Undefined for a leader's own handle. */
-  readonly load: Child<LoadMethods> | undefined
+  readonly load: Loader | undefined
   readonly measure: (options: LoadOptions) => Promise<Measurement>
 }
 
@@ -74,7 +73,7 @@ export class Bench implements AsyncDisposable {
     await this.#start()
     for (const operation of ['write', 'read'] as const) {
       if (!this.options.parts.includes(`${operation}s`)) continue
-      for (const { load } of this.#contestants) await load?.call('fill', { keys: this.options.keys, valueBytes: this.options.valueBytes })
+      for (const { load } of this.#contestants) await load?.fill({ keys: this.options.keys, valueBytes: this.options.valueBytes })
       for (const contestant of this.#contestants) await this.#warmUp(contestant, operation)
       for (const concurrency of this.options.concurrency) await this.#level(operation, concurrency)
     }
@@ -87,28 +86,30 @@ export class Bench implements AsyncDisposable {
     const { peers, baseline, ownHandle } = this.options
     this.say('starting three raftmesh nodes')
     const own = await RaftmeshSystem.start(TIMEOUTS)
-    await this.#enter(own)
+    await this.#enter(own, new NodeLoader(own.name))
     if (ownHandle) {
       this.#contestants.push({ name: OWN_HANDLE, system: own, load: undefined, measure: async options => await own.measureMember(options) })
     }
     if (baseline !== undefined) {
       this.say(`starting three raftmesh nodes of ${baseline}`)
       const root = resolve(baseline, 'dist')
-      await this.#enter(await RaftmeshSystem.start(TIMEOUTS, { root }), { name: 'baseline', root })
+      await this.#enter(await RaftmeshSystem.start(TIMEOUTS, { root }), new NodeLoader('baseline', root), 'baseline')
     }
-    for (const peer of peers) {
-      const program = findPeer(peer, this.say)
-      if (program === undefined) continue
-      this.say(`starting three members of ${peer} ${program.version}`)
-      await this.#enter(await (peer === 'etcd' ? startEtcd : startHashicorp)(program, TIMEOUTS))
+    const etcd = peers.includes('etcd') ? findEtcd(this.say) : undefined
+    if (etcd !== undefined) {
+      this.say(`starting three members of etcd ${etcd.server.version}`)
+      await this.#enter(await startEtcd(etcd.server, TIMEOUTS), new EtcdLoader(etcd.client))
+    }
+    const hashicorp = peers.includes('hashicorp-raft') ? findHashicorp(this.say) : undefined
+    if (hashicorp !== undefined) {
+      this.say(`starting three members of hashicorp-raft ${hashicorp.version}`)
+      await this.#enter(await startHashicorp(hashicorp, TIMEOUTS), new NodeLoader('hashicorp-raft'))
     }
   }
 
-  async #enter (system: System, { name = system.name, root }: { name?: string, root?: string } = {}): Promise<void> {
-    const script = root === undefined ? fileURLToPath(new URL('../support/load-process.js', import.meta.url)) : programOf(root, 'support/load-process.js')
-    const load = new Child<LoadMethods>({ name: `load of ${name}`, script })
-    this.#contestants.push({ name, system, load, measure: async options => await load.call('measure', options) })
-    await load.call('open', await system.target())
+  async #enter (system: System, load: Loader, name: string = system.name): Promise<void> {
+    this.#contestants.push({ name, system, load, measure: async options => await load.measure(options) })
+    await load.open(await system.target())
   }
 
   /** Puts load on the system before the measurement, so that Node's compiler has done its work. */
@@ -135,22 +136,21 @@ export class Bench implements AsyncDisposable {
     await pause(REST_MS)
     const leader = await system.leaderName()
     const endUsage = await watchUsage([...system.processes(), ...load === undefined ? [] : [{ name: 'load', pid: load.pid }]])
-    const endProfile = this.options.profile && name === 'raftmesh' && system instanceof RaftmeshSystem && load !== undefined
+    const endProfile = this.options.profile && name === 'raftmesh' && system instanceof RaftmeshSystem && load instanceof NodeLoader
       ? await this.#profile(system, load, `${operation}s-${concurrency}`)
       : undefined
     const measurement = await measure({ operation, concurrency, warmupMs: SETTLE_MS, measureMs: seconds * 1_000, keys, valueBytes })
     const result: Round = { system: name, operation, concurrency, leader, usage: await endUsage(), ...measurement }
     await endProfile?.()
-    const failed = Object.entries(result.errors).map(([error, count]) => `, ${count} × ${error}`).join('')
-    this.say(`${operation}s, concurrency ${concurrency}, ${name}: ${Math.round(result.perSecond)}/s${failed}`)
+    this.say([`${operation}s, concurrency ${concurrency}, ${name}: ${Math.round(result.perSecond)}/s`, ...describeErrors(result.errors)].join(', '))
     return result
   }
 
   /** Starts CPU profiles of the leader, one follower and the load process. The two followers do the same work. */
-  async #profile (system: RaftmeshSystem, load: Child<LoadMethods>, what: string): Promise<() => Promise<void>> {
+  async #profile (system: RaftmeshSystem, load: NodeLoader, what: string): Promise<() => Promise<void>> {
     const leader = await system.leader()
     const [follower] = system.mesh.followers(leader)
-    const profiled = [{ role: 'leader', process: leader }, { role: 'follower', process: follower }, { role: 'load', process: load }]
+    const profiled = [{ role: 'leader', process: leader }, { role: 'follower', process: follower }, { role: 'load', process: load.child }]
     for (const { process } of profiled) await process?.call('startProfile', null)
     return async () => {
       for (const { role, process } of profiled) {
@@ -165,17 +165,12 @@ export class Bench implements AsyncDisposable {
     if (load === undefined) return
     const outages: number[] = []
     for (let round = 0; round < this.options.failovers; round++) {
-      await load.call('open', await system.target())
-      const from = performance.timeOrigin + performance.now()
-      await load.call('probe', { everyMs: PROBE_MS, valueBytes: this.options.valueBytes })
-      const acknowledgedAfter = (time: number) => ({ event, detail }: RpcEvent): boolean =>
-        event === 'acknowledged' && (detail as { began: number }).began > time
-      const deadline = AbortSignal.timeout(30_000)
-      await load.until('a write before the kill', acknowledgedAfter(from + 500), { after: from, signal: deadline })
+      await load.open(await system.target())
+      await load.probe({ everyMs: PROBE_MS, valueBytes: this.options.valueBytes })
+      await load.acknowledgedAfter(now() + SETTLE_MS)
       const killedAt = await system.killLeader()
-      const next = await load.until('a write after the kill', acknowledgedAfter(killedAt), { after: killedAt, signal: deadline })
-      await load.call('endProbe', null)
-      const outage = (next.detail as { at: number }).at - killedAt
+      const outage = await load.acknowledgedAfter(killedAt) - killedAt
+      await load.endProbe()
       outages.push(outage)
       this.say(`failover ${round + 1} of ${this.options.failovers}, ${name}: next write acknowledged ${Math.round(outage)} ms after SIGKILL`)
       await system.heal()
@@ -184,12 +179,7 @@ export class Bench implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> {
-    for (const { load } of this.#contestants) {
-      if (load?.running !== true) continue
-      // Close it normally, because it writes its profile at the end.
-      await load.call('close', null)
-      await load.exited
-    }
+    for (const { load } of this.#contestants) await load?.[Symbol.asyncDispose]()
     for (const system of this.systems) await system[Symbol.asyncDispose]()
   }
 }

@@ -5,7 +5,7 @@ import { collectGarbage } from '../../test/support/collect-garbage.js'
 import { createNode } from '../../src/index.js'
 import { profilerMethods } from '../../test/support/profiler.js'
 import { now, release, serve } from '../../test/support/rpc.js'
-import { measure, median } from '../support/measure.js'
+import { describeErrors, measure, median } from '../support/measure.js'
 import type { ManyMethods } from './many-api.js'
 import type { Cluster } from '../../src/index.js'
 
@@ -65,8 +65,8 @@ const methods: ManyMethods = {
     const targets = namespaces.map(namespace => clusters.get(namespace) as Cluster)
     const write = async (n: number): Promise<void> => { await targets[Math.floor(n / run) % targets.length]?.set(`key/${n % 1_000}`, value) }
     const { perSecond, errors } = await measure(write, { concurrency, warmupMs: ms / 2, measureMs: ms })
-    const failed = Object.entries(errors)
-    if (failed.length > 0) throw new Error(`Writes failed: ${failed.map(([error, count]) => `${count} × ${error}`).join(', ')}`)
+    const failed = describeErrors(errors)
+    if (failed.length > 0) throw new Error(`Writes failed: ${failed.join(', ')}`)
     return perSecond
   },
   wake: async ({ namespaces }) => {

@@ -3,12 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { Child } from '../../test/support/child.js'
+import { programPath } from '../../test/support/program.js'
 import { now } from '../../test/support/rpc.js'
 import { figure, ms, table } from '../../test/support/table.js'
 import { watchUsage } from '../support/usage.js'
-import type { ManyMethods } from './many-api.js'
+import type { JoinedAll, ManyMethods } from './many-api.js'
 
 type Node = Child<ManyMethods>
 
@@ -56,15 +56,18 @@ const CONCURRENCY = 64
 /** More than any of the steps should take. */
 const limitMs = (namespaces: number): number => 60_000 + 200 * namespaces
 
+export const namesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `/raft/bench/${String(i).padStart(5, '0')}`)
+
 /** Three nodes in processes of their own, with data in a temporary directory. */
-class ManyNodes implements AsyncDisposable {
+export class ManyNodes implements AsyncDisposable {
   readonly nodes: Node[] = []
-  readonly #addresses: string[] = []
+  readonly addresses: string[] = []
 
-  private constructor (readonly directory: string) {}
+  private constructor (readonly directory: string, readonly root: string) {}
 
-  static async start (): Promise<ManyNodes> {
-    const many = new ManyNodes(await mkdtemp(join(tmpdir(), 'raftmesh-namespaces-')))
+  /** @param root - directory with the compiled programs of another version. Default: those of this one */
+  static async start (root = programPath('')): Promise<ManyNodes> {
+    const many = new ManyNodes(await mkdtemp(join(tmpdir(), 'raftmesh-namespaces-')), root)
     try {
       for (let i = 0; i < NODES; i++) await many.start(i)
       return many
@@ -75,14 +78,23 @@ class ManyNodes implements AsyncDisposable {
   }
 
   async start (i: number): Promise<Node> {
-    const node: Node = new Child<ManyMethods>({ name: `node ${i + 1}`, script: fileURLToPath(new URL('./many-process.js', import.meta.url)) })
+    const node: Node = new Child<ManyMethods>({ name: `node ${i + 1}`, script: join(this.root, 'bench/scenarios/many-process.js') })
     this.nodes[i] = node
-    const bootstrap = this.#addresses.filter((_, other) => other !== i).slice(0, 1)
-    this.#addresses[i] = await node.call('start', { dataDir: join(this.directory, String(i)), bootstrap })
+    const bootstrap = this.addresses.filter((_, other) => other !== i).slice(0, 1)
+    this.addresses[i] = await node.call('start', { dataDir: join(this.directory, String(i)), bootstrap })
     return node
   }
 
-  peer (i: number): string { return this.#addresses[i]?.split('/').at(-1) ?? '' }
+  /** Joins the namespaces on all nodes at once, and waits until each has a leader. */
+  async join (namespaces: readonly string[]): Promise<JoinedAll[]> {
+    const timeoutMs = limitMs(namespaces.length)
+    const joined = await Promise.all(this.nodes.map(async node => await node.call('join', { namespaces, timeoutMs })))
+    const missing = Math.max(...joined.map(({ missing }) => missing))
+    if (missing > 0) throw new Error(`${missing} of ${namespaces.length} namespaces have no leader after ${timeoutMs / 1_000} s`)
+    return joined
+  }
+
+  peer (i: number): string { return this.addresses[i]?.split('/').at(-1) ?? '' }
 
   get running (): Node[] { return this.nodes.filter(node => node.running) }
 
@@ -116,7 +128,7 @@ class ManyNodes implements AsyncDisposable {
 }
 
 export async function measureNamespaces (count: number, say: (text: string) => void): Promise<ManyResult> {
-  const namespaces = Array.from({ length: count }, (_, i) => `/raft/bench/${String(i).padStart(5, '0')}`)
+  const namespaces = namesOf(count)
   const timeoutMs = limitMs(count)
   const step = (text: string): void => { say(`${figure(count)} ${count === 1 ? 'namespace' : 'namespaces'}: ${text}`) }
   await using many = await ManyNodes.start()
@@ -124,9 +136,7 @@ export async function measureNamespaces (count: number, say: (text: string) => v
 
   step('joining on three nodes at once')
   const usage = await watchUsage(many.nodes.map(({ name, pid }) => ({ name, pid })))
-  const joined = await Promise.all(many.nodes.map(async node => await node.call('join', { namespaces, timeoutMs })))
-  const missing = Math.max(...joined.map(({ missing }) => missing))
-  if (missing > 0) throw new Error(`${missing} of ${count} namespaces have no leader after ${timeoutMs / 1_000} s`)
+  const joined = await many.join(namespaces)
   const formed = Math.max(...joined.map(({ ms }) => ms))
   const formedCpu = Math.max(...Object.values(await usage()).map(({ cpu }) => cpu)) * formed / 1_000
   step(`each has a leader after ${ms(formed)}; waiting a minute`)

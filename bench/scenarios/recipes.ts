@@ -1,14 +1,13 @@
 /** Compares locks with etcd's, and queues with BullMQ's. raftmesh has three members, and its load goes through a `Client`. */
-import { execFile } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import { Child } from '../../test/support/child.js'
 import { figure, table } from '../../test/support/table.js'
-import { median } from '../support/measure.js'
+import { EtcdLoader } from '../support/loader.js'
+import { countErrors, describeErrors, median } from '../support/measure.js'
 import { startEtcd } from '../systems/etcd-system.js'
-import { buildEtcdLocks, findPeer } from '../systems/peers.js'
+import { findEtcd } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { startRedis } from '../systems/redis-server.js'
 import { TIMEOUTS } from './bench.js'
@@ -41,21 +40,21 @@ const SETTLE_MS = 250
 const REST_MS = 500
 
 export async function compareLocks (options: BenchOptions, say: Say): Promise<RecipeResult[]> {
-  const client = options.peers.includes('etcd') ? buildEtcdLocks(say) : undefined
-  const server = client === undefined ? undefined : findPeer('etcd', say)
+  const programs = options.peers.includes('etcd') ? findEtcd(say) : undefined
   await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
-  await using etcd = server === undefined ? undefined : await startEtcd(server, TIMEOUTS)
+  await using etcd = programs === undefined ? undefined : await startEtcd(programs.server, TIMEOUTS)
+  await using client = programs === undefined ? undefined : new EtcdLoader(programs.client)
   await using own = loadProcess('raftmesh')
   const target = await raftmesh.target()
   const contestants: Contestant[] = [{ name: 'raftmesh', measure: async load => await own.child.call('locks', { target, ...load }) }]
   if (client !== undefined && etcd !== undefined) {
     contestants.push({
       name: `etcd ${etcd.version}`,
-      measure: async ({ concurrency, contended, warmupMs, measureMs }) => {
-        const { leader } = await etcd.target()
-        const flags = { endpoint: leader, concurrency, contended, warmup: `${warmupMs}ms`, measure: `${measureMs}ms` }
-        const { stdout } = await promisify(execFile)(client.command, Object.entries(flags).map(([name, value]) => `-${name}=${value}`))
-        return Number(stdout)
+      measure: async load => {
+        await client.open(await etcd.target())
+        const { perSecond, errors } = await client.measure(load, 'locks')
+        if (countErrors(errors) > 0) throw new Error(`Locks of etcd failed during the measurement: ${describeErrors(errors).join(', ')}`)
+        return perSecond
       }
     })
   }

@@ -3,6 +3,7 @@ import { Child } from '../../test/support/child.js'
 import { figure } from '../../test/support/table.js'
 import { TIMEOUTS } from './bench.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
+import { countErrors } from '../support/measure.js'
 import { watchUsage } from '../support/usage.js'
 import type { LoadMethods, LoadOptions } from '../support/load-api.js'
 
@@ -26,8 +27,7 @@ const FILL_STEP = 500_000
 export const COST_COLUMNS = ['writes/s', 'failed', 'p99 ms', 'CPU µs / write', 'largest node MB', 'peak without files']
 
 export function costCells ({ perSecond, errors, p99, cpu, rss, peak }: WriteCost): string[] {
-  const failed = Object.values(errors).reduce((sum, count) => sum + count, 0)
-  return [perSecond, failed, p99, cpu, rss / 1e6, peak / 1e6].map(figure)
+  return [perSecond, countErrors(errors), p99, cpu, rss / 1e6, peak / 1e6].map(figure)
 }
 
 /** A raftmesh group, and a process that writes to it. */

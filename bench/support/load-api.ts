@@ -1,5 +1,6 @@
 import type { Target } from '../systems/driver.js'
 import type { ProfilerMethods } from '../../test/support/profiler.js'
+import type { LoopDelay } from './loop-delay.js'
 import type { MeasureOptions, Measurement } from './measure.js'
 
 export interface LoadOptions extends MeasureOptions {
@@ -7,7 +8,11 @@ export interface LoadOptions extends MeasureOptions {
   /** Number of different keys that the load uses. */
   readonly keys: number
   readonly valueBytes: number
+  /** Number of clients, each with connections of its own. Default 1. */
+  readonly clients?: number
 }
+
+export interface ProbeOptions { readonly everyMs: number, readonly valueBytes: number }
 
 export interface FillOptions extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   /** Number of keys at the beginning that are written already. Default 0. */
@@ -21,13 +26,16 @@ export interface LoadMethods extends ProfilerMethods {
   fill: (options: FillOptions) => Promise<void>
   measure: (options: LoadOptions) => Promise<Measurement>
   /** Begins a write every `everyMs`. Emits an event `acknowledged` with `{ began, at }` for each one that succeeds. */
-  probe: (options: { everyMs: number, valueBytes: number }) => Promise<void>
+  probe: (options: ProbeOptions) => Promise<void>
   endProbe: (args: null) => Promise<{ errors: Record<string, number> }>
-  close: (args: null) => Promise<void>
 }
 
 /** Methods of a node of the benchmark, in addition to `NodeMethods`. */
 export interface MemberMethods {
   /** Measures requests of the member's own handle. */
   measureMember: (options: LoadOptions & { namespace: string }) => Promise<Measurement>
+  /** Starts the HTTP gateway, unless it runs already, and returns its URL. It runs until the process is killed. */
+  serveHttp: (args: null) => Promise<string>
+  startLoopDelay: (args: null) => Promise<void>
+  endLoopDelay: (args: null) => Promise<LoopDelay>
 }

@@ -27,13 +27,19 @@ export async function fill (driver: Driver, { from = 0, keys, valueBytes }: Fill
   }))
 }
 
-export async function measureLoad (driver: Driver, { operation, keys, valueBytes, ...options }: LoadOptions): Promise<Measurement> {
-  const value = valuesOf(valueBytes)
+/** Returns a function that gives the key of the nth request. */
+export function scatteredKeys (keys: number): (n: number) => string {
   // Each measurement starts at a random key, because the keys of the previous measurement are still in the caches.
   const first = Math.floor(Math.random() * keys)
   // The step has no common factor with the number of keys, so all keys are used, but not in order.
-  const key = (n: number): string => keyOf((first + n) * 7_919, keys)
-  const write = async (n: number): Promise<void> => { await driver.put(key(n), value(n)) }
-  const read = async (n: number): Promise<void> => { await driver.get(key(n)) }
+  return n => keyOf((first + n) * 7_919, keys)
+}
+
+/** The workers of the load are spread over the drivers. */
+export async function measureLoad (drivers: readonly Driver[], { operation, keys, valueBytes, ...options }: LoadOptions): Promise<Measurement> {
+  const value = valuesOf(valueBytes)
+  const key = scatteredKeys(keys)
+  const write = async (n: number, worker: number): Promise<void> => { await drivers[worker % drivers.length].put(key(n), value(n)) }
+  const read = async (n: number, worker: number): Promise<void> => { await drivers[worker % drivers.length].get(key(n)) }
   return await measure(operation === 'write' ? write : read, options)
 }

@@ -1,4 +1,5 @@
 import { createHistogram } from 'node:perf_hooks'
+import { setTimeout as pause } from 'node:timers/promises'
 
 export interface Measurement {
   readonly operations: number
@@ -15,6 +16,22 @@ export interface MeasureOptions {
   readonly concurrency: number
   readonly warmupMs: number
   readonly measureMs: number
+  /** Number of requests to begin per second. Default: as many as possible. */
+  readonly rate?: number
+}
+
+/** Time after which a request fails, for all systems. */
+export const REQUEST_TIMEOUT_MS = 5_000
+
+type Errors = Measurement['errors']
+
+export const countErrors = (errors: Errors): number => Object.values(errors).reduce((sum, count) => sum + count, 0)
+export const describeErrors = (errors: Errors): string[] => Object.entries(errors).map(([error, count]) => `${count} × ${error}`)
+
+export function sumErrors (measurements: ReadonlyArray<{ readonly errors: Errors }>): Errors {
+  const sum: Errors = {}
+  for (const [error, count] of measurements.flatMap(({ errors }) => Object.entries(errors))) sum[error] = (sum[error] ?? 0) + count
+  return sum
 }
 
 /** Returns the item whose `value` is the median. */
@@ -25,30 +42,37 @@ export function median<T> (items: readonly T[], value: (item: T) => number): T {
 /**
  * Runs a closed loop: `concurrency` requests are in flight at a time, and each is followed at once by the next. Counts the requests that
  * end within the measured time, with the latency that their caller sees.
+ *
+ * With a `rate`, the loop is open: each request has a planned start, and its latency counts from there, even if it had to wait because
+ * `concurrency` requests were in flight. Counts the requests that are planned within the measured time.
  */
 export async function measure (
-  operation: (n: number, worker: number) => Promise<void>, { concurrency, warmupMs, measureMs }: MeasureOptions
+  operation: (n: number, worker: number) => Promise<void>, { concurrency, warmupMs, measureMs, rate }: MeasureOptions
 ): Promise<Measurement> {
   const histogram = createHistogram({ lowest: 1, highest: 60_000_000, figures: 3 })
   const errors: Record<string, number> = {}
-  const start = performance.now() + warmupMs
+  const first = performance.now()
+  const start = first + warmupMs
   const end = start + measureMs
-  let n = 0
+  let next = 0
   let operations = 0
   const work = async (worker: number): Promise<void> => {
     for (;;) {
-      const began = performance.now()
+      const n = next++
+      const began = rate === undefined ? performance.now() : first + n / rate * 1_000
       if (began >= end) return
       let failure: string | undefined
       try {
-        await operation(n++, worker)
+        if (rate !== undefined) await untilPlanned(began)
+        await operation(n, worker)
       } catch (error) {
         failure = `${(error as Error).name}: ${(error as Error).message}`
       }
       const done = performance.now()
+      const counted = rate === undefined ? done : began
       if (failure !== undefined) {
         errors[failure] = (errors[failure] ?? 0) + 1
-      } else if (done >= start && done < end) {
+      } else if (counted >= start && counted < end) {
         operations++
         histogram.record(Math.max(1, Math.round((done - began) * 1_000)))
       }
@@ -59,6 +83,12 @@ export async function measure (
   const seconds = measureMs / 1_000
   const max = operations === 0 ? NaN : histogram.max / 1_000
   return { operations, seconds, perSecond: operations / seconds, p50: micros(50), p99: micros(99), max, errors }
+}
+
+async function untilPlanned (time: number): Promise<void> {
+  // A timer can fire up to a millisecond early.
+  while (performance.now() < time) await pause(Math.ceil(time - performance.now()))
+  if (performance.now() - time > REQUEST_TIMEOUT_MS) throw new Error('The request was not sent, because the load was too far behind its plan')
 }
 
 /**

@@ -2,11 +2,13 @@ import { parseArgs } from 'node:util'
 import { PEERS } from '../systems/peers.js'
 import type { PeerName } from '../systems/peers.js'
 
-export type Part = 'writes' | 'reads' | 'failover' | 'namespaces' | 'sizes' | 'ranges' | 'endurance' | 'locks' | 'queues'
+export type Part = 'callers' | 'writes' | 'reads' | 'failover' | 'groups' | 'namespaces' | 'sizes' | 'ranges' | 'endurance' | 'locks' | 'queues'
 
 export interface BenchOptions {
   readonly seconds: number
   readonly warmupSeconds: number
+  /** The warm-up of the parts that warm up each of their many loads. */
+  readonly loadWarmupSeconds: number
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
@@ -15,6 +17,8 @@ export interface BenchOptions {
   readonly ownHandle: boolean
   /** Compare queues with BullMQ. */
   readonly bullmq: boolean
+  /** Compare many groups with NATS JetStream. */
+  readonly nats: boolean
   /** Another built copy of this repository to compare with. */
   readonly baseline: string | undefined
   readonly profile: boolean
@@ -26,33 +30,47 @@ export interface BenchOptions {
   readonly tuned: boolean
   readonly failovers: number
   readonly namespaces: readonly number[]
+  readonly groups: readonly number[]
 }
 
-const PARTS: readonly Part[] = ['writes', 'reads', 'failover', 'namespaces', 'sizes', 'ranges', 'endurance', 'locks', 'queues']
+const PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'sizes', 'ranges', 'endurance', 'locks', 'queues']
 /** The parts that run by default. The others take a minute or more each. */
-export const DEFAULT_PARTS: readonly Part[] = ['writes', 'reads', 'failover']
+export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
+const COMPARED: readonly string[] = ['own', ...PEERS, 'bullmq', 'nats']
 
 export const help = `npm run bench [-- OPTIONS]
 
   --seconds N         length of each measurement (default 4)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
-  --warmup N          seconds of load before the first measurement of each part (default 30)
-  --concurrency LIST  numbers of requests in flight at the same time (default 1,16,64,256,1024)
-  --only PART         measure only this part (repeatable): writes, reads, failover, namespaces, sizes (many keys, large values,
-                      five members), ranges (scans, queues and locks), endurance (long load), locks (against etcd), or queues (against
-                      BullMQ). The last two have fixed numbers of requests in flight. Default: the first three
-  --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq (default), some of them, or none. "own" is the
-                      leader's own handle. etcd and hashicorp-raft are built with Go, if it is installed. An etcd on the PATH is used
-                      as it is. bullmq needs redis-server on the PATH
+  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers and
+                      groups (default 6)
+  --concurrency LIST  numbers of requests in flight at the same time, for writes and reads (default 1,16,64,256,1024)
+  --only PART         measure only this part (repeatable). Default: the first four
+                        callers     HTTP, many connections, single requests and large values, against etcd. HTTP needs wrk
+                        writes      one client with many writes at a time
+                        reads       the same with linearizable reads
+                        failover    time from the kill of the leader to the next write
+                        groups      writes that are spread over many namespaces, against NATS JetStream
+                        namespaces  time, CPU and memory that many namespaces cost
+                        sizes       many keys, large values, five members
+                        ranges      scans, queues and locks
+                        endurance   long load
+                        locks       against etcd
+                        queues      against BullMQ
+  --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
+                      the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
+                      nats-server from 2.10, on the PATH is used as it is. bullmq needs redis-server on the PATH
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
+  --groups LIST       numbers of namespaces for --only groups (default 100,1000)
   --value BYTES       size of a value (default 256)
   --keys N            number of different keys (default 10000)
   --many-keys N       largest number of keys for --only sizes (default 1000000)
   --minutes N         length of the load for --only endurance (default 60)
   --tuned             run the nodes with the settings for V8 and glibc of examples/deploy/Containerfile
-  --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary`
+  --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary.
+                      For writes and reads`
 
 export class UsageError extends Error {
   constructor (message: string) {
@@ -73,18 +91,20 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   const parts = values.only === undefined ? DEFAULT_PARTS : PARTS.filter(part => values.only?.includes(part))
   const unknown = values.only?.find(part => !PARTS.includes(part as Part))
   if (unknown !== undefined) throw new UsageError(`--only takes ${PARTS.join(', ')}, got "${unknown}"`)
-  const peers: readonly string[] = values.peers?.split(',') ?? ['own', ...PEERS, 'bullmq']
-  const stranger = peers.find(name => !['none', 'own', ...PEERS, 'bullmq'].includes(name))
-  if (stranger !== undefined) throw new UsageError(`--peers takes own, ${PEERS.join(', ')}, bullmq or none, got "${stranger}"`)
+  const peers: readonly string[] = values.peers?.split(',') ?? COMPARED
+  const stranger = peers.find(name => name !== 'none' && !COMPARED.includes(name))
+  if (stranger !== undefined) throw new UsageError(`--peers takes ${COMPARED.join(', ')} or none, got "${stranger}"`)
   return {
     seconds: number(values.seconds, 4, 'seconds', 3_600),
     warmupSeconds: number(values.warmup, 30, 'warmup', 3_600),
+    loadWarmupSeconds: number(values.warmup, 6, 'warmup', 3_600),
     rounds: Math.trunc(number(values.rounds, 3, 'rounds', 99)),
     concurrency: (values.concurrency ?? '1,16,64,256,1024').split(',').map(text => Math.trunc(number(text, 1, 'concurrency', 8_192))),
     parts,
     peers: PEERS.filter(name => peers.includes(name)),
     ownHandle: peers.includes('own'),
     bullmq: peers.includes('bullmq'),
+    nats: peers.includes('nats'),
     baseline: values.baseline,
     profile: values.profile === true,
     valueBytes: Math.trunc(number(values.value, 256, 'value', 1 << 20)),
@@ -93,7 +113,8 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     minutes: Math.ceil(number(values.minutes, 60, 'minutes', 10_000)),
     tuned: values.tuned === true,
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
-    namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000)))
+    namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),
+    groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000)))
   }
 }
 
@@ -107,6 +128,7 @@ interface Values {
   peers?: string
   failovers?: string
   namespaces?: string
+  groups?: string
   value?: string
   keys?: string
   'many-keys'?: string
@@ -130,6 +152,7 @@ function parse (argv: readonly string[]): { values: Values } {
         peers: { type: 'string' },
         failovers: { type: 'string' },
         namespaces: { type: 'string' },
+        groups: { type: 'string' },
         value: { type: 'string' },
         keys: { type: 'string' },
         'many-keys': { type: 'string' },

@@ -1,4 +1,5 @@
 import { figure, table } from '../../test/support/table.js'
+import { describeErrors } from './measure.js'
 import type { FailoverResult, LoadResult } from '../scenarios/bench.js'
 import type { System } from '../systems/system.js'
 
@@ -37,6 +38,14 @@ export function usageTable (results: readonly LoadResult[]): string {
   })
   const header = ['', 'concurrency', 'p50 ms', 'p99 ms', 'CPU µs / request', 'leader CPU', 'followers CPU', 'load CPU', 'leader MiB', 'followers MiB', 'load MiB']
   return table(header, rows)
+}
+
+/** Returns a paragraph for each measurement in which requests failed. */
+export function failureLines (measurements: ReadonlyArray<{ what: string, errors: Record<string, number> }>): string[] {
+  return measurements.flatMap(({ what, errors }) => {
+    const failures = describeErrors(errors)
+    return failures.length === 0 ? [] : [`Requests failed in ${what}:\n  ${failures.join('\n  ')}`]
+  })
 }
 
 export function failoverTable (results: readonly FailoverResult[]): string {

@@ -11,12 +11,14 @@ export interface Usage {
   readonly anonymous: number
   /** Highest value of `anonymous` in all samples. */
   readonly peak: number
+  /** Highest value of `rss` in all samples. */
+  readonly peakRss: number
 }
 
 /** Interval between two samples of the memory, in ms. */
 const PEAK_MS = 100
 
-interface Sample extends Omit<Usage, 'cpu' | 'peak'> { readonly at: number, readonly cpuSeconds: number }
+interface Sample extends Omit<Usage, 'cpu' | 'peak' | 'peakRss'> { readonly at: number, readonly cpuSeconds: number }
 
 let ticksPerSecond: number | undefined
 
@@ -44,10 +46,12 @@ async function sample (pid: number): Promise<Sample | undefined> {
 export async function watchUsage (
   processes: ReadonlyArray<{ name: string, pid: number }>, { peaks: watchesPeaks = false } = {}
 ): Promise<() => Promise<Record<string, Usage>>> {
-  const peaks = processes.map(() => 0)
+  const peaks = processes.map(() => ({ peak: 0, peakRss: 0 }))
   const sampleAll = async (): Promise<Array<Sample | undefined>> => {
     const samples = await Promise.all(processes.map(async ({ pid }) => await sample(pid)))
-    for (const [i, each] of samples.entries()) peaks[i] = Math.max(peaks[i], each?.anonymous ?? 0)
+    for (const [i, each] of samples.entries()) {
+      peaks[i] = { peak: Math.max(peaks[i].peak, each?.anonymous ?? 0), peakRss: Math.max(peaks[i].peakRss, each?.rss ?? 0) }
+    }
     return samples
   }
   const before = await sampleAll()
@@ -59,7 +63,7 @@ export async function watchUsage (
     for (const [i, { name }] of processes.entries()) {
       const [a, b] = [before[i], after[i]]
       if (a === undefined || b === undefined) continue
-      usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss, anonymous: b.anonymous, peak: peaks[i] }
+      usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss, anonymous: b.anonymous, ...peaks[i] }
     }
     return usage
   }

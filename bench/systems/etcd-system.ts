@@ -1,9 +1,19 @@
-import { GrpcChannel } from './etcd-grpc.js'
-import { readStatus, STATUS } from './etcd-messages.js'
-import { ServerCluster } from './server-cluster.js'
+import { askServer, ServerCluster } from './server-cluster.js'
+import type { HttpApi } from '../support/http-load.js'
 import type { ServerKind } from './server-cluster.js'
 import type { PeerProgram } from './peers.js'
 import type { Timeouts } from './system.js'
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64')
+
+/** etcd's JSON gateway. It responds with 200 also if a key does not exist. */
+export const ETCD_HTTP: HttpApi = {
+  write: { method: 'POST', request: (key, value) => ['/v3/kv/put', JSON.stringify({ key: base64(key), value: base64(value) })] },
+  read: { method: 'POST', request: key => ['/v3/kv/range', JSON.stringify({ key: base64(key) })], expected: '"kvs"' }
+}
+
+/** `leader` is absent if there is none. */
+interface Status { readonly header: { readonly member_id: string }, readonly leader?: string }
 
 /** Starts three etcd members, with fsync on, which is the default, and the same timeouts as raftmesh. */
 export async function startEtcd (program: PeerProgram, timeouts: Timeouts): Promise<ServerCluster> {
@@ -29,17 +39,9 @@ export async function startEtcd (program: PeerProgram, timeouts: Timeouts): Prom
 const findLeader: ServerKind['findLeader'] = async (members, all) => {
   const expected = all ? members.length : members.filter(({ process }) => process.running).length
   const answers = (await Promise.all(members.map(async member => {
-    try {
-      const channel = await GrpcChannel.open(member.client)
-      try {
-        return { member, ...readStatus(await channel.call(STATUS, new Uint8Array())) }
-      } finally {
-        channel.close()
-      }
-    } catch {
-      return undefined // it is not ready yet, or was killed
-    }
+    const status = await askServer<Status>(`http://${member.client}/v3/maintenance/status`, { method: 'POST', body: '{}' })
+    return status === undefined ? undefined : { member, id: status.header.member_id, leader: status.leader }
   }))).filter(answer => answer !== undefined)
   if (answers.length < expected || new Set(answers.map(({ leader }) => leader)).size !== 1) return undefined
-  return answers.find(({ id, leader }) => leader !== 0n && id === leader)?.member
+  return answers.find(({ id, leader }) => id === leader)?.member
 }

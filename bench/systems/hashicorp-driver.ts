@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import type { Driver, Target } from './driver.js'
+import type { Driver, ServerTarget } from './driver.js'
 import type { Socket } from 'node:net'
 
 const STATUS = 0
@@ -19,7 +19,7 @@ export class HashicorpDriver implements Driver {
 
   private constructor (readonly endpoints: readonly string[], private connection: HashicorpConnection) {}
 
-  static async open ({ endpoints, leader }: Exclude<Target, { system: 'raftmesh' }>): Promise<HashicorpDriver> {
+  static async open ({ endpoints, leader }: ServerTarget): Promise<HashicorpDriver> {
     return new HashicorpDriver(endpoints, await HashicorpConnection.open(leader))
   }
 

@@ -1,19 +1,31 @@
 /** A node that can also put load on its own handle, as a program does that embeds raftmesh. */
-import { cluster, served } from '../../test/support/node-process.js'
+import { cluster, node, served } from '../../test/support/node-process.js'
 import { tuneHeap } from '../../src/cli/tune-heap.js'
 import { measureLoad } from '../support/load.js'
+import { watchLoopDelay } from '../support/loop-delay.js'
 import type { MemberMethods } from '../support/load-api.js'
+import type { LoopDelay } from '../support/loop-delay.js'
 
 if (process.env.BENCH_TUNED !== undefined) tuneHeap()
+
+let url: string | undefined
+let endLoopDelay: (() => LoopDelay) | undefined
 
 const methods: MemberMethods = {
   measureMember: async ({ namespace, ...options }) => {
     const member = cluster(namespace)
-    return await measureLoad({
+    return await measureLoad([{
       put: async (key, value) => { await member.set(key, value) },
       get: async key => { if (await member.get(key) === undefined) throw new Error(`${key} was not found`) },
       close: async () => {}
-    }, options)
+    }], options)
+  },
+  // Imported late, so that the other parts measure the memory of a node without a gateway.
+  serveHttp: async () => url ??= (await (await import('../../src/gateway/index.js')).serveHttp(node())).url,
+  startLoopDelay: async () => { endLoopDelay = watchLoopDelay() },
+  endLoopDelay: async () => {
+    if (endLoopDelay === undefined) throw new Error('The event loop is not being watched: call startLoopDelay first')
+    return endLoopDelay()
   }
 }
 

@@ -1,7 +1,8 @@
+/** Finds or builds the programs of other projects. Each function returns undefined, and says why, if that is not possible. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { sourcePath } from '../support/source-path.js'
 
 export type PeerName = 'etcd' | 'hashicorp-raft'
 export const PEERS: readonly PeerName[] = ['etcd', 'hashicorp-raft']
@@ -9,58 +10,68 @@ export const PEERS: readonly PeerName[] = ['etcd', 'hashicorp-raft']
 /** A program of another project, to compare raftmesh with. */
 export interface PeerProgram { readonly command: string, readonly version: string }
 
-/** The module whose version is that of the program. */
-const MODULES: Readonly<Record<PeerName, string>> = { etcd: 'go.etcd.io/etcd/server/v3', 'hashicorp-raft': 'github.com/hashicorp/raft' }
+/** A server, and the command of the program that loads it with the project's own client. */
+export interface PeerPrograms { readonly server: PeerProgram, readonly client: string }
 
-/**
- * Returns etcd from the PATH, or builds the program in `bench/peers/` with Go, which downloads its sources from Go's module proxy. Returns
- * undefined, and says why, if neither is possible.
- */
-export function findPeer (name: PeerName, say: (text: string) => void): PeerProgram | undefined {
-  const installed = name === 'etcd' ? etcdVersion() : undefined
-  if (installed !== undefined) return { command: 'etcd', version: installed }
-  return build({ name, folder: name, main: '.', module: MODULES[name], needs: name === 'etcd' ? 'Go or etcd' : 'Go' }, say)
+type Say = (text: string) => void
+
+export function findEtcd (say: Say): PeerPrograms | undefined {
+  const client = build('etcd-load', 'etcd', './load', 'comparison with etcd', say)
+  if (client === undefined) return undefined
+  const server = installed('etcd', /etcd Version: (\S+)/) ?? buildServer('etcd', 'etcd', 'go.etcd.io/etcd/server/v3', say)
+  return server === undefined ? undefined : { server, client }
 }
 
-/** Builds the program that puts load on etcd's locks. Returns undefined, and says why, if that is not possible. */
-export function buildEtcdLocks (say: (text: string) => void): PeerProgram | undefined {
-  return build({ name: 'etcd-locks', folder: 'etcd', main: './locks', module: 'go.etcd.io/etcd/client/v3', needs: 'Go' }, say)
+export function findNats (say: Say): PeerPrograms | undefined {
+  const client = build('nats-load', 'nats', './load', 'comparison with NATS', say)
+  if (client === undefined) return undefined
+  const found = installed('nats-server', /v(\d\S+)/)
+  const server = found !== undefined && canSyncAlways(found.version)
+    ? found
+    : buildServer('nats-server', 'nats', 'github.com/nats-io/nats-server/v2', say)
+  return server === undefined ? undefined : { server, client }
 }
 
-interface GoProgram {
-  readonly name: string
-  /** Folder of its go.mod in `bench/peers/`. `main` is its package there. */
-  readonly folder: string
-  readonly main: string
-  readonly module: string
-  /** Names the programs to install, in the advice for a machine without Go. */
-  readonly needs: string
+export function findHashicorp (say: Say): PeerProgram | undefined {
+  return buildServer('hashicorp-raft', 'hashicorp-raft', 'github.com/hashicorp/raft', say)
 }
 
-function build ({ name, folder, main, module, needs }: GoProgram, say: (text: string) => void): PeerProgram | undefined {
+/** Returns the command of the program that sends HTTP requests at a fixed rate. */
+export function buildHttpLoad (say: Say): string | undefined {
+  return build('http-load', 'load', './http', 'fixed rate for HTTP', say)
+}
+
+/** Returns whether this version of nats-server has the option `sync_interval`. */
+export function canSyncAlways (version: string): boolean {
+  return version.localeCompare('2.10', 'en', { numeric: true }) >= 0
+}
+
+function installed (command: string, pattern: RegExp): PeerProgram | undefined {
+  const { status, stdout } = spawnSync(command, ['--version'], { encoding: 'utf8' })
+  const version = status === 0 ? pattern.exec(stdout)?.[1] : undefined
+  return version === undefined ? undefined : { command, version }
+}
+
+/** `module` is the one whose version is that of the server. */
+function buildServer (name: string, folder: string, module: string, say: Say): PeerProgram | undefined {
+  const command = build(name, folder, '.', `comparison with ${name}`, say)
+  if (command === undefined) return undefined
+  const line = readFileSync(sourcePath(`peers/${folder}/go.mod`), 'utf8').split('\n').find(line => line.includes(`${module} v`))
+  return { command, version: line?.split(' v')[1]?.trim() ?? 'unknown' }
+}
+
+/** Builds the package `main` of a module in `bench/peers/`. Go downloads the sources from its module proxy. */
+function build (name: string, folder: string, main: string, purpose: string, say: Say): string | undefined {
   if (spawnSync('go', ['version']).status !== 0) {
-    say(`no comparison with ${name}: install ${needs}, so that it is on the PATH`)
+    say(`no ${purpose}: install Go, so that it is on the PATH`)
     return undefined
   }
-  const source = fileURLToPath(new URL(`../../../bench/peers/${folder}`, import.meta.url))
-  const directory = fileURLToPath(new URL('../../../bench/results/peers', import.meta.url))
+  const directory = sourcePath('results/peers')
   mkdirSync(directory, { recursive: true })
   const command = join(directory, name)
-  const version = versionIn(join(source, 'go.mod'), module)
-  say(`building ${name} ${version} with Go, which takes some minutes the first time`)
-  const { status, stderr } = spawnSync('go', ['build', '-o', command, main], { cwd: source, encoding: 'utf8' })
-  if (status === 0) return { command, version }
-  say(`no comparison with ${name}, because Go could not build it: ${stderr.trim()}`)
+  say(`building ${name} with Go, which can take some minutes the first time`)
+  const { status, stderr } = spawnSync('go', ['build', '-o', command, main], { cwd: sourcePath(`peers/${folder}`), encoding: 'utf8' })
+  if (status === 0) return command
+  say(`no ${purpose}, because Go could not build ${name}: ${stderr.trim()}`)
   return undefined
-}
-
-function etcdVersion (): string | undefined {
-  const { status, stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
-  return status === 0 ? /etcd Version: (\S+)/.exec(stdout)?.[1] ?? 'unknown' : undefined
-}
-
-/** Returns the version of a module that a go.mod file requires. */
-function versionIn (file: string, module: string): string {
-  const line = readFileSync(file, 'utf8').split('\n').find(line => line.includes(`${module} v`))
-  return line?.split(' v')[1]?.trim() ?? 'unknown'
 }

@@ -5,7 +5,7 @@ import type { Client, RaftNode } from '../../src/index.js'
 
 /** Uses raftmesh's client in a node without a data directory, like any program outside the group. */
 export class RaftmeshDriver implements Driver {
-  private constructor (readonly node: RaftNode, readonly client: Client) {}
+  constructor (readonly node: RaftNode, readonly client: Client) {}
 
   static async open (target: RaftmeshTarget): Promise<RaftmeshDriver> {
     const node = await createNode({ bootstrap: [...target.addresses] })

@@ -1,16 +1,24 @@
 import { Mesh } from '../../test/support/mesh.js'
 import { programPath } from '../../test/support/program.js'
 import { now } from '../../test/support/rpc.js'
+import { REQUEST_TIMEOUT_MS } from '../support/measure.js'
 import { programOf } from '../support/program-of.js'
 import type { Child } from '../../test/support/child.js'
 import type { NodeProcess } from '../../test/support/node.js'
 import type { NodeMethods, RemoteJoinOptions } from '../../test/support/node-api.js'
 import type { RaftmeshTarget } from './driver.js'
 import type { LoadOptions, MemberMethods } from '../support/load-api.js'
+import type { HttpApi } from '../support/http-load.js'
+import type { LoopDelay } from '../support/loop-delay.js'
 import type { Measurement } from '../support/measure.js'
 import type { Timeouts, System } from './system.js'
 
 const NAMESPACE = '/raft/bench'
+
+export const RAFTMESH_HTTP: HttpApi = {
+  write: { method: 'PUT', request: (key, value) => [`/v1/kv/${key}`, value] },
+  read: { method: 'GET', request: key => [`/v1/kv/${key}`, ''] }
+}
 
 /** Raftmesh nodes. They run the same program as the nodes of the demo and the integration tests. */
 export class RaftmeshSystem implements System {
@@ -26,7 +34,7 @@ export class RaftmeshSystem implements System {
   ): Promise<RaftmeshSystem> {
     const names = Array.from({ length: members }, (_, i) => `raftmesh-${i + 1}`)
     const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js') })
-    const system = new RaftmeshSystem(mesh, names, { timeouts: { ...timeouts, request: 5_000 }, bootstrap: { mode: 'expect', expect: members } })
+    const system = new RaftmeshSystem(mesh, names, { timeouts: { ...timeouts, request: REQUEST_TIMEOUT_MS }, bootstrap: { mode: 'expect', expect: members } })
     try {
       await mesh.startAll(names)
       await mesh.joinAll(NAMESPACE, system.options)
@@ -49,9 +57,20 @@ export class RaftmeshSystem implements System {
 
   /** Measures requests of the leader's own handle. */
   async measureMember (options: LoadOptions): Promise<Measurement> {
-    const leader = await this.leader() as Child<NodeMethods & MemberMethods>
-    return await leader.call('measureMember', { namespace: NAMESPACE, ...options })
+    return await (await this.#leadingMember()).call('measureMember', { namespace: NAMESPACE, ...options })
   }
+
+  /** Returns the URL of the leader's HTTP gateway. Its node can then only be killed, not stopped. */
+  async httpUrl (): Promise<string> { return await (await this.#leadingMember()).call('serveHttp', null) }
+
+  /** Starts to sample the delay of the leader's event loop. Call the returned function to end it and get the result. */
+  async watchLoopDelay (): Promise<() => Promise<LoopDelay>> {
+    const leader = await this.#leadingMember()
+    await leader.call('startLoopDelay', null)
+    return async () => await leader.call('endLoopDelay', null)
+  }
+
+  async #leadingMember (): Promise<Child<NodeMethods & MemberMethods>> { return await this.leader() as Child<NodeMethods & MemberMethods> }
 
   async killLeader (): Promise<number> {
     const leader = await this.leader()

@@ -8,15 +8,22 @@ import type { PeerProgram } from './peers.js'
 import type { System } from './system.js'
 import type { ServerTarget } from './driver.js'
 
-/** A server with the address for its clients. */
-export interface ServerMember { readonly client: string, readonly process: ServerProcess }
+/** A server with its addresses. */
+export interface ServerMember { readonly client: string, readonly monitor: string, readonly process: ServerProcess }
 
 /** Name, addresses and data directory of a server. */
-export interface ServerPlan { readonly name: string, readonly client: string, readonly peer: string, readonly data: string }
+export interface ServerPlan {
+  readonly name: string
+  readonly client: string
+  readonly peer: string
+  /** For a server that reports its status at a separate address. */
+  readonly monitor: string
+  readonly data: string
+}
 
 /** Another project's server, and how to use it. */
 export interface ServerKind extends Pick<System, 'sync'> {
-  readonly name: 'etcd' | 'hashicorp-raft'
+  readonly name: ServerTarget['system']
   readonly program: PeerProgram
   readonly argumentsOf: (plan: ServerPlan, all: readonly ServerPlan[]) => string[]
   /** Returns the member that leads, or undefined if there is none yet. `all`: only if all members have caught up. */
@@ -24,6 +31,18 @@ export interface ServerKind extends Pick<System, 'sync'> {
 }
 
 const MEMBERS = 3
+const STATUS_TIMEOUT_MS = 2_000
+
+/** Returns the JSON with which a server responds. Undefined if it is not ready yet, or was killed. */
+export async function askServer<T> (url: string, request: RequestInit = {}): Promise<T | undefined> {
+  try {
+    const response = await fetch(url, { ...request, signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) })
+    const body = await response.json() as T
+    return response.ok ? body : undefined
+  } catch {
+    return undefined
+  }
+}
 
 /** Three servers of another project on the loopback interface, each in a process of its own. */
 export class ServerCluster implements System {
@@ -39,9 +58,10 @@ export class ServerCluster implements System {
     this.version = version
     const plans = Array.from({ length: MEMBERS }, (_, i): ServerPlan => {
       const server = `${name}-${i + 1}`
-      return { name: server, client: `127.0.0.1:${port + i}`, peer: `127.0.0.1:${port + i + MEMBERS}`, data: join(directory, server) }
+      const [client, peer, monitor] = [0, 1, 2].map(kind => `127.0.0.1:${port + kind * MEMBERS + i}`)
+      return { name: server, client, peer, monitor, data: join(directory, server) }
     })
-    this.#members = plans.map(plan => ({ client: plan.client, process: new ServerProcess(plan.name, command, argumentsOf(plan, plans)) }))
+    this.#members = plans.map(plan => ({ ...plan, process: new ServerProcess(plan.name, command, argumentsOf(plan, plans)) }))
   }
 
   static async start (kind: ServerKind): Promise<ServerCluster> {

@@ -5,7 +5,7 @@ export interface Timeouts { readonly heartbeat: number, readonly election: numbe
 
 /** A system under test. Each of its members runs in its own process. */
 export interface System extends AsyncDisposable {
-  readonly name: 'raftmesh' | 'etcd' | 'hashicorp-raft'
+  readonly name: 'raftmesh' | 'etcd' | 'hashicorp-raft' | 'nats'
   readonly version: string
   /** How a member makes the entries of its log durable before it acknowledges them. */
   readonly sync: string

@@ -4,8 +4,7 @@ import { readFile, rm } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { readStatus } from '../../bench/systems/etcd-messages.js'
-import { RequestHeaders } from '../../bench/systems/hpack.js'
+import { canSyncAlways } from '../../bench/systems/peers.js'
 import { measure } from '../../bench/support/measure.js'
 import { parseOptions, UsageError } from '../../bench/support/options.js'
 import { Mesh } from '../../test/support/mesh.js'
@@ -100,27 +99,31 @@ describe('the benchmark', () => {
     expect(Object.keys(result.errors)).toEqual(['TypeError: one in ten'])
   })
 
+  it('counts the latency at a fixed rate from the planned start, so that a stall shows in the requests behind it', async () => {
+    const began: number[] = []
+    const first = performance.now()
+    const result = await measure(async n => {
+      began.push(performance.now() - first)
+      if (n === 0) await new Promise(resolve => setTimeout(resolve, 150))
+    }, { concurrency: 1, warmupMs: 0, measureMs: 195, rate: 100 })
+    expect(result.operations).toBe(20)
+    expect(began.filter((time, n) => time < n * 10)).toEqual([])
+    // Only the first request was slow, but most of the others had to wait for it.
+    expect(result.p50).toBeGreaterThanOrEqual(40)
+  })
+
   it('parses its options, and refuses unknown ones', () => {
     expect(parseOptions(['--seconds', '2', '--concurrency', '1,8', '--only', 'reads', '--peers', 'none'])).toMatchObject({ seconds: 2, concurrency: [1, 8], parts: ['reads'], peers: [] })
-    expect(parseOptions([])).toMatchObject({ concurrency: [1, 16, 64, 256, 1_024], parts: ['writes', 'reads', 'failover'], valueBytes: 256 })
+    expect(parseOptions([])).toMatchObject({ concurrency: [1, 16, 64, 256, 1_024], parts: ['callers', 'writes', 'reads', 'failover'], valueBytes: 256 })
+    expect(parseOptions(['--only', 'groups', '--groups', '5,50', '--peers', 'nats'])).toMatchObject({ parts: ['groups'], groups: [5, 50], peers: [], nats: true })
     expect(parseOptions(['--only', 'queues', '--only', 'locks', '--peers', 'bullmq'])).toMatchObject({ parts: ['locks', 'queues'], peers: [], bullmq: true })
     for (const bad of [['--seconds', '0'], ['--concurrency', '1,x'], ['--only', 'naps'], ['--peers', 'zookeeper'], ['--nonsense'], ['extra']]) {
       expect(() => parseOptions(bad), bad.join(' ')).toThrow(UsageError)
     }
   })
 
-  it('encodes the HPACK headers and decodes the protobuf messages that etcd needs', () => {
-    const headers = new RequestHeaders('h')
-    const first = headers.block('/a')
-    expect(first.toString('latin1')).toContain('application/grpc')
-    // Two entries are from the static table, and four from the dynamic one. Its newest entry (te) is 62, its oldest (the path) is 65.
-    expect([...headers.block('/a')]).toEqual([0x83, 0x86, 0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62])
-    headers.block('/b')
-    expect([...headers.block('/a')]).toEqual([0x83, 0x86, 0x80 | 66, 0x80 | 65, 0x80 | 64, 0x80 | 63])
-    expect([...headers.block('/b')]).toEqual([0x83, 0x86, 0x80 | 62, 0x80 | 65, 0x80 | 64, 0x80 | 63])
-    // StatusResponse { header { member_id: 300 }, leader: 300 }
-    expect(readStatus(Uint8Array.from([0x0a, 3, 0x10, 0xac, 0x02, 0x20, 0xac, 0x02]))).toEqual({ id: 300n, leader: 300n })
-    expect(() => readStatus(Uint8Array.from([0x20, 0xac]))).toThrow()
+  it('takes only a nats-server that can sync each write', () => {
+    expect(['2.9.10', '2.10.0', '2.15.3', '3.0.0'].map(canSyncAlways)).toEqual([false, true, true, true])
   })
 
   it('aligns the columns of tables, and computes nearest-rank percentiles', () => {
@@ -129,7 +132,7 @@ describe('the benchmark', () => {
   })
 
   it('measures writes, reads and a failover, and prints tables and JSON', async () => {
-    const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1', '--failovers', '1', '--peers', 'none'], { timeout: 90_000 })
+    const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1', '--failovers', '1', '--peers', 'none'], { timeout: 90_000 })
     const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
     const { loads, failovers } = JSON.parse(await readFile(path, 'utf8')) as { loads: Array<{ operations: number, errors: object, usage: object }>, failovers: Array<{ outages: number[] }> }
     await rm(path)

@@ -1,0 +1,138 @@
+// Command load puts load on etcd's keys and locks with etcd's own client.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+	"raftmesh.dev/bench/peers/load"
+)
+
+const fillConcurrency = 256
+
+type target struct {
+	Endpoints []string
+	Leader    string
+}
+
+type lockOptions struct {
+	load.Options
+	// Contended gives each worker its own client and all one lock, instead of one client and a lock for each.
+	Contended bool
+}
+
+// etcd has the clients of a cluster. They send to the leader, so that etcd need not forward requests, which gives its best results.
+type etcd struct {
+	target  target
+	clients []*clientv3.Client
+	probe   *probe
+}
+
+func main() {
+	var cluster etcd
+	load.Serve(map[string]load.Method{
+		"open":              load.Typed(cluster.open),
+		"fill":              load.Typed(cluster.fill),
+		"measure":           load.Typed(cluster.measure),
+		"locks":             load.Typed(cluster.locks),
+		"probe":             load.Typed(cluster.startProbe),
+		"acknowledgedAfter": load.Typed(cluster.acknowledgedAfter),
+		"endProbe":          load.Typed(cluster.endProbe),
+	})
+}
+
+func (e *etcd) open(target target) (any, error) {
+	e.target = target
+	if err := e.connect(0); err != nil {
+		return nil, err
+	}
+	return nil, e.connect(1)
+}
+
+// connect opens or closes clients until there are count of them.
+func (e *etcd) connect(count int) error {
+	for len(e.clients) < count {
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{e.target.Leader}})
+		if err != nil {
+			return err
+		}
+		e.clients = append(e.clients, client)
+	}
+	for _, client := range e.clients[count:] {
+		if err := client.Close(); err != nil {
+			return err
+		}
+	}
+	e.clients = e.clients[:count]
+	return nil
+}
+
+func (e *etcd) fill(options load.KeyOptions) (any, error) {
+	values := texts(options.ValueBytes)
+	return nil, load.Each(options.Keys, fillConcurrency, func(n int) error {
+		return load.Within(func(ctx context.Context) error {
+			_, err := e.clients[0].Put(ctx, load.Key(n), values[n%len(values)])
+			return err
+		})
+	})
+}
+
+func (e *etcd) measure(options load.KeyOptions) (any, error) {
+	if err := e.connect(max(1, options.Clients)); err != nil {
+		return nil, err
+	}
+	key, values := load.Scattered(options.Keys), texts(options.ValueBytes)
+	return load.Measure(options.Options, func(ctx context.Context, n, worker int) error {
+		client := e.clients[worker%len(e.clients)]
+		if options.Operation == "write" {
+			_, err := client.Put(ctx, key(n), values[n%len(values)])
+			return err
+		}
+		response, err := client.Get(ctx, key(n))
+		if err == nil && len(response.Kvs) == 0 {
+			return errors.New("a key was not found")
+		}
+		return err
+	}), nil
+}
+
+// locks measures how often a concurrency.Mutex on an open session can be locked and released.
+func (e *etcd) locks(options lockOptions) (any, error) {
+	clients := 1
+	if options.Contended {
+		clients = options.Concurrency
+	}
+	if err := e.connect(clients); err != nil {
+		return nil, err
+	}
+	mutexes := make([]*concurrency.Mutex, options.Concurrency)
+	for i := range mutexes {
+		session, err := concurrency.NewSession(e.clients[i%clients])
+		if err != nil {
+			return nil, err
+		}
+		defer session.Close()
+		name := fmt.Sprintf("bench-%d", i)
+		if options.Contended {
+			name = "bench"
+		}
+		mutexes[i] = concurrency.NewMutex(session, name)
+	}
+	return load.Measure(options.Options, func(ctx context.Context, _, worker int) error {
+		if err := mutexes[worker].Lock(ctx); err != nil {
+			return err
+		}
+		return mutexes[worker].Unlock(ctx)
+	}), nil
+}
+
+// texts returns random values as strings, which the client takes.
+func texts(bytes int) (values []string) {
+	for _, value := range load.Values(bytes) {
+		values = append(values, string(value))
+	}
+	return values
+}

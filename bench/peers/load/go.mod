@@ -1,0 +1,3 @@
+module raftmesh.dev/bench/peers/load
+
+go 1.26.0

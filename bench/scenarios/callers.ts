@@ -1,0 +1,152 @@
+/** Compares raftmesh with etcd for independent callers: over HTTP, with many connections, one request at a time, and with large values. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { figure } from '../../test/support/table.js'
+import { programsForBaseline } from '../support/baseline.js'
+import { GoProgram } from '../support/go-program.js'
+import { hasWrk, measureHttp } from '../support/http-load.js'
+import { describeErrors, median, sumErrors } from '../support/measure.js'
+import { watchUsage } from '../support/usage.js'
+import { buildHttpLoad, findEtcd } from '../systems/peers.js'
+import { etcdContestant, raftmeshContestant } from './caller-contestants.js'
+import type { Contestant } from './caller-contestants.js'
+import type { LoadOptions } from '../support/load-api.js'
+import type { LoopDelay } from '../support/loop-delay.js'
+import type { Measurement } from '../support/measure.js'
+import type { BenchOptions } from '../support/options.js'
+
+export interface CallerRun extends Measurement {
+  /** Delay of the leader's event loop. Undefined for etcd. */
+  readonly loopDelay: LoopDelay | undefined
+  /** Peak resident memory of the largest member, in bytes. */
+  readonly peakRss: number
+  /** The same without the pages of files. */
+  readonly peak: number
+}
+
+/** The results of one system for one load. */
+export interface CallerScore {
+  readonly name: string
+  readonly version: string
+  /** The median round of as many requests as possible. */
+  readonly maximum: CallerRun
+  /** Requests per second of each round, in order. */
+  readonly rounds: readonly number[]
+  /** The run at the fixed rate. Undefined if there was none. */
+  readonly paced: CallerRun | undefined
+  /** Peaks of all runs, like those of a single one. */
+  readonly peakRss: number
+  readonly peak: number
+  /** Number of requests that failed in any run, also in the warm-up, by error. */
+  readonly errors: Record<string, number>
+}
+
+export interface CallerResult {
+  readonly load: string
+  /** The fixed rate, in requests per second: half the maximum of the slowest system, so that all get the same load. */
+  readonly rate: number
+  /** raftmesh is first. */
+  readonly systems: readonly CallerScore[]
+}
+
+interface Load extends Pick<LoadOptions, 'operation' | 'concurrency' | 'clients'> {
+  readonly name: string
+  readonly http?: boolean
+  readonly valueBytes?: number
+}
+
+type Say = (text: string) => void
+type Timing = Pick<LoadOptions, 'warmupMs' | 'measureMs' | 'rate'>
+
+const both = (name: string, load: Omit<Load, 'name' | 'operation'>): Load[] =>
+  (['write', 'read'] as const).map(operation => ({ name: `${name}: ${operation}s`, operation, ...load }))
+
+const LOADS: readonly Load[] = [
+  { name: 'HTTP, 64 connections: PUT', operation: 'write', concurrency: 64, http: true },
+  { name: 'HTTP, 64 connections: GET', operation: 'read', concurrency: 64, http: true },
+  ...both('32 clients, a connection each', { concurrency: 32, clients: 32 }),
+  ...both('one request at a time', { concurrency: 1 }),
+  ...both('one client, 64 at a time', { concurrency: 64 }),
+  // Last, because it leaves large values behind for reads.
+  { name: '64 KiB, 16 at a time: writes', operation: 'write', concurrency: 16, valueBytes: 65_536 }
+]
+/** A load uses fewer keys if their values would be more than this. */
+const MAX_DATA_BYTES = 64 << 20
+/** Time at the start of a measurement that is not counted. wrk counts all of its time. */
+const SETTLE_MS = 200
+/** Pause before each measurement. The system that was measured before may still be tidying its store. */
+const REST_MS = 300
+
+export async function compareCallers (options: BenchOptions, say: Say): Promise<CallerResult[]> {
+  const loads = hasWrk() ? LOADS : LOADS.filter(({ http }) => http !== true)
+  if (loads !== LOADS) say('no rows for HTTP: install wrk, for example with "apt install wrk" or "brew install wrk"')
+  await using programs = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
+  const httpProgram = loads === LOADS ? buildHttpLoad(say) : undefined
+  const etcdPrograms = options.peers.includes('etcd') ? findEtcd(say) : undefined
+  say('starting three members of each system')
+  await using paced = httpProgram === undefined ? undefined : new GoProgram('HTTP load', httpProgram)
+  await using own = await raftmeshContestant('raftmesh')
+  await using baseline = programs === undefined ? undefined : await raftmeshContestant('baseline', programs.root)
+  await using etcd = etcdPrograms === undefined ? undefined : await etcdContestant(etcdPrograms)
+  const contestants = [own, baseline, etcd].filter(contestant => contestant !== undefined)
+  for (const { loader } of contestants) await (await loader()).fill(dataOf(options.keys, options.valueBytes))
+  const results: CallerResult[] = []
+  for (const load of loads) results.push(await compare(contestants, load, paced, options, say))
+  return results
+}
+
+function dataOf (keys: number, valueBytes: number): Pick<LoadOptions, 'keys' | 'valueBytes'> {
+  return { keys: Math.min(keys, Math.floor(MAX_DATA_BYTES / valueBytes)), valueBytes }
+}
+
+/** Measures one load with the systems in turns, so that other work on the machine affects them equally. */
+async function compare (
+  contestants: readonly Contestant[], load: Load, paced: GoProgram | undefined, options: BenchOptions, say: Say
+): Promise<CallerResult> {
+  const { name, http = false, valueBytes = options.valueBytes, ...shape } = load
+  const inTurns = async (what: string, timing: Timing): Promise<CallerRun[]> => {
+    const loadOptions = { ...shape, ...dataOf(options.keys, valueBytes), ...timing }
+    const runs: CallerRun[] = []
+    for (const contestant of contestants) {
+      const { api, url, loader } = contestant
+      await pause(REST_MS)
+      const run = await observe(contestant, async () =>
+        http ? await measureHttp(await url(), api, loadOptions, paced) : await (await loader()).measure(loadOptions))
+      say([`${name}, ${what}, ${contestant.name}: ${figure(run.perSecond)}/s`, ...describeErrors(run.errors)].join(', '))
+      runs.push(run)
+    }
+    return runs
+  }
+  const timing = { warmupMs: SETTLE_MS, measureMs: options.seconds * 1_000 }
+  // For each load, because each runs other code, which V8 compiles only after some thousand calls.
+  const warmups = await inTurns('warm-up', { warmupMs: 0, measureMs: options.loadWarmupSeconds * 1_000 })
+  const rounds: CallerRun[][] = []
+  for (let round = 1; round <= options.rounds; round++) rounds.push(await inTurns(`round ${round}`, timing))
+  const maxima = contestants.map((_, i) => median(rounds.map(runs => runs[i]), ({ perSecond }) => perSecond))
+  const rate = Math.min(...maxima.map(({ perSecond }) => perSecond)) / 2
+  const pacedRuns = rate > 0 && (!http || paced !== undefined) ? await inTurns('fixed rate', { ...timing, rate }) : []
+  const systems = contestants.map(({ name, system }, i): CallerScore => {
+    const all = [warmups, ...rounds, pacedRuns].flatMap(runs => runs.at(i) ?? [])
+    return {
+      name,
+      version: name === 'baseline' ? options.baseline ?? '' : system.version,
+      maximum: maxima[i],
+      rounds: rounds.map(runs => runs[i].perSecond),
+      paced: pacedRuns.at(i),
+      peakRss: Math.max(...all.map(({ peakRss }) => peakRss)),
+      peak: Math.max(...all.map(({ peak }) => peak)),
+      errors: sumErrors(all)
+    }
+  })
+  return { load: name, rate, systems }
+}
+
+/** Runs a measurement, and watches the memory of the members and the event loop of the leader meanwhile. */
+async function observe ({ system, watchLoop }: Contestant, measure: () => Promise<Measurement>): Promise<CallerRun> {
+  const endUsage = await watchUsage(system.processes(), { peaks: true })
+  const endLoop = await watchLoop?.()
+  const measurement = await measure()
+  const loopDelay = await endLoop?.()
+  const usage = Object.values(await endUsage())
+  const largest = (kind: 'peak' | 'peakRss'): number => Math.max(...usage.map(each => each[kind]))
+  return { ...measurement, loopDelay, peakRss: largest('peakRss'), peak: largest('peak') }
+}

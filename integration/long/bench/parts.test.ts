@@ -1,0 +1,65 @@
+import { execFile, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile, rm } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { promisify } from 'node:util'
+import { expect, it, onTestFinished } from 'vitest'
+import { GoProgram } from '../../../bench/support/go-program.js'
+import { hasWrk, measureHttp } from '../../../bench/support/http-load.js'
+import { ETCD_HTTP } from '../../../bench/systems/etcd-system.js'
+import { buildHttpLoad } from '../../../bench/systems/peers.js'
+import { programPath } from '../../../test/support/program.js'
+import type { CallerResult } from '../../../bench/scenarios/callers.js'
+import type { GroupsResult } from '../../../bench/scenarios/groups.js'
+import type { AddressInfo } from 'node:net'
+
+const hasGo = spawnSync('go', ['version']).status === 0
+
+interface Report { readonly callers: CallerResult[], readonly groups: GroupsResult[] }
+
+async function bench (...flags: string[]): Promise<Report> {
+  const shortest = ['--seconds', '0.5', '--rounds', '1', '--warmup', '0.5', '--keys', '100']
+  const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), ...shortest, ...flags])
+  const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
+  onTestFinished(async () => { await rm(path) })
+  return JSON.parse(await readFile(path, 'utf8')) as Report
+}
+
+it.runIf(hasGo && hasWrk()).each([undefined, 200])('the HTTP load at the rate %s reports each kind of bad response', async rate => {
+  let n = 0
+  const server = createServer((_, response) => {
+    const [status, body] = ([[200, '{"kvs":[]}'], [200, '{}'], [302, ''], [503, '']] as const)[n++ % 4]
+    response.writeHead(status, { 'Content-Length': body.length }).end(body)
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => { server.close() })
+  await once(server, 'listening')
+  await using paced = new GoProgram('HTTP load', buildHttpLoad(console.warn) ?? '')
+  const load = { operation: 'read', keys: 10, valueBytes: 8, concurrency: 2, warmupMs: 0, measureMs: 500, rate } as const
+  const { operations, errors } = await measureHttp(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, ETCD_HTTP, load, paced)
+  expect(Object.keys(errors).sort()).toEqual(['HTTP 302', 'HTTP 503', 'a response without "kvs"'])
+  expect(Math.abs(operations - errors['HTTP 503'])).toBeLessThanOrEqual(3)
+})
+
+it('the part callers measures each load at its maximum and at half that of the slowest system', async () => {
+  const { callers } = await bench('--only', 'callers')
+  expect(callers).toHaveLength(hasWrk() ? 9 : 7)
+  for (const { load, rate, systems } of callers) {
+    expect(systems.map(({ name }) => name)).toEqual(hasGo ? ['raftmesh', 'etcd'] : ['raftmesh'])
+    expect(rate, load).toBe(Math.min(...systems.map(({ maximum }) => maximum.perSecond)) / 2)
+    expect(systems[0].maximum.loopDelay?.max, load).toBeGreaterThanOrEqual(0)
+    for (const { maximum, paced, errors } of systems) {
+      expect(errors, load).toEqual({})
+      expect(maximum.operations, load).toBeGreaterThan(0)
+      if (hasGo) expect(Math.abs((paced?.operations ?? NaN) - rate / 2), load).toBeLessThanOrEqual(1.01)
+    }
+  }
+})
+
+it('the part groups measures writes to many namespaces and buckets', async () => {
+  const { groups: [{ systems }] } = await bench('--only', 'groups', '--groups', '5')
+  expect(systems).toHaveLength(hasGo ? 2 : 1)
+  for (const { name, operations, errors } of systems) {
+    expect(errors, name).toEqual({})
+    expect(operations, name).toBeGreaterThan(0)
+  }
+})
