@@ -118,7 +118,7 @@ async function compare (
   }
   const timing = { warmupMs: SETTLE_MS, measureMs: options.seconds * 1_000 }
   // For each load, because each runs other code, which V8 compiles only after some thousand calls.
-  const warmups = await inTurns('warm-up', { warmupMs: 0, measureMs: options.loadWarmupSeconds * 1_000 })
+  const warmups = await inTurns('warm-up', { warmupMs: 0, measureMs: options.callersWarmupSeconds * 1_000 })
   const rounds: CallerRun[][] = []
   for (let round = 1; round <= options.rounds; round++) rounds.push(await inTurns(`round ${round}`, timing))
   const maxima = contestants.map((_, i) => median(rounds.map(runs => runs[i]), ({ perSecond }) => perSecond))

@@ -79,7 +79,7 @@ async function measureWrites (
     const cpu = Object.values(usage).reduce((sum, each) => sum + each.cpu, 0) / result.perSecond * 1e6
     return { ...result, cpu, peakRss: Math.max(...members.map(({ name }) => usage[name]?.peakRss ?? NaN)) }
   }
-  const all = [await measure('warm-up', 0, options.loadWarmupSeconds)]
+  const all = [await measure('warm-up', 0, options.warmupSeconds)]
   for (let round = 1; round <= options.rounds; round++) all.push(await measure(`round ${round}`, SETTLE_MS, options.seconds))
   const rounds = all.slice(1)
   return {

@@ -7,8 +7,8 @@ export type Part = 'callers' | 'writes' | 'reads' | 'failover' | 'groups' | 'nam
 export interface BenchOptions {
   readonly seconds: number
   readonly warmupSeconds: number
-  /** The warm-up of the parts that warm up each of their many loads. */
-  readonly loadWarmupSeconds: number
+  /** Warm-up of each load of the part `callers`. */
+  readonly callersWarmupSeconds: number
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
@@ -42,8 +42,7 @@ export const help = `npm run bench [-- OPTIONS]
 
   --seconds N         length of each measurement (default 4)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
-  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers and
-                      groups (default 6)
+  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers (default 6)
   --concurrency LIST  numbers of requests in flight at the same time, for writes and reads (default 1,16,64,256,1024)
   --only PART         measure only this part (repeatable). Default: the first four
                         callers     HTTP, many connections, single requests and large values, against etcd. HTTP needs wrk
@@ -97,7 +96,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   return {
     seconds: number(values.seconds, 4, 'seconds', 3_600),
     warmupSeconds: number(values.warmup, 30, 'warmup', 3_600),
-    loadWarmupSeconds: number(values.warmup, 6, 'warmup', 3_600),
+    callersWarmupSeconds: number(values.warmup, 6, 'warmup', 3_600),
     rounds: Math.trunc(number(values.rounds, 3, 'rounds', 99)),
     concurrency: (values.concurrency ?? '1,16,64,256,1024').split(',').map(text => Math.trunc(number(text, 1, 'concurrency', 8_192))),
     parts,
