@@ -4,7 +4,7 @@ import { RequestLostError } from '../../wire/index.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
 
 /** Bytes of unanswered writes that keep a leader busy. More would only wait in a queue, where their outcome is unknown to the caller. */
-const WINDOW_BYTES = 8 * 1024 * 1024
+const WINDOW_BYTES = 4 * 1024 * 1024
 /** Smaller writes are not counted, because most of their cost does not depend on their size. */
 const LARGE_WRITE_BYTES = 16 * 1024
 

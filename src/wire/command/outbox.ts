@@ -1,10 +1,12 @@
 import { asError } from '../../errors.js'
+import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { GATHERED_FRAME_BYTES } from '../stream/frames.js'
+import { hasOwnBuffer } from '../stream/writer.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 
 export interface OutboxInit<T> {
   readonly maxFrameBytes: number
-  /** Encodes the items of one frame. */
+  /** Encodes the items of one frame. A large frame is freed when it has been sent. */
   readonly encode: (items: T[]) => Uint8Array
   /** Called with the items that have been handed to the stream. */
   readonly onSent?: (items: readonly T[]) => void
@@ -59,6 +61,7 @@ export class Outbox<T> {
         framed.abort(asError(err))
         return
       }
+      if (hasOwnBuffer(frame)) freeWhenEncrypted(frame)
       if (!framed.send([frame])) return
       this.init.onSent?.(items)
     }

@@ -36,7 +36,7 @@ const write = (bytes: number, namespace = body.namespace): RequestBody =>
 describe('CommandStreams', () => {
   it('sends a burst of large writes a few at a time, in order, and tells the peer how much time is left', async () => {
     const { clock, streams, connection } = setup()
-    const sizes = [3 << 20, 3 << 20, 3 << 20, 10]
+    const sizes = [1_500_000, 1_500_000, 1_500_000, 10]
     const all = Promise.all(sizes.map(async size => await streams.request(other, write(size), { timeoutMs: 1_000 })))
     await clock.advance(50)
     expect(connection.request).toHaveBeenCalledTimes(2)

@@ -20,6 +20,8 @@ const WRITES_SYNC = process.platform === 'linux'
 /** How much a file grows at a time, in bytes. */
 const LEAST_GROWTH = 64 * 1024
 const MOST_GROWTH = 1024 * 1024
+/** A record of this size gets no zeros behind it. They would double the bytes that are written, and save only a few syncs of the size. */
+const LARGE_RECORD = MOST_GROWTH / 4
 
 /**
  * A file of the journal. It grows in steps, filled with zeros, and later it is used again. So most writes replace bytes that the file has
@@ -80,7 +82,8 @@ export class JournalFile {
   async append (size: number, fill: (buffer: Uint8Array, at: number) => void): Promise<void> {
     const isFirst = this.end === FILE_HEADER
     const [from, at] = isFirst ? [0, FILE_HEADER] : [this.end, 0]
-    const growth = from + at + size > this.#size ? Math.min(MOST_GROWTH, Math.max(LEAST_GROWTH, this.#size)) : 0
+    const isPadded = from + at + size > this.#size && size < LARGE_RECORD
+    const growth = isPadded ? Math.min(MOST_GROWTH, Math.max(LEAST_GROWTH, this.#size)) : 0
     const buffer = this.buffers.allocate(at + size + growth)
     if (isFirst) this.#writeHeader(buffer)
     fill(buffer, at)
