@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { KeyLayout } from '../../src/storage/keys.js'
@@ -100,4 +100,19 @@ describe('the journal', () => {
     }
     expect(cuts).toBeGreaterThan(40)
   })
+})
+
+it('a large record gets no zeros behind it, and the journal continues after it', async () => {
+  const directory = await temporaryDirectory()
+  const values = [2_000_000, 300_000, 10].map((size, i) => new Uint8Array(size).fill(i + 1))
+  const keys = values.map((_, i) => Uint8Array.of(1, i))
+  const journal = await Journal.open(directory)
+  for (const [i, key] of keys.entries()) {
+    if (i === 2) expect((await stat(join(directory, 'journal-0'))).size).toBeLessThan(2_301_000)
+    await journal.write([encodeOps([{ type: 'put', key, value: values[i] }])])
+  }
+  await journal.close()
+  const again = await Journal.open(directory)
+  expect(keys.map((key, i) => Buffer.compare(again.get(key) as Uint8Array, values[i]))).toEqual([0, 0, 0])
+  await again.close()
 })

@@ -21,6 +21,7 @@ import { requireField } from '../protocol/requests.js'
 import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
+import { freeWhenWritten } from '../../wire/index.js'
 import { warnOfIgnored } from '../../base/arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
@@ -70,7 +71,7 @@ export class Client extends KvHandle implements ClientApi {
     this.context = { self, clock, random, newId, log, signal: this.#requests.signal, checkPeer: peer => { this.#chosen(peer) } }
     const { namespace } = this
     this.#writes = new GatheredWrites({
-      namespace, clock, send: async (what, command, options) => await this.send(what, command, true, options)
+      namespace, clock, send: async (what, command, options) => await this.send(what, command, true, options), onBundle: freeWhenWritten
     })
     this.#reads = new GatheredReads(clock, async <K extends QueryType>(query: Query<K>, options: AskOptions) => {
       return await this.#ask(query, options)

@@ -15,6 +15,8 @@ export interface GatheredWritesInit {
   readonly clock: Pick<Clock, 'setImmediate'>
   /** Sends a command, or a bundle of them. */
   readonly send: (what: string, command: Uint8Array, options: ProposeOptions) => Promise<Proposed>
+  /** Called with each new bundle before it is sent. */
+  readonly onBundle?: (bundle: Uint8Array) => void
 }
 
 /** The most bytes that a bundle adds to a command. */
@@ -59,6 +61,7 @@ export class GatheredWrites {
     if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
+    this.init.onBundle?.(bundle)
     const { index, result, refused } = await this.init.send(name, bundle, options)
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)

@@ -1,5 +1,5 @@
 import { LinkedSignal } from '../../base/async/signals.js'
-import { RequestLostError } from '../../wire/index.js'
+import { neverFree, onAnswered, RequestLostError } from '../../wire/index.js'
 import { peerTimeout, QUEUED_PART } from '../protocol/requests.js'
 import { WriteWindows } from './write-windows.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
@@ -36,8 +36,11 @@ export class CommandStreams implements CommandPort {
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
-    // Without encryption, because the request does not leave the process.
-    if (peer.equals(this.self)) return { id: 0, ...await this.serve(body) }
+    if (peer.equals(this.self)) {
+      if (body.propose !== undefined) neverFree(body.propose.command)
+      // Without encryption, because the request does not leave the process.
+      return { id: 0, ...await this.serve(body) }
+    }
     const limit = this.deadlines.signal(timeoutMs)
     if (signal === undefined) return await this.#send(peer, body, limit, connectMs, keys)
     using both = new LinkedSignal([limit, signal])
@@ -50,7 +53,9 @@ export class CommandStreams implements CommandPort {
     const key = peer.toString()
     // Hot path: with an open stream, there is no need for a promise or a listener.
     const connection = this.connections.opened(key) ?? await this.#connect(key, signal, connectMs)
-    return await connection.request(body, { signal, keys })
+    const response = await connection.request(body, { signal, keys })
+    if (body.propose !== undefined) onAnswered(body.propose.command, response)
+    return response
   }
 
   async #connect (peer: string, signal: AbortSignal, connectMs: number): Promise<CommandConnection> {

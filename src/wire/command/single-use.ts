@@ -1,7 +1,11 @@
 /**
- * Frees large commands as soon as they are copied into a bundle. With values of 64 KiB, this saves over a tenth of a write's CPU time.
+ * Frees large commands as soon as they are copied into a bundle, and a client's bundles as soon as they are written. With values of 64 KiB,
+ * each saves about a tenth of a write's CPU time.
  */
-import { freeIfMarked, markFreeable } from '../../base/memory/free.js'
+import { free, freeIfMarked, isWorthFreeing, markFreeable } from '../../base/memory/free.js'
+import type { Response } from './pb/command.js'
+
+const clientBundles = new WeakSet<Uint8Array>()
 
 /** Allows {@link copyCommands} to free a command. It must be newly encoded, and the caller must not use it again, not even for a retry. */
 export const singleUse = (command: Uint8Array): Uint8Array => markFreeable(command)
@@ -11,4 +15,15 @@ export function copyCommands (commands: readonly Uint8Array[], copy: (commands: 
   const copied = copy(commands)
   for (const command of commands) freeIfMarked(command)
   return copied
+}
+
+/** Allows {@link onAnswered} to free a newly encoded bundle. Not for a member's own bundles, which an attempt may put into its log. */
+export function freeWhenWritten (bundle: Uint8Array): void { if (isWorthFreeing(bundle)) clientBundles.add(bundle) }
+
+/** Call it before this process serves a command itself. Its log may keep the command, even if that attempt fails. */
+export function neverFree (command: Uint8Array): void { clientBundles.delete(command) }
+
+/** Call it with the response of another node to a command. After a refusal, the caller still needs the command. */
+export function onAnswered (command: Uint8Array, { proposed }: Response): void {
+  if (proposed?.refused.length === 0 && clientBundles.delete(command)) free(command)
 }

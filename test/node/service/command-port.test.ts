@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
 import { UnavailableError } from '../../../src/errors.js'
 import { CommandStreams } from '../../../src/node/service/command-port.js'
-import { RequestLostError } from '../../../src/wire/index.js'
+import { freeWhenWritten, RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { CommandConnection, CommandConnections, RequestBody, Response } from '../../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -34,6 +34,20 @@ const write = (bytes: number, namespace = body.namespace): RequestBody =>
   ({ namespace, forwarded: false, timeoutMs: 900, propose: { command: new Uint8Array(bytes), kv: true } })
 
 describe('CommandStreams', () => {
+  it.each([
+    { what: 'frees a bundle that a peer has written', peers: [other], refused: [], left: 0 },
+    { what: 'keeps a bundle of which a peer has refused a part', peers: [other], refused: [{ position: 0 }], left: 100_000 },
+    { what: 'keeps a bundle that may be in the log of this node', peers: [self, other], refused: [], left: 100_000 }
+  ])('$what', async ({ peers, refused, left }) => {
+    const { streams, connection } = setup()
+    connection.request.mockResolvedValue({ id: 1, proposed: { index: 1, result: new Uint8Array(0), refused } })
+    const request = write(100_000)
+    const bundle = request.propose?.command as Uint8Array
+    freeWhenWritten(bundle)
+    for (const peer of peers) await streams.request(peer, request, { timeoutMs: 1_000 })
+    expect(bundle.length).toBe(left)
+  })
+
   it('sends a burst of large writes a few at a time, in order, and tells the peer how much time is left', async () => {
     const { clock, streams, connection } = setup()
     const sizes = [1_500_000, 1_500_000, 1_500_000, 10]
