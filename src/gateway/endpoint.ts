@@ -162,7 +162,13 @@ export class PathParams {
   #encoded (name: string): string {
     const place = this.places.get(name)
     if (place === undefined) return ''
-    const segments = this.path.split('/')
-    return place.isRest ? segments.slice(place.segment).join('/') : segments[place.segment] ?? ''
+    const { path } = this
+    let start = 0
+    for (let i = 0; i < place.segment; i++) {
+      start = path.indexOf('/', start) + 1
+      if (start === 0) return ''
+    }
+    const end = place.isRest ? -1 : path.indexOf('/', start)
+    return end === -1 ? path.slice(start) : path.slice(start, end)
   }
 }

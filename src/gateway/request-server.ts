@@ -144,9 +144,9 @@ export class RequestServer {
       // Tokens get this for every name, because they must not learn which namespaces exist.
       throw served.isStarting(caller.isOperator ? ns : undefined) ? stillStarting() : unknownNamespace(ns)
     }
-    const open = served.all().filter(({ namespace }) => served.isOpenTo(caller, namespace))
-    if (open.length === 1 && open[0] !== undefined) return open[0].namespace
+    const open = served.openTo(caller)
+    if (open.length === 1) return open[0]
     if (open.length === 0 && served.isStarting()) throw stillStarting()
-    throw new InvalidArgumentError(`The parameter ns is missing: name a namespace, such as ?ns=${open[0]?.namespace ?? '/raft/demo'}`)
+    throw new InvalidArgumentError(`The parameter ns is missing: name a namespace, such as ?ns=${open.sort()[0] ?? '/raft/demo'}`)
   }
 }

@@ -83,6 +83,14 @@ export class ServedNamespaces {
     return served !== undefined && (isOperator || served.tokens.has(principal))
   }
 
+  /** Returns the names of the namespaces in which a caller has any right, in no special order. */
+  openTo (caller: { principal: string, isOperator: boolean }): string[] {
+    this.refresh()
+    const names: string[] = []
+    for (const namespace of this.#served.keys()) if (this.isOpenTo(caller, namespace)) names.push(namespace)
+    return names
+  }
+
   /** Returns whether a caller may change the members, the leader and the access tokens of a namespace. */
   isAdmin ({ principal, isOperator }: { principal: string, isOperator: boolean }, namespace: string): boolean {
     return isOperator || this.#served.get(namespace)?.tokens.get(principal) === true

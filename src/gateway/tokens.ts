@@ -44,6 +44,11 @@ export const principalOfId = (id: string): string => `${PREFIX}${id}`
 
 export function describeToken (principal: string): TokenInfo {
   const id = principal.slice(PREFIX.length)
-  const [label = '', end = ''] = id.split('.')
-  return { id, label, expiresAt: new Date(parseInt(end, 36) * 1_000) }
+  return { id, label: id.split('.')[0], expiresAt: new Date(expiryOf(principal)) }
+}
+
+/** Returns the time at which a token expires, in ms since 1970. `parseInt` stops at the dot after it. */
+export function expiryOf (principal: string): number {
+  const dot = principal.indexOf('.')
+  return dot === -1 ? NaN : new Date(parseInt(principal.slice(dot + 1, dot + 14), 36) * 1_000).getTime()
 }

@@ -1,0 +1,31 @@
+import { defaultLogger } from '@libp2p/logger'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { expect, it } from 'vitest'
+import { NoLeaderError } from '../../../src/errors.js'
+import { encodeResponse } from '../../../src/node/protocol/query-codec.js'
+import { makeLocalClient } from '../../../src/node/service/local-client.js'
+import { ManualClock } from '../../formation/clock.js'
+
+it('a local client serves the next request at once, however many have failed before', async () => {
+  const clock = new ManualClock()
+  const self = peerIdFromString('12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq')
+  await using client = makeLocalClient({
+    node: { self, clock, random: () => 0.5, newId: () => '0'.repeat(16), logger: defaultLogger() },
+    namespace: '/raft/local',
+    clusterId: new Uint8Array(16),
+    principal: self.toString(),
+    serve: async ({ propose }) => {
+      if (propose !== undefined) throw new NoLeaderError('There is no leader')
+      return encodeResponse('row', { row: undefined, revision: 7, age: 0 })
+    }
+  })
+  const write = client.set('key', 'value').catch((error: unknown) => error)
+  await clock.advance(4_000)
+  let revision: number | undefined
+  const read = client.read('key', { consistency: 'stale' }).then(result => { revision = result.revision })
+  await clock.advance(1)
+  expect(revision).toBe(7)
+  await clock.advance(10_000)
+  await read
+  expect(await write).toBeInstanceOf(NoLeaderError)
+})
