@@ -1,14 +1,17 @@
 import { Socket } from 'node:net'
 import { free, markFreeable, isWorthFreeing } from '../base/memory/free.js'
-import { asPlainBytes } from '../base/bytes.js'
+import { allocateShared, asPlainBytes } from '../base/bytes.js'
 import { hasFields } from './known-object.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
 import { onEncrypted } from './spent-frames.js'
 import type { MessageStream } from './shortcuts.js'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
-/** A noise message has at most 65,535 bytes. 16 of them are its tag. */
-export const MAX_NOISE_PLAINTEXT = 65_535 - 16
+const TAG_BYTES = 16
+/** A noise message has at most 65,535 bytes, with its tag. */
+export const MAX_NOISE_PLAINTEXT = 65_535 - TAG_BYTES
+/** Larger messages get memory of their own, which is freed once they are sent. */
+const SMALL_BYTES = 2_048
 const LENGTH_BYTES = 2
 
 interface ByteList { subarray: () => Uint8Array }
@@ -18,6 +21,36 @@ interface NoiseStream extends MessageStream {
   readonly decoder: { readonly buffer: Uint8ArrayList }
   encrypt: (data: Uint8Array | Uint8ArrayList) => ByteList
   readonly decrypt: (data: Uint8Array) => ByteList
+}
+
+/** The ciphers behind a noise stream. `into`: memory that the plaintext may use. */
+interface Ciphers {
+  readonly encrypt: (plaintext: Uint8Array) => ByteList
+  readonly decrypt: (ciphertext: Uint8Array, into: Uint8Array) => ByteList
+}
+
+/** Encrypts and decrypts one message. `seal` adds the length. */
+interface Messages { readonly seal: (plaintext: Uint8Array) => Uint8Array, readonly open: (ciphertext: Uint8Array) => Uint8Array }
+
+/** Uses the ciphers directly if it can, because the stream's lists of buffers cost more than encrypting a small message. */
+function messagesOf (noise: NoiseStream): Messages {
+  const ofStream: Messages = { seal: data => noise.encrypt(data).subarray(), open: data => noise.decrypt(data).subarray() }
+  const { handshake, metrics } = noise as { handshake?: unknown, metrics?: unknown }
+  // The stream counts its messages for libp2p's metrics.
+  if (metrics !== undefined || !hasFields(handshake, { encrypt: 'function', decrypt: 'function' })) return ofStream
+  const ciphers = handshake as unknown as Ciphers
+  return {
+    seal: data => data.byteLength > SMALL_BYTES ? ofStream.seal(data) : withLength(ciphers.encrypt(data).subarray()),
+    open: data => data.byteLength < TAG_BYTES ? ofStream.open(data) : ciphers.decrypt(data, data.subarray(0, -TAG_BYTES)).subarray()
+  }
+}
+
+function withLength (ciphertext: Uint8Array): Uint8Array {
+  const message = allocateShared(LENGTH_BYTES + ciphertext.byteLength)
+  message[0] = ciphertext.byteLength >>> 8
+  message[1] = ciphertext.byteLength
+  message.set(ciphertext, LENGTH_BYTES)
+  return message
 }
 
 function isNoiseStream (value: unknown): value is NoiseStream {
@@ -35,11 +68,12 @@ export function addNoiseShortcuts (connection: unknown, noise: unknown): boolean
     if (!(data instanceof Uint8Array)) onEncrypted(data)
     return ciphertext
   }
+  const { seal, open } = messagesOf(noise)
   addSendShortcut(noise, {
     fits: data => data.byteLength <= MAX_NOISE_PLAINTEXT,
-    write: data => connection.send(noise.encrypt(data).subarray())
+    write: data => connection.send(seal(data))
   })
-  const reader = new NoiseReader(noise)
+  const reader = new NoiseReader(noise, open)
   return addReadShortcut(connection, data => {
     const { byteLength } = data
     try {
@@ -61,7 +95,7 @@ class NoiseReader {
   /** Data that ends with an incomplete message, and can be freed after it. */
   #unfinished: Uint8Array | undefined
 
-  constructor (private readonly noise: NoiseStream) {}
+  constructor (private readonly noise: NoiseStream, private readonly open: Messages['open']) {}
 
   /** @param isOwned - whether `data` may be freed */
   read (data: Uint8Array, isOwned: boolean): void {
@@ -98,7 +132,7 @@ class NoiseReader {
   }
 
   #decrypt (ciphertext: Uint8Array, isFreedLater: boolean): void {
-    const plaintext = asPlainBytes(this.noise.decrypt(ciphertext).subarray())
+    const plaintext = asPlainBytes(this.open(ciphertext))
     // noise decrypts short messages in place.
     if (plaintext.buffer !== ciphertext.buffer) this.noise.onData(markFreeable(plaintext))
     else this.noise.onData(isFreedLater ? plaintext.slice() : plaintext)

@@ -6,13 +6,17 @@ const SLOT_MS = 50
 /** A deadline that can be cancelled. */
 export interface Deadline { cancel: () => void }
 
+type Slots = Map<number, Set<PendingDeadline>>
+
 /** A deadline in its slot. It forgets its callback when it is cancelled, because V8 keeps old tables of a Set for a while. */
 class PendingDeadline implements Deadline {
-  constructor (private readonly slot: Set<PendingDeadline>, public fire: (() => void) | undefined) {}
+  constructor (private readonly slots: Slots, private readonly slot: number, public fire: (() => void) | undefined) {}
 
   cancel (): void {
     this.fire = undefined
-    this.slot.delete(this)
+    const entries = this.slots.get(this.slot)
+    // An empty slot would still wake the timer.
+    if (entries?.delete(this) === true && entries.size === 0) this.slots.delete(this.slot)
   }
 }
 
@@ -21,7 +25,7 @@ class PendingDeadline implements Deadline {
  * are grouped in slots of 50 ms. Each fires up to that much late, but never early.
  */
 export class Deadlines {
-  readonly #slots = new Map<number, Set<PendingDeadline>>()
+  readonly #slots: Slots = new Map()
   readonly #signals = new Map<number, AbortSignal>()
   #timer: Timer | undefined
   #timerSlot = Infinity
@@ -37,7 +41,7 @@ export class Deadlines {
       this.#slots.set(slot, entries)
       if (slot < this.#timerSlot) this.#arm(slot)
     }
-    const deadline = new PendingDeadline(entries, fire)
+    const deadline = new PendingDeadline(this.#slots, slot, fire)
     entries.add(deadline)
     return deadline
   }
@@ -129,7 +133,7 @@ export async function resolvesWithin (
   promise: Promise<unknown>, limits: { deadlines: Deadlines, ms: number, signal?: AbortSignal }
 ): Promise<boolean> {
   try {
-    await bounded(promise, { ...limits, late: () => new Elapsed() })
+    await bounded(promise, { late: () => new Elapsed(), ...limits })
     return true
   } catch (error) {
     if (error instanceof Elapsed) return false

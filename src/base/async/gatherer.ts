@@ -1,7 +1,6 @@
-import type { Clock } from './clock.js'
-
 export interface GathererInit<I, K, O> {
-  readonly clock: Pick<Clock, 'setImmediate'>
+  /** `setImmediate` decides when the calls that were gathered leave. */
+  readonly clock: { readonly setImmediate: (fire: () => void) => unknown }
   /** Limits of one group. A single larger call is sent alone. */
   readonly maxCalls: number
   readonly maxBytes: number

@@ -147,7 +147,7 @@ export class ClientRequests {
     const { clock, random, namespace } = this.init
     const report = (): string => this.routing.report()
     const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
-    return await retryRequest(attempt, { ...limits, clock, random, report, what: `${what} in ${where}` })
+    return await retryRequest(attempt, { clock, random, report, what: `${what} in ${where}`, ...limits })
   }
 
   /**

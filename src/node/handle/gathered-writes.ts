@@ -39,7 +39,7 @@ export class GatheredWrites {
       clock: init.clock,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
-      send: async (writes, options, signal) => await this.#send(writes, { ...options, signal }),
+      send: async (writes, options, signal) => await this.#send(writes, { signal, ...options }),
       givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
     })
   }

@@ -41,21 +41,20 @@ export class CommandStreams implements CommandPort {
       // Without encryption, because the request does not leave the process.
       return { id: 0, ...await this.serve(body) }
     }
-    const limit = this.deadlines.signal(timeoutMs)
-    if (signal === undefined) return await this.#send(peer, body, limit, connectMs, keys)
-    using both = new LinkedSignal([limit, signal])
-    return await this.#send(peer, body, both.signal, connectMs, keys)
-  }
-
-  async #send (
-    peer: PeerId, body: RequestBody, signal: AbortSignal, connectMs: number, keys: KeyRing | undefined
-  ): Promise<Response> {
     const key = peer.toString()
-    // Hot path: with an open stream, there is no need for a promise or a listener.
-    const connection = this.connections.opened(key) ?? await this.#connect(key, signal, connectMs)
-    const response = await connection.request(body, { signal, keys })
+    // Hot path: with an open stream, there is no need for a signal.
+    const sent = this.connections.opened(key)?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
+    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }))
     if (body.propose !== undefined) onAnswered(body.propose.command, response)
     return response
+  }
+
+  async #connectAndSend (peer: string, body: RequestBody, options: SendOptions & { connectMs: number }): Promise<Response> {
+    const { timeoutMs, connectMs, signal, keys } = options
+    const limit = this.deadlines.signal(timeoutMs)
+    using both = new LinkedSignal(signal === undefined ? [limit] : [limit, signal])
+    const connection = await this.#connect(peer, both.signal, connectMs)
+    return await connection.request(body, { signal: both.signal, keys })
   }
 
   async #connect (peer: string, signal: AbortSignal, connectMs: number): Promise<CommandConnection> {

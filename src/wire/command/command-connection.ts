@@ -9,6 +9,7 @@ import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
 import type { FrameSource } from '../stream/framed-stream.js'
+import type { Deadline, Deadlines } from '../../base/async/deadlines.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BoxRefusal, Request, Response, SealedCommands } from './pb/command.js'
 
@@ -28,6 +29,13 @@ export interface CommandConnectionInit {
 /** A request without its id, which the connection assigns. */
 export type RequestBody = Omit<Request, 'id'>
 
+export interface RequestLimits {
+  readonly signal?: AbortSignal | undefined
+  readonly keys?: KeyRing | undefined
+  /** Ends the request as an aborted signal would, and costs less than one. */
+  readonly timeout?: { readonly deadlines: Deadlines, readonly ms: number }
+}
+
 interface Pending {
   readonly request: Request
   readonly size: number
@@ -37,6 +45,7 @@ interface Pending {
   readonly resolve: (response: Response) => void
   readonly reject: (error: Error) => void
   sent: boolean
+  readonly deadline: Deadline | undefined
   /** The sealed box that contained the request. */
   box?: SentBox
 }
@@ -99,11 +108,10 @@ export class CommandConnection implements AsyncDisposable {
    * - BusyError, if too many requests or bytes are in flight
    * - TooLargeError, if the request does not fit in a frame
    * - EncryptionKeyError, if the peer does not have the key
-   * - {@link RequestLostError}, if the stream ends or the signal aborts before the response. Its `sent` says whether the peer may
-   *   have received the request.
+   * - {@link RequestLostError}, if the stream ends, the signal aborts or the time is up before the response. Its `sent` says whether the
+   *   peer may have received the request.
    */
-  request (body: RequestBody, options: { signal?: AbortSignal, keys?: KeyRing } = {}): Promise<Response> {
-    const { signal, keys } = options
+  request (body: RequestBody, { signal, keys, timeout }: RequestLimits = {}): Promise<Response> {
     const id = ++this.#lastId
     const request: Request = { id, ...body }
     // Set again, because nothing in the body may replace it.
@@ -113,7 +121,8 @@ export class CommandConnection implements AsyncDisposable {
     if (refused !== undefined) return Promise.reject(refused)
     // Not an async function, which would create a second promise for each of tens of thousands of requests a second.
     return new Promise<Response>((resolve, reject) => {
-      const pending: Pending = { request, size, signal, keys, resolve, reject, sent: false }
+      const deadline = timeout?.deadlines.add(timeout.ms, () => { this.#cancel(id, new Error('time is up')) })
+      const pending: Pending = { request, size, signal, keys, resolve, reject, sent: false, deadline }
       this.#pending.set(request.id, { pending })
       this.#bytes += size
       if (signal !== undefined) this.#watch(signal, request.id)
@@ -255,6 +264,7 @@ export class CommandConnection implements AsyncDisposable {
     slot.pending = undefined
     this.#pending.delete(id)
     this.#bytes -= pending.size
+    pending.deadline?.cancel()
     if (pending.box !== undefined && --pending.box.unanswered === 0) this.#boxes.delete(pending.box.name)
     if (pending.signal !== undefined) this.#unwatch(pending.signal, id)
     return pending
@@ -264,7 +274,7 @@ export class CommandConnection implements AsyncDisposable {
     let watched = this.#signals.get(signal)
     if (watched === undefined) {
       const ids = new Set<number>()
-      watched = { ids, listener: () => { for (const i of [...ids]) this.#cancel(i, signal) } }
+      watched = { ids, listener: () => { for (const i of [...ids]) this.#cancel(i, signal.reason) } }
       this.#signals.set(signal, watched)
       signal.addEventListener('abort', watched.listener, { once: true })
     }
@@ -279,15 +289,15 @@ export class CommandConnection implements AsyncDisposable {
     this.#signals.delete(signal)
   }
 
-  #cancel (id: number, signal: AbortSignal): void {
+  #cancel (id: number, reason: unknown): void {
     const pending = this.#settle(id)
     if (pending === undefined) return
     const { sent, keys, request } = pending
     const boxBytes = keys === undefined ? 0 : COMMAND_BOX_OVERHEAD + request.namespace.length
     if (sent) this.#outbox.push({ cancels: pending }, CANCEL_BYTES + boxBytes)
     else if (!this.#waitingForSalt.delete(pending)) this.#outbox.remove(pending)
-    const message = `the request to ${this.peer} was aborted ${sent ? 'after' : 'before'} it was sent: ${asError(signal.reason).message}`
-    pending.reject(new RequestLostError(message, sent, { cause: signal.reason }))
+    const message = `the request to ${this.peer} was aborted ${sent ? 'after' : 'before'} it was sent: ${asError(reason).message}`
+    pending.reject(new RequestLostError(message, sent, { cause: reason }))
   }
 
   #end (error?: Error): void {

@@ -4,9 +4,11 @@ import { describe, expect, it, vi } from 'vitest'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
 import { UnavailableError } from '../../../src/errors.js'
 import { CommandStreams } from '../../../src/node/service/command-port.js'
+import { CommandConnection } from '../../../src/wire/command/command-connection.js'
 import { freeWhenWritten, RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
-import type { CommandConnection, CommandConnections, RequestBody, Response } from '../../../src/wire/index.js'
+import type { FrameSource } from '../../../src/wire/stream/framed-stream.js'
+import type { CommandConnections, RequestBody, Response } from '../../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 const makePeer = async (): Promise<PeerId> => peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
@@ -16,18 +18,18 @@ const answer: Response = { id: 1, index: { index: 7 } }
 
 type Connection = { request: ReturnType<typeof vi.fn> }
 
-function setup (): { clock: ManualClock, streams: CommandStreams, connection: Connection, get: ReturnType<typeof vi.fn>, serve: ReturnType<typeof vi.fn> } {
+function setup (): { clock: ManualClock, streams: CommandStreams, connection: Connection, opened: { connection?: unknown }, get: ReturnType<typeof vi.fn>, serve: ReturnType<typeof vi.fn> } {
   const clock = new ManualClock()
   const connection: Connection = {
-    request: vi.fn(async (_body: RequestBody, { signal }: { signal: AbortSignal }) => await new Promise<Response>((resolve, reject) => {
-      signal.addEventListener('abort', () => { reject(new RequestLostError('aborted', true, { cause: signal.reason })) })
+    request: vi.fn(async (_body: RequestBody, { signal }: { signal?: AbortSignal }) => await new Promise<Response>((resolve, reject) => {
+      signal?.addEventListener('abort', () => { reject(new RequestLostError('aborted', true, { cause: signal.reason })) })
       clock.setTimer(100, () => { resolve(answer) })
     }))
   }
-  let opened: Connection | undefined
-  const get = vi.fn(async () => (opened = connection) as unknown as CommandConnection)
+  const opened: { connection?: unknown } = {}
+  const get = vi.fn(async () => (opened.connection = connection) as unknown as CommandConnection)
   const serve = vi.fn(async () => ({ index: { index: 8 } }))
-  return { clock, connection, get, serve, streams: new CommandStreams({ get, opened: () => opened } as unknown as CommandConnections, new Deadlines(clock), self, serve) }
+  return { clock, connection, opened, get, serve, streams: new CommandStreams({ get, opened: () => opened.connection } as unknown as CommandConnections, new Deadlines(clock), self, serve) }
 }
 
 const write = (bytes: number, namespace = body.namespace): RequestBody =>
@@ -89,19 +91,23 @@ describe('CommandStreams', () => {
   })
 
   it('respects the timeout, with one timer for requests that end at the same time', async () => {
-    const { clock, streams, connection } = setup()
-    connection.request.mockImplementation(async (_body: RequestBody, { signal }: { signal: AbortSignal }) => await new Promise((_resolve, reject) => {
-      signal.addEventListener('abort', () => { reject(new RequestLostError('aborted', true)) })
-    }))
+    const { clock, streams, get, opened } = setup()
+    const silent = { status: 'open', writeStatus: 'writable', writeBufferLength: 0, send: () => true, addEventListener: () => {} } as unknown as FrameSource
+    const connection = new CommandConnection(silent, 'other', { maxFrameBytes: 1 << 20, maxInflight: 100, maxInflightBytes: 1 << 20, self: 'self', salt: new Uint8Array(32) })
+    // The first request opens the stream, and the others find it open.
+    get.mockImplementation(async () => opened.connection = connection)
     const before = clock.now()
     const ends: number[] = []
-    for (let i = 0; i < 20; i++) streams.request(other, body, { timeoutMs: 500 }).catch(() => { ends.push(clock.now() - before) })
-    await clock.advance(0)
+    for (let i = 0; i < 20; i++) {
+      streams.request(other, body, { timeoutMs: 500 }).catch((error: RequestLostError) => { if (error.sent) ends.push(clock.now() - before) })
+      await clock.advance(0)
+    }
     expect(clock.pending).toBe(1)
     await clock.advance(499)
     expect(ends).toEqual([])
     await clock.advance(60)
     expect(ends).toHaveLength(20)
+    expect(connection.inflight).toBe(0)
   })
 
   it('ends when its caller aborts', async () => {

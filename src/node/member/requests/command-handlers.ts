@@ -119,9 +119,9 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
  * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller.
  */
 function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken }: Omit<Request, 'id'>, sender: RequestSender): Caller {
-  if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { ...sender, by: host.node.self.toString() }
+  if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { by: host.node.self.toString(), ...sender }
   const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(sender.peer)
-  return { ...sender, by: isForOther ? origin : sender.peer }
+  return { by: isForOther ? origin : sender.peer, ...sender }
 }
 
 /** Names the leader in the response of a follower, so that the caller can go there at once next time. */
@@ -132,7 +132,7 @@ function leaderHint ({ member }: RequestHost): { leader?: string } {
 
 const propose: Handler<NonNullable<Request['propose']>> = async (host, { command, kv }, options, { by }) => {
   const { access } = host.membership
-  if (kv) return { ...await proposeToKv(host, command, options, by), ...leaderHint(host) }
+  if (kv) return { proposed: encodeProposed(await proposeToKv(host, command, options, by)), ...leaderHint(host) }
   if (host.options.machine === undefined) {
     throw new InvalidArgumentError(`${host.member.namespace} has the built-in KV: use set, delete or batch, not apply`)
   }
@@ -141,7 +141,7 @@ const propose: Handler<NonNullable<Request['propose']>> = async (host, { command
   return { proposed: encodeProposed(await host.operations.propose(command, false, options)), ...leaderHint(host) }
 }
 
-async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
+async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Proposed> {
   const { access } = host.membership
   host.kv.checkBuiltIn('the commands of the KV')
   // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
@@ -149,13 +149,13 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
   const { command, refused, grantsLease, onlyGivesUp } = await checkWrite(host, bytes, options, by)
   host.workers.serves(by)
-  if (command === undefined) return { proposed: encodeProposed({ index: 0, result: encodeBundle([]), refused }) }
+  if (command === undefined) return { index: 0, result: encodeBundle([]), refused }
   const leaseOwner = grantsLease ? access.ownerFor(by) : undefined
   // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name.
   const checked = onlyGivesUp ? { ...options, origin: undefined } : options
-  const done = await host.operations.propose(command, true, leaseOwner === undefined ? checked : { ...checked, leaseOwner })
+  const done = await host.operations.propose(command, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked })
   const { index, result, refused: own } = fitResults(done)
-  return { proposed: encodeProposed({ index, result, refused: bothRefused(refused, own) }) }
+  return { index, result, refused: bothRefused(refused, own) }
 }
 
 const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>
@@ -170,7 +170,7 @@ async function answer (host: RequestHost, query: Query, options: RequestOptions,
   const check = (): void => { access.check(by, needs) }
   check()
   const found = await host.queries.ask(query, options, { by, signal, check })
-  return { ...encodeResponse(query.type, found), ...leaderHint(host) }
+  return Object.assign(encodeResponse(query.type, found), leaderHint(host))
 }
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */

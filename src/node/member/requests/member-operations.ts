@@ -8,6 +8,7 @@ import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { proposeKnown } from './command-gate.js'
+import { SharedReads } from './shared-reads.js'
 import { append, SharedEntries, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../membership/member-changes.js'
 import { applyEdit } from '../../access/policy-edits.js'
@@ -20,6 +21,7 @@ import { QUEUED_PART, requireField } from '../../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../protocol/retry.js'
 import { verificationOf } from '../../protocol/verification.js'
 import type { LeaderRoute } from './leader-route.js'
+import type { RoundPacerInit } from './round-pacer.js'
 import type { ChangeRequestOptions } from '../membership/member-changes.js'
 import type { MemberState } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
@@ -61,9 +63,10 @@ const POLICY_TRIES = 10
  * Carries out the requests of this node's own program and of peers: here if this member leads, or else by forwarding them to the leader.
  */
 export class MemberOperations {
-  /** Created for the first write that needs it, because a node may have thousands of groups that get none. */
+  /** Created for the first request that needs them, because a node may have thousands of groups that get none. */
   #entries: SharedEntries | undefined
   #forwards: SharedForwards | undefined
+  #reads: SharedReads | undefined
 
   constructor (private readonly init: MemberOperationsInit) {}
 
@@ -153,9 +156,17 @@ export class MemberOperations {
 
   #entriesOf (group: GroupHandle): SharedEntries {
     if (this.#entries?.group === group) return this.#entries
-    const { member: { namespace }, node, options: { limits }, stamp } = this.init
-    const nextTurn = node.engine?.nextTurn ?? node.clock
-    return this.#entries = new SharedEntries(group, { namespace, nextTurn, maxBytes: limits.uncommitted, stamp })
+    const { member: { namespace }, options: { limits }, stamp } = this.init
+    return this.#entries = new SharedEntries(group, { namespace, maxBytes: limits.uncommitted, stamp, ...this.#pace })
+  }
+
+  #readsOf (group: GroupHandle): SharedReads {
+    return this.#reads?.group === group ? this.#reads : this.#reads = new SharedReads(group, this.#pace)
+  }
+
+  get #pace (): RoundPacerInit {
+    const { clock, engine } = this.init.node
+    return { clock, nextTurn: engine?.nextTurn ?? clock }
   }
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
@@ -207,7 +218,8 @@ export class MemberOperations {
       route.check()
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
       const callAt = clock.now()
-      const index = await route.whileHeard(group.readIndex({ lease: lease && this.init.options.leaseReads }), {
+      const confirmed = lease && this.init.options.leaseReads ? group.readIndex({ lease }) : this.#readsOf(group).readIndex()
+      const index = await route.whileHeard(confirmed, {
         ms: startedAt + options.timeoutMs - callAt,
         signal: options.signal,
         late: () => new UnavailableError(`A read in ${member.namespace} was not confirmed by a leader ` +

@@ -2,18 +2,17 @@ import { Gatherer } from '../../../base/async/gatherer.js'
 import { errorFromWire } from '../../../errors.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, isBundle, isPlainWrite, MAX_BUNDLE_COMMANDS } from '../../../machine/index.js'
 import { givenUpError, resultsIn, unreadableResult } from '../../protocol/kv-results.js'
-import type { Clock } from '../../../base/async/clock.js'
 import type { Proposed } from '../../protocol/proposed.js'
 import type { RefusedItem } from '../../protocol/refused-items.js'
 
 export interface SharedBundlesInit<K> {
   readonly namespace: string
   /** Decides when the writes that were gathered leave. */
-  readonly clock: Pick<Clock, 'setImmediate'>
+  readonly clock: { readonly setImmediate: (fire: () => void) => unknown }
   /** Lowers the maximum size of a shared bundle. */
   readonly maxBytes?: number
-  /** Sends a command, or a bundle of them. */
-  readonly send: (command: Uint8Array, options: K, signal: AbortSignal | undefined) => Promise<Proposed>
+  /** Sends a command, or a bundle of them. `writes`: how many share it. */
+  readonly send: (command: Uint8Array, sharing: { options: K, signal: AbortSignal | undefined, writes: number }) => Promise<Proposed>
 }
 
 export interface SharingOptions<K> {
@@ -61,10 +60,11 @@ export class SharedBundles<K> {
   }
 
   async #send (writes: readonly Write[], options: K, signal: AbortSignal | undefined): Promise<ReadonlyArray<Proposed | Error>> {
-    if (writes.length === 1) return [await this.init.send(writes[0].bytes, options, signal)]
+    const sharing = { options, signal, writes: writes.length }
+    if (writes.length === 1) return [await this.init.send(writes[0].bytes, sharing)]
     const commands: Uint8Array[] = []
     for (const write of writes) commands.push(...write.commands)
-    const { index, result, refused = [] } = await this.init.send(encodeBundle(commands), options, signal)
+    const { index, result, refused = [] } = await this.init.send(encodeBundle(commands), sharing)
     const outcomes: Array<Uint8Array | RefusedItem> = resultsIn(result)
     for (const item of refused) outcomes.splice(item.position, 0, item)
     if (outcomes.length !== commands.length) throw unreadableResult(`${outcomes.length} results for ${commands.length} commands`)

@@ -1,15 +1,15 @@
 import { UnknownOutcomeError } from '../../../errors.js'
 import { withOwner } from '../../access/kv-rights.js'
+import { RoundPacer } from './round-pacer.js'
 import { hasSmallResults, SharedBundles } from './shared-bundles.js'
+import type { RoundPacerInit } from './round-pacer.js'
 import type { Clock } from '../../../base/async/clock.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { Proposed } from '../../protocol/proposed.js'
 
-export interface SharedEntriesInit {
+export interface SharedEntriesInit extends RoundPacerInit {
   readonly namespace: string
-  /** Calls back at the start of the engine's next turn, for which a proposal would wait anyway. */
-  readonly nextTurn: Pick<Clock, 'setImmediate'>
   /** The group's limit on uncommitted bytes. A larger entry would get around it. */
   readonly maxBytes: number
   /** Adds the time of the replicated clock to the commands that need it. */
@@ -17,23 +17,34 @@ export interface SharedEntriesInit {
 }
 
 /**
- * Appends the writes to the KV that reach a leader within one turn as one log entry. This is a single attempt for each of them, so every
+ * Appends the writes to the KV that reach a leader together as one log entry. This is a single attempt for each of them, so every
  * caller keeps its own deadline and signal, and tries again by itself.
  */
 export class SharedEntries {
   readonly #bundles: SharedBundles<number | undefined>
+  readonly #pacer: RoundPacer
 
-  constructor (readonly group: GroupHandle, { namespace, nextTurn, maxBytes, stamp }: SharedEntriesInit) {
+  constructor (readonly group: GroupHandle, { namespace, clock, nextTurn, maxBytes, stamp }: SharedEntriesInit) {
+    const pacer = this.#pacer = new RoundPacer({ clock, nextTurn })
     this.#bundles = new SharedBundles({
-      namespace, clock: nextTurn, maxBytes, send: async (command, waitMs) => await append(group, stamp(command), waitMs)
+      namespace,
+      maxBytes,
+      clock: { setImmediate: start => { pacer.whenFree(start) } },
+      send: async (command, { options: waitMs, writes }) => await pacer.during(append(group, stamp(command), waitMs), writes)
     })
   }
 
   /** `waitMs`: see `GroupHandle.propose`. That of the first write counts for a shared entry. */
   append (command: Uint8Array, leaseOwner: string | undefined, waitMs?: number): Promise<Proposed> {
-    return this.#bundles.propose(leaseOwner === undefined ? command : withOwner(command, leaseOwner), { kind: 'any', options: waitMs })
+    const owned = leaseOwner === undefined ? command : withOwner(command, leaseOwner)
+    const done = this.#bundles.propose(owned, { kind: 'any', options: waitMs })
+    if (command.byteLength > WORTH_A_ROUND_BYTES) this.#pacer.release()
+    return done
   }
 }
+
+/** A write of this size waits for no other round, because it is worth one of its own. */
+const WORTH_A_ROUND_BYTES = 4 << 10
 
 /** Appends a command as an entry of its own. */
 export async function append (group: GroupHandle, command: Uint8Array, waitMs: number | undefined): Promise<Proposed> {
@@ -53,13 +64,13 @@ export interface SharedForwardsInit {
  * checks again, and has one timeout. So writes that differ in these share only a frame, and then the leader's entry.
  */
 export class SharedForwards {
-  readonly #bundles: SharedBundles<RequestOptions>
+  readonly #bundles: SharedBundles<Omit<RequestOptions, 'signal'>>
   #unanswered = 0
 
   constructor (private readonly init: SharedForwardsInit) {
     const { namespace, clock, send } = init
     this.#bundles = new SharedBundles({
-      namespace, clock, send: async (command, options, signal) => await send(command, { ...options, signal })
+      namespace, clock, send: async (command, { options, signal }) => await send(command, { signal, ...options })
     })
   }
 
@@ -70,9 +81,10 @@ export class SharedForwards {
     const isLone = this.#unanswered++ === 0
     try {
       if (isLone) return await this.init.send(command, options)
-      const { origin, leaseOwner, timeoutMs, forward, forwarded, relayed, signal } = options
+      const { signal, ...shared } = options
+      const { origin, leaseOwner, timeoutMs, forward, forwarded, relayed } = shared
       const kind = hasSmallResults(command) ? `${origin} ${leaseOwner} ${timeoutMs} ${forward} ${forwarded} ${relayed}` : undefined
-      return await this.#bundles.propose(command, { kind, options, signal })
+      return await this.#bundles.propose(command, { kind, options: shared, signal })
     } finally {
       this.#unanswered--
     }

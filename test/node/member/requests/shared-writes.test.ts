@@ -18,7 +18,7 @@ function leader (maxBytes = Infinity, failure?: Error): { entries: SharedEntries
     if (failure !== undefined) throw failure
     return [{ index: log.push(data), result: data }]
   }
-  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', nextTurn: clock, maxBytes, stamp: command => command })
+  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes, stamp: command => command })
   return { entries, log, clock }
 }
 
@@ -54,6 +54,19 @@ describe('writes that reach a leader together', () => {
     for (const owner of ['one', undefined, 'two']) void entries.append(encodeKvCommand({ type: 'grant', ttl: 1_000 }), owner)
     await clock.advance(0)
     expect(decodeBundle(log[0]).map(one => decodeKvCommand(one))).toMatchObject([{ owner: 'one' }, { type: 'grant' }, { owner: 'two' }])
+  })
+
+  it('wait for an entry of many that is under way, unless one of them is large', async () => {
+    const log: Uint8Array[] = []
+    const clock = new ManualClock()
+    const propose = async ([data]: Uint8Array[]): Promise<never> => await new Promise(() => { log.push(data) })
+    const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: command => command })
+    const large = put(9, 5_000)
+    for (const turn of [[a, b, c, d], [a], [b], [large]]) {
+      for (const write of turn) void entries.append(write, undefined)
+      await clock.advance(0)
+    }
+    expect(log).toEqual([encodeBundle([a, b, c, d]), encodeBundle([a, b, large])])
   })
 
   it('are all refused if their entry is', async () => {

@@ -1,0 +1,23 @@
+import { RoundPacer } from './round-pacer.js'
+import type { RoundPacerInit } from './round-pacer.js'
+import type { GroupHandle } from '../../../engine/index.js'
+
+/** Lets the reads that arrive together share a read index. None gets that of a round which began before it arrived. */
+export class SharedReads {
+  readonly #pacer: RoundPacer
+  #next: Promise<number> | undefined
+  #waiting = 0
+
+  constructor (readonly group: GroupHandle, init: RoundPacerInit) { this.#pacer = new RoundPacer(init) }
+
+  readIndex (): Promise<number> {
+    this.#waiting++
+    return this.#next ??= new Promise(resolve => {
+      this.#pacer.whenFree(() => {
+        resolve(this.#pacer.during(this.group.readIndex(), this.#waiting))
+        this.#next = undefined
+        this.#waiting = 0
+      })
+    })
+  }
+}
