@@ -57,6 +57,8 @@ export class UnavailableError extends RaftMeshError { static override readonly n
 export class UnknownNamespaceError extends RaftMeshError { static override readonly name: string = 'UnknownNamespaceError' }
 /** The handle, group, node or client is closed. */
 export class ClosedError extends RaftMeshError { static override readonly name: string = 'ClosedError' }
+/** The namespace was deleted by `destroy()`. No call on its group will ever succeed again. */
+export class NamespaceDeletedError extends ClosedError { static override readonly name: string = 'NamespaceDeletedError' }
 /** The peer's group has the same namespace and another cluster id. */
 export class ForeignClusterError extends RaftMeshError { static override readonly name: string = 'ForeignClusterError' }
 /** The peer speaks another major version of a raftmesh protocol, or the log of a group needs a newer version than this one. */
@@ -140,6 +142,14 @@ const byName = new Map<string, new (message: string) => RaftMeshError>([
   StorePoisonedError, GroupFailedError, BackupError
 ].map(c => [c.name, c]))
 
+/** Begins the message of a NamespaceDeletedError on the wire. It is sent as an UnknownNamespaceError, which older versions know. */
+const DELETED_PREFIX = `${NamespaceDeletedError.name}: `
+
+/** Returns the name and the message with which a NamespaceDeletedError is sent. */
+export function deletedOnWire (message: string): { name: string, message: string } {
+  return { name: UnknownNamespaceError.name, message: DELETED_PREFIX + message }
+}
+
 /** Errors that only a restart of the failing process ends. */
 const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name]
 
@@ -151,6 +161,9 @@ const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name
  */
 export function errorFromWire (name: string, message: string, leader?: string): RaftMeshError {
   if (name === NotLeaderError.name) return new NotLeaderError(message, leader)
+  if (name === UnknownNamespaceError.name && message.startsWith(DELETED_PREFIX)) {
+    return new NamespaceDeletedError(message.slice(DELETED_PREFIX.length))
+  }
   const Known = FATAL.includes(name) ? undefined : byName.get(name)
   return Known !== undefined ? new Known(message) : new UnknownOutcomeError(`${name}: ${message}`)
 }

@@ -65,6 +65,7 @@ export {
   RaftMeshError, RemovedError, StoreCorruptError, StoreIdentityError, StoreInUseError, StorePoisonedError, TooLargeError, UnavailableError,
   UnknownNamespaceError, UnknownOutcomeError
 } from './errors.js'
+export { NamespaceDeletedError } from './errors.js'
 export {
   CompactedError, ConflictError, EncryptionKeyError, LeaseLostError, LeaseNotFoundError, LockLostError, NotFoundError, SessionExpiredError
 } from './errors.js'

@@ -2,6 +2,7 @@
 export type * from './backup.js'
 export type * from './client.js'
 export type * from './cluster.js'
+export type * from './deletion.js'
 export type * from './join-options.js'
 export type * from './logger.js'
 export type * from './membership.js'

@@ -1,4 +1,5 @@
 import type { BackupOperations } from './backup.js'
+import type { DeletionOperations } from './deletion.js'
 import type { LeaveOptions, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { ClusterStats } from './stats.js'
@@ -46,7 +47,9 @@ export interface ClientOptions {
  *
  * When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
  */
-export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable {
+export interface Client
+  extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable,
+  DeletionOperations {
   /** Name of the namespace, such as `/raft/orders`. */
   readonly namespace: string
   /**

@@ -1,4 +1,5 @@
 import type { BackupOperations } from './backup.js'
+import type { DeletionOperations } from './deletion.js'
 import type { LimitOptions } from './join-options.js'
 import type { LeaveOptions, Member, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
@@ -25,6 +26,8 @@ export interface ClusterEvents {
   'formation': CustomEvent<{ phase: string, detail: string, elapsedMs: number }>
   /** This node noticed another group under the same namespace, or that one is gone. `otherGroups` lists those that are there now. */
   'split': CustomEvent<{ clusterId: string, otherGroups: readonly OtherGroup[] }>
+  /** The namespace was deleted, here or through another member. The handle is closed, and the node erases its copy. */
+  'deleted': CustomEvent<{ clusterId: string }>
   /** This member has stopped for good, for this reason. Close the handle. */
   'failed': CustomEvent<Error>
 }
@@ -37,7 +40,7 @@ export interface ClusterEvents {
  */
 export interface Cluster
   extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable,
-  TypedEventTarget<ClusterEvents> {
+  DeletionOperations, TypedEventTarget<ClusterEvents> {
   /** Name of the namespace, such as `/raft/orders`. */
   readonly namespace: string
   /** Identifies the group: 64 hex digits. Undefined while the group is forming. */

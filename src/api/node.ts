@@ -262,6 +262,14 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
    * @throws MembershipError if the node could not leave a group. It then remains a member of that group
    */
   leaveAll: (options?: LeaveOptions) => Promise<void>
+  /**
+   * Erases everything that this node has of a namespace: its copy, data that was set aside, and the marker of a deletion. Closes the
+   * namespace first if it is joined. Resolves when the data is erased.
+   *
+   * The group is not asked. If this node is still a member, that is like the loss of its disk, so call `leave` first. To delete the
+   * namespace on all members, call `destroy`.
+   */
+  dropData: (namespace: string) => Promise<void>
   /** Returns the namespaces that this node has joined, sorted. */
   namespaces: () => string[]
   /** Returns the handle of a namespace that this node has joined, or undefined. It is the one that `join` returned. */

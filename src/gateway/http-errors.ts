@@ -1,8 +1,8 @@
 import { ZodError } from 'zod'
 import {
   BusyError, ClosedError, CompactedError, ConflictError, InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError,
-  messageOf, NoLeaderError, NotAuthorizedError, NotFoundError, RaftMeshError, StorePermissionError, TooLargeError, UnavailableError,
-  UnknownNamespaceError, UnknownOutcomeError
+  messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, RaftMeshError, StorePermissionError, TooLargeError,
+  UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 import { json } from './reply.js'
 import type { Reply } from './reply.js'
@@ -31,6 +31,7 @@ const statuses: ReadonlyArray<readonly [new (...args: never[]) => Error, number]
   [ConflictError, 409],
   [MembershipError, 409],
   [CompactedError, 410],
+  [NamespaceDeletedError, 410],
   [BusyError, 429],
   [NoLeaderError, 503],
   [UnavailableError, 503],

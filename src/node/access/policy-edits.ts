@@ -1,5 +1,5 @@
 import { fromString } from 'uint8arrays/from-string'
-import { InvalidArgumentError, MembershipError } from '../../errors.js'
+import { InvalidArgumentError, MembershipError, UnavailableError } from '../../errors.js'
 import { checkOneOf, checkOptions, toBytes } from '../../base/arguments.js'
 import { PolicyOp } from '../../wire/index.js'
 import { checkClusterId, checkPeer } from '../../api/options.js'
@@ -107,6 +107,24 @@ export function allowListOf (configuration: Configuration): string {
 export function establishedPolicy (configuration: Configuration): string | undefined {
   const { provisional, ...policy } = policyOf(configuration)
   return provisional === undefined ? undefined : encodePolicy(policy)
+}
+
+/**
+ * Returns the policy that deletes the namespace. It drops the record of members, so that the text cannot become too long.
+ *
+ * @throws UnavailableError or MembershipError during a merge, which would bring the data back or leave the other group without a successor
+ */
+export function deletedPolicy (configuration: Configuration, namespace: string): string {
+  const policy = policyOf(configuration)
+  const { retired, accepts = [] } = policy.merge ?? {}
+  if (retired !== undefined) {
+    throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
+  }
+  if (accepts.length > 0) {
+    throw new MembershipError(`${namespace} was not deleted, because it is merging with cluster ${accepts.join(', ')}: ` +
+      'wait for the merge, or cancel it')
+  }
+  return encodePolicy({ ...policy, record: undefined, deleted: true })
 }
 
 export function policyOf ({ policy }: Configuration): Policy {

@@ -38,6 +38,8 @@ export interface RoleRule {
  * with the list of members.
  */
 export interface Policy {
+  /** The namespace is deleted. No command follows in the log, and members erase their data once this is committed. */
+  readonly deleted?: true
   /**
    * The group was founded without knowing the number of nodes, so there may be a second one that should be the same. This group gives way
    * by itself.
@@ -69,12 +71,16 @@ export const atLeast = (role: Role, wanted: Role): boolean => ROLES.indexOf(role
 export function isRole (role: unknown): role is Role { return ROLES.some(known => known === role) }
 
 const RETIRED = '"retired":'
+const DELETED = '{"deleted":true'
+
+/** Returns whether this policy deletes the namespace. */
+export function isDeleted (policy: string | undefined): boolean { return policy?.startsWith(DELETED) === true }
 
 /**
- * Returns whether a group with this policy has merged into another one, so that its log accepts no more commands. Searches the text without
- * decoding it, because this runs for every batch of writes.
+ * Returns whether a group with this policy is deleted or has merged into another one, so that its log accepts no more commands. Searches
+ * the text without decoding it, because this runs for every batch of writes.
  */
-export function closesLog (policy: string | undefined): boolean { return policy?.includes(RETIRED) === true }
+export function closesLog (policy: string | undefined): boolean { return isDeleted(policy) || policy?.includes(RETIRED) === true }
 
 /**
  * Returns a digest of the rules about who may join, read and write. Groups with the same rules have the same digest. Empty if there are no
@@ -85,8 +91,9 @@ export function digestOfRules ({ admission, roles }: Policy): string {
 }
 
 /** Encodes a policy. Equal policies result in the same text, so texts can be compared. */
-export function encodePolicy ({ provisional, merge, admission, authorized, roles, record }: Policy): string {
+export function encodePolicy ({ deleted, provisional, merge, admission, authorized, roles, record }: Policy): string {
   return JSON.stringify({
+    ...(deleted === undefined ? {} : { deleted }),
     ...(provisional === undefined ? {} : { provisional }),
     ...(merge === undefined ? {} : { merge }),
     ...(admission === undefined ? {} : { admission }),
@@ -96,8 +103,8 @@ export function encodePolicy ({ provisional, merge, admission, authorized, roles
   })
 }
 
-/** Returns the policy without the appointed voters. No client needs them, and an old one cannot decode a policy that has them. */
-export function policyForClients (policy: Policy): Policy {
+/** Returns the policy without the appointed voters and a deletion. No client needs them, and an old one cannot decode them. */
+export function policyForClients ({ deleted: _deleted, ...policy }: Policy): Policy {
   if (policy.record === undefined) return policy
   const { removed, learners, absent } = policy.record
   return { ...policy, record: { removed, learners, absent } }
@@ -114,7 +121,7 @@ export function decodePolicy (text: string): Policy {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new InvalidArgumentError('The policy is not a JSON object')
   }
-  const { provisional, merge, admission, authorized, roles, members, ...rest } = parsed as Record<string, unknown>
+  const { deleted, provisional, merge, admission, authorized, roles, members, ...rest } = parsed as Record<string, unknown>
   const unknown = Object.keys(rest)
   if (unknown.length > 0) {
     const names = unknown.join(', ').slice(0, 100)
@@ -123,6 +130,9 @@ export function decodePolicy (text: string): Policy {
   if (provisional !== undefined && provisional !== true) {
     throw new InvalidArgumentError('The policy has a value of "provisional" that this version does not know: upgrade this node')
   }
+  if (deleted !== undefined && deleted !== true) {
+    throw new InvalidArgumentError('The policy has a value of "deleted" that this version does not know: upgrade this node')
+  }
   if (admission !== undefined && admission !== 'allow-list') {
     throw new InvalidArgumentError('The policy has an admission that this version does not know: upgrade this node')
   }
@@ -130,6 +140,7 @@ export function decodePolicy (text: string): Policy {
     throw new InvalidArgumentError('The policy must have the lists authorized and roles')
   }
   const policy: Policy = {
+    ...(deleted === undefined ? {} : { deleted }),
     ...(provisional === undefined ? {} : { provisional }),
     ...(merge === undefined ? {} : { merge: readMerge(merge) }),
     ...(admission === undefined ? {} : { admission }),

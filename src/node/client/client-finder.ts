@@ -1,5 +1,7 @@
 import { isMultiaddr } from '@multiformats/multiaddr'
-import { BusyError, EncryptionKeyError, ForeignClusterError, NotAuthorizedError, UnknownNamespaceError } from '../../errors.js'
+import {
+  BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NotAuthorizedError, UnknownNamespaceError
+} from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { rendezvousCids } from '../../formation/index.js'
 import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../../wire/index.js'
@@ -123,6 +125,11 @@ export class ClientFinder implements PeerFinder {
       try {
         await this.#exchange(peer, STEP_MS, this.#closing.signal)
       } catch (error) {
+        // The exchange names no group, so the peer may have answered for an earlier one of this name.
+        const isOfName = error instanceof NamespaceDeletedError && this.group.id !== undefined
+        const refusal = isOfName ? new UnknownNamespaceError(error.message) : error
+        await this.group.refused(peer, refusal, true, { timeoutMs: STEP_MS, signal: this.#closing.signal })
+        if (error instanceof NamespaceDeletedError) throw new Error(`has deleted ${this.namespace}`)
         // The peer serves the namespace, but not this client or not now. The client's own request will fail with the reason.
         if (error instanceof EncryptionKeyError || error instanceof NotAuthorizedError || error instanceof BusyError) this.routing.add(peer)
         else if (error instanceof ForeignClusterError) throw error

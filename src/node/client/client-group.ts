@@ -1,7 +1,8 @@
-import { NoLeaderError } from '../../errors.js'
+import { NamespaceDeletedError, NoLeaderError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { RequestLostError } from '../../wire/index.js'
 import { peerOfAddress } from '../peers/addresses.js'
+import { hasMarker, mayHideDeletion } from '../protocol/deletion.js'
 import { requireField } from '../protocol/requests.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
@@ -37,6 +38,10 @@ export function trustedPeers ({ peers, trust }: Pick<ResolvedClientOptions, 'pee
  * that they name.
  */
 export class ClientGroup {
+  /** A trusted peer has reported that the client's group was deleted. That is final. */
+  isDeleted = false
+  /** A peer has reported that a group of this name was deleted, before the client had met a group. Other peers may have a newer one. */
+  isNameDeleted = false
   readonly #init: ClientGroupInit
   #id: Uint8Array | undefined
   /** Peer ids of the members, from the newest committed configuration that a trusted peer has sent. */
@@ -76,6 +81,14 @@ export class ClientGroup {
     this.#members = members
     this.#init.onChange?.()
     return true
+  }
+
+  /** Finds out whether the refusal of a peer means that the group was deleted. `asks`: also ask the peer for its marker. */
+  async refused (peer: PeerId, error: unknown, asks: boolean, options: SendOptions): Promise<void> {
+    const id = this.#id
+    if (id === undefined) this.isNameDeleted ||= error instanceof NamespaceDeletedError
+    else if (error instanceof NamespaceDeletedError) this.isDeleted = true
+    else if (asks && mayHideDeletion(error) && await hasMarker(this.#init.port, peer, id, options)) this.isDeleted = true
   }
 
   /** Asks a peer which group it is in. This happens before any other request, so that concurrent requests cannot end up in two groups. */

@@ -1,12 +1,13 @@
 import { setMaxListeners } from 'node:events'
 import {
-  asError, BusyError, EncryptionKeyError, ForeignClusterError, NoLeaderError, NotLeaderError, RaftMeshError, UnavailableError,
-  UnknownNamespaceError
+  asError, BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, NotLeaderError, RaftMeshError,
+  UnavailableError, UnknownNamespaceError
 } from '../../errors.js'
 import { peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
 import { pause } from '../../base/async/signals.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
+import { deletedError } from '../protocol/deletion.js'
 import { peerTimeout } from '../protocol/requests.js'
 import { HandleClosedError, NoPeerError, retryRequest } from '../protocol/retry.js'
 import { RequestLostError } from '../../wire/index.js'
@@ -65,6 +66,9 @@ const FORMING_POLL_MS = 250
 /** How long to wait before the client tries again to connect to the same leader, in ms. */
 const FOLLOW_AGAIN_MS = 5_000
 
+/** How long a client without a group looks for a newer one of the name, if a peer has deleted one, in ms. */
+const NEWER_GROUP_MS = 1_000
+
 /** The part of a request that says what to do. */
 export type Action = Partial<Omit<RequestBody, 'namespace' | 'forwarded' | 'timeoutMs'>>
 export type Read<T> = (response: Response, peer: PeerId) => T
@@ -112,6 +116,9 @@ export class ClientRequests {
 
   /** Cluster id of the client's group. Undefined until a peer has named it. */
   get clusterId (): Uint8Array | undefined { return this.#group.id }
+
+  /** The client's group is deleted. All further requests fail at once. */
+  setDeleted (): void { this.#group.isDeleted = this.#group.id !== undefined }
 
   close (): void {
     if (this.#closing.signal.aborted) return
@@ -207,11 +214,15 @@ export class ClientRequests {
       if (error === undefined) {
         throw new NoLeaderError(`Another group has just taken over ${this.init.namespace}, and this client has followed it: try again`)
       }
+      // A peer that has erased an encrypted namespace cannot read the request.
+      await this.#group.refused(peer, error, keys !== undefined && signal?.aborted !== true, { timeoutMs: attemptMs })
       this.#learn(peer, error, signal)
       // The address that the caller gave may be newer than those that this node knows.
       if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)
       if (error instanceof BusyError && waitMs > 0) this.routing.busy(peer)
-      this.#checkOpen()
+      // A write that may have been done before the deletion keeps its outcome.
+      const mayBeDone = error instanceof RequestLostError || (error instanceof RaftMeshError && error.outcome === 'unknown')
+      if (!mayBeDone || this.#closing.signal.aborted) this.#checkOpen()
       throw options.explain?.(error, peer) ?? error
     }
   }
@@ -234,7 +245,11 @@ export class ClientRequests {
     } catch (err) {
       this.#learn(peer, err, signal)
       this.#checkOpen()
-      throw err
+      if (!(err instanceof NamespaceDeletedError)) throw err
+      // Another peer may have a newer group of this name.
+      this.#group.isNameDeleted = true
+      this.routing.failed(peer, true)
+      throw new UnknownNamespaceError(err.message, { cause: err })
     }
   }
 
@@ -280,6 +295,8 @@ export class ClientRequests {
       const peer = this.#pick(false, false, at)
       if (peer !== undefined) return peer
       const left = until - clock.now()
+      const isGone = this.#group.isNameDeleted && this.#group.id === undefined
+      if (isGone && (left <= 0 || ms - left >= NEWER_GROUP_MS)) throw deletedError(this.init.namespace)
       if (left <= 0) {
         throw this.#nobodyFound(at === undefined ? undefined : peerOfAddress(at))
       }
@@ -308,6 +325,7 @@ export class ClientRequests {
 
   #checkOpen (): void {
     if (this.#closing.signal.aborted) throw this.#closed()
+    if (this.#group.isDeleted) throw deletedError(this.init.namespace)
   }
 
   #closed (): HandleClosedError {

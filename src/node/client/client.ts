@@ -15,14 +15,15 @@ import { printableName } from '../../api/node-name.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy } from '../access/policy-edits.js'
-import { explainError, explainRefused } from '../protocol/outdated.js'
+import { untilDeleted } from '../protocol/deletion.js'
+import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
 import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { freeWhenWritten } from '../../wire/index.js'
-import { warnOfIgnored } from '../../base/arguments.js'
+import { checkOptions, warnOfIgnored } from '../../base/arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
@@ -254,6 +255,20 @@ export class Client extends KvHandle implements ClientApi {
     // Nearly all of the time is a wait, because an attempt that is given up would start another check.
     const limits = { signal, timeoutMs: Math.min(timeoutMs, this.init.options.requestMs) }
     return await this.#administer('verify', { verify: {} }, verificationOf, { ...limits, waitMs: timeoutMs - limits.timeoutMs })
+  }
+
+  async destroy (options?: AbortOptions): Promise<void> {
+    checkOptions(options, ['signal'], 'the options of destroy')
+    const { namespace, init: { clock, options: { requestMs } } } = this
+    const read: Read<unknown> = (response, peer) => requireField(response.deleted, 'the outcome of the deletion', peer, true)
+    // An older member does not know this request.
+    const explain = (error: unknown, peer: PeerId): unknown => {
+      return error instanceof InvalidArgumentError ? outdatedError('destroy', namespace, [peer.toString()]) : error
+    }
+    await untilDeleted(async timeoutMs => {
+      await this.#administer('the deletion', { destroy: {} }, read, { signal: options?.signal, write: true, timeoutMs, explain })
+    }, clock, requestMs)
+    this.#requests.setDeleted()
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {

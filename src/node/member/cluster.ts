@@ -1,5 +1,5 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
-import { warnOfIgnored } from '../../base/arguments.js'
+import { checkOptions, warnOfIgnored } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './requests/availability.js'
@@ -53,6 +53,7 @@ export interface ClusterHost extends MemberParts {
   readonly repairs: number
   dropSetAside: (incarnation?: string) => Promise<void>
   leave: (options: CheckedLeaveOptions) => Promise<void>
+  destroy: (options: RequestOptions) => Promise<void>
   close: (options?: AbortOptions) => Promise<void>
 }
 
@@ -69,7 +70,7 @@ const SNAPSHOT_MS = 5 * 60_000
 const SESSION_TRIES = 3
 
 const EVENTS = Object.keys({
-  failed: true, formation: true, leader: true, members: true, split: true, state: true
+  deleted: true, failed: true, formation: true, leader: true, members: true, split: true, state: true
 } satisfies Record<keyof ClusterEvents, true>)
 
 /** A member's handle on a namespace; see {@link ClusterApi}. */
@@ -223,6 +224,12 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }
+
+  async destroy (options?: AbortOptions): Promise<void> {
+    checkOptions(options, ['signal'], 'the options of destroy')
+    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    await this.host.destroy({ timeoutMs: this.host.options.requestMs, signal: options?.signal })
+  }
 
   async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
 

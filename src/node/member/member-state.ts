@@ -5,6 +5,7 @@ import {
 import { hex } from '../../base/bytes.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
+import { deletedError } from '../protocol/deletion.js'
 import { isMember } from '../protocol/group-view.js'
 import { HandleClosedError } from '../protocol/retry.js'
 import { peerIdOf } from '../../wire/index.js'
@@ -52,6 +53,8 @@ export class MemberState {
   keyTrouble: string | undefined
   /** Says what is damaged and what the repair waits for, from the moment when damage is found until the data is set aside. */
   damage: string | undefined
+  /** The deletion of the group is known to be committed. */
+  isDeleted = false
   #groupId: Uint8Array | undefined
   #state: ClusterState = 'forming'
   #failure: Error | undefined
@@ -128,9 +131,10 @@ export class MemberState {
   }
 
   /** Refuses new calls, and ends the waits under way. */
-  stop (): void { this.#stopping.abort(new ClosedError(`${this.namespace} is closing`)) }
+  stop (): void { this.#stopping.abort(this.isDeleted ? deletedError(this.namespace) : new ClosedError(`${this.namespace} is closing`)) }
 
   checkOpen (): void {
+    if (this.isDeleted) throw deletedError(this.namespace)
     if (this.#state === 'closed' || this.isStopping) {
       throw new HandleClosedError(`${this.namespace} is closed on this node: join it again`)
     }

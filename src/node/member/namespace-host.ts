@@ -8,7 +8,7 @@ import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js
 import { incarnationOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { timeLimit } from '../../base/async/signals.js'
-import { storageOfChosenGroup } from './membership/chosen-group.js'
+import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { FormationEvents } from './membership/formation-events.js'
@@ -21,15 +21,17 @@ import { Repair } from './damage/repair.js'
 import { Scrubber } from './damage/scrubber.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
 import { splitWarning } from './membership/split-warning.js'
-import { closesLog } from '../access/policy.js'
+import { closesLog, isDeleted } from '../access/policy.js'
 import { LocalKv } from '../local-kv/local-kv.js'
 import { MemberQueries } from '../local-kv/member-queries.js'
 import { CronWorkerPresence } from '../leader/cron-worker-presence.js'
+import { deletedError, untilDeleted } from '../protocol/deletion.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import type { Log } from '../../base/log.js'
 import type { ClusterHost } from './cluster.js'
 import type { RequestHost } from './requests/command-handlers.js'
 import type { LeaveOptions } from './requests/leaving.js'
+import type { RequestOptions } from '../protocol/leader-call.js'
 import type { ClusterEvents, ClusterState } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GuestClient, NodeContext } from '../peers/node-context.js'
@@ -106,7 +108,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
         return await kv.row(key)
       },
       onProgress: progress => { this.formationEvents.report(progress) },
-      onOtherGroups: () => { this.#onOtherGroups() }
+      onOtherGroups: () => { this.#onOtherGroups() },
+      onDeleted: () => { this.#onDeleted() }
     })
     this.operations = new MemberOperations({
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
@@ -163,6 +166,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (store === undefined) {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: create it with one, or use client()')
     }
+    await this.node.deletions?.whenErased(this.namespace)
     const loading = this.node.openings.run(async () => {
       // The node may have stopped while this namespace waited for its turn.
       this.member.checkOpen()
@@ -212,6 +216,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const stored = await this.#openStorage(store)
     this.#storage = stored
     options.signal?.throwIfAborted()
+    await checkNotDeleted(stored, this.options, this.node.deletions)
     const reopen = async (): Promise<GroupStorage> => await this.#openStorage(store)
     const storage = this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen })
     this.member.groupId = storage.identity?.clusterId
@@ -244,6 +249,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     setMaxListeners(0, this.#forming.signal)
     const outcome = await membership.form(this.#forming.signal)
     this.#forming = undefined
+    // A member that has missed the deletion may still offer its group.
+    if (await this.node.deletions?.has(outcome.clusterId) === true) throw deletedError(this.namespace)
     const { incarnation } = outcome
     await storage.create({ clusterId: outcome.clusterId, incarnation }, outcome.kind === 'founded' ? outcome.genesis : undefined)
     // Everything else uses the array of the storage, too. Another copy would take 200 bytes.
@@ -439,6 +446,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
     this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
+    this.#checkDeleted(group)
   }
 
   #makeMachine (storage: GroupStorage, openingScrub: Scrubs | undefined): KvMachine | MachineAdapter {
@@ -480,6 +488,36 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.kv.wakeWatches()
     this.node.balancer?.changed()
     this.#emit('members', { members: viewMembers(group, this.membership.addressesOf, this.node.names), index })
+    this.#checkDeleted(group)
+  }
+
+  /** Deletes the namespace. Resolves once this member is closed, and has the marker in the place of its data. */
+  async destroy (options: RequestOptions): Promise<void> {
+    const request = async (timeoutMs: number): Promise<void> => { await this.operations.destroy({ ...options, timeoutMs }) }
+    await untilDeleted(request, this.node.clock, options.timeoutMs)
+    this.#onDeleted()
+    await this.close()
+  }
+
+  #checkDeleted (group: GroupHandle): void { if (isDeleted(group.status().committedConfiguration.policy)) this.#onDeleted() }
+
+  /** The deletion of the group is committed. Members that do not know that yet learn it from this node's marker, so the log may go. */
+  #onDeleted (): void {
+    const { member, log } = this
+    // If the handle is closing already, the next `join` finds the deletion again.
+    if (member.isStopping) return
+    member.isDeleted = true
+    logInfo(log, 'the namespace is deleted, and this node erases its data')
+    this.membership.announceDeletion()
+    this.close().catch((error: unknown) => { log.error('%s is deleted, but its data is still on this node: %e', this.namespace, error) })
+  }
+
+  /** Replaces the data by the marker. */
+  async #recordDeletion (): Promise<void> {
+    const clusterId = this.member.groupId as Uint8Array
+    this.node.keyRings?.close(clusterId)
+    await this.node.deletions?.record(this.namespace, clusterId)
+    await this.options.machine?.reset?.()
   }
 
   #onOtherGroups (): void {
@@ -523,15 +561,26 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     await Promise.all([this.membership.stop(), this.scrubber?.close()])
     try {
       const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
-      await (this.group ?? group)?.close({ handOver: true, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
+      const handOver = !member.isDeleted
+      await (this.group ?? group)?.close({ handOver, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
     } finally {
       await this.#anyStorage?.close()
       await this.#guest?.close()
+      await this.#end()
+    }
+  }
+
+  async #end (): Promise<void> {
+    const { member } = this
+    try {
+      if (member.isDeleted) await this.#recordDeletion()
+    } finally {
       member.leading = false
       member.setState('closed')
       member.wake()
       this.onClosed()
     }
+    if (member.isDeleted) this.#emit('deleted', { clusterId: member.clusterId })
   }
 }
 

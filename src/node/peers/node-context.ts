@@ -20,7 +20,7 @@ import type { TimeSlice } from '../../base/async/time-slice.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
 import type { KvBudgets } from '../../machine/index.js'
-import type { OrderedStore } from '../../storage/index.js'
+import type { Deletions, OrderedStore } from '../../storage/index.js'
 import type { GroupKeyRings, LeaderLoad } from '../../wire/index.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 
@@ -59,6 +59,7 @@ export interface NodeContext {
   /** Undefined on a node without a data directory, like `store`. */
   readonly engine: Engine | undefined
   readonly store: OrderedStore | undefined
+  readonly deletions: Deletions | undefined
   /**
    * Encryption keys of the groups for Raft messages. A group must be added before it is opened. Absent in simulations, which do not
    * encrypt.

@@ -1,7 +1,7 @@
 import { retry } from '../../base/async/backoff.js'
 import {
-  BusyError, ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError, NoLeaderError,
-  NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
+  BusyError, ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
+  NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
 } from '../../errors.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -67,6 +67,7 @@ function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions,
   if (signal?.aborted === true) throw write && error.outcome === 'unknown' ? error : signal.reason
   if (write && error.outcome === 'unknown') throw error
   if (error instanceof InvalidArgumentError || error instanceof NotAuthorizedError || error instanceof MembershipError) throw error
+  if (error instanceof NamespaceDeletedError) throw error
   if (error instanceof HandleClosedError || error instanceof CutOffError || error instanceof NotMemberError) throw error
   return error
 }

@@ -4,7 +4,7 @@ import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
 import { KvBudgets } from '../../machine/index.js'
-import { openNodeStore } from '../../storage/index.js'
+import { Deletions, openNodeStore } from '../../storage/index.js'
 import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames } from '../../wire/index.js'
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
 import { AddressBook } from '../peers/address-book.js'
@@ -150,7 +150,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         hosts: namespace => this.#hosts.has(namespace)
       }
       const handle = async (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
-        return await serve(this.#hosts, { exchange, balancer }, request, sender)
+        return await serve(this.#hosts, { exchange, balancer, deletions }, request, sender)
       }
       const serveSelf = async (body: Omit<Request, 'id'>): ReturnType<typeof serve> => await handle(body, { peer: peerId })
       const deadlines = new Deadlines(clock)
@@ -158,6 +158,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       const addresses = new AddressNotes(components, clock)
       const log = this.#log
       const exchange = new PeerExchange({ components, addresses, port, clock, store: store?.store, log })
+      const deletions = store === undefined ? undefined : new Deletions(store.store, log)
       const rendezvous = new Rendezvous({ routing: components.contentRouting, events, clock, deadlines, random, log })
       const addressBook = store === undefined
         ? undefined
@@ -191,6 +192,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         engine,
         balancer,
         store: store?.store,
+        deletions,
         keyRings: links.keyRings,
         newId: () => randomBytes(8).toString('hex'),
         entryPoints: this.#init.entryPoints,
@@ -224,6 +226,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       // The protocols are registered here, so that identify includes them from the beginning. Streams are opened only after the start,
       // because the other services are starting now, too.
       if (store !== undefined) {
+        await deletions?.start()
         node.engine?.start()
         await links.start()
         await server.start()
@@ -275,6 +278,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     node.exchange.stop()
     node.names?.stop()
     await node.addressBook?.stop()
+    await node.deletions?.stop()
     node.deadlines.close()
     await server.close()
     await connections.close()
@@ -342,6 +346,13 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     throw new MembershipError(`This node could not leave ${failures.length} of its ${hosts.length} groups, so keep its disk: ${reasons}`, {
       cause: failures[0]
     })
+  }
+
+  async dropData (namespace: string): Promise<void> {
+    checkNamespace(namespace)
+    this.#open()
+    for (let host = this.#hosts.get(namespace); host !== undefined; host = this.#hosts.get(namespace)) await host.close()
+    await this.#open().node.deletions?.drop(namespace)
   }
 
   client (namespace: string, options?: ClientOptions): ClientApi {

@@ -8,7 +8,7 @@ import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { SealedVaultOptions } from '../at-rest/sealed-vault.js'
 import type { OldSlot, Slots } from './slots.js'
-import type { AtRest, SetAside } from '../types.js'
+import type { AtRest, OrderedStore, SetAside } from '../types.js'
 import type { Log } from '../../base/log.js'
 
 export interface SetAsideDataOptions extends Omit<SealedVaultOptions, 'keys' | 'ring'> {
@@ -112,12 +112,7 @@ export class SetAsideData {
       const { signal } = this.#closing
       // An open vault could write its record of epochs again.
       await this.#vaults.get(slot)?.close()
-      const { all } = new KeyLayout(namespace, slot)
-      const cuts = await reseal(store, all, { needsRewrite: () => false, change: () => undefined, signal })
-      // Synced, because nothing looks for this data once its slot is forgotten.
-      await deleteRange(store, all, { sync: true, signal })
-      // Until then, LevelDB still has the deleted records in its files.
-      for (let i = 1; i < cuts.length; i++) await store.compact({ gte: cuts[i - 1], lt: cuts[i] }, { signal })
+      await eraseSlot(store, new KeyLayout(namespace, slot), signal)
       await slots.forget(slot)
       this.#vaults.delete(slot)
       this.#old = this.#old.filter(old => old.slot !== slot)
@@ -135,4 +130,13 @@ export class SetAsideData {
     if (this.#closing.aborted || store.failure !== undefined || error instanceof ClosedError) return
     this.#log.error('%s: %s failed, and the next start tries again: %s', namespace, what, (error as Error).message)
   }
+}
+
+/** Deletes all records of a slot, and removes them from the files of the store. */
+export async function eraseSlot (store: OrderedStore, { all }: KeyLayout, signal: AbortSignal): Promise<void> {
+  const cuts = await reseal(store, all, { needsRewrite: () => false, change: () => undefined, signal })
+  // Synced, because nothing looks for this data once its slot is forgotten.
+  await deleteRange(store, all, { sync: true, signal })
+  // Until then, LevelDB still has the deleted records in its files.
+  for (let i = 1; i < cuts.length; i++) await store.compact({ gte: cuts[i - 1], lt: cuts[i] }, { signal })
 }

@@ -78,6 +78,18 @@ export class Slots {
     await this.store.batch(dropped.map(old => this.#put({ ...old, isDropped: true })), { sync: true })
   }
 
+  /** Returns the operations that mark all data of the namespace for deletion, and begin an empty slot. */
+  async dropAll (): Promise<StoreOp[]> {
+    const [{ slot }, old] = await Promise.all([this.current(), this.old()])
+    return [
+      { type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot: slot + 1 }) },
+      ...[...old, { slot, clusterId: '', incarnation: '', at: 0, reason: 'erased' }].map(each => this.#put({ ...each, isDropped: true }))
+    ]
+  }
+
+  /** Returns the operations that remove the last records of a namespace without any data. */
+  reset (): StoreOp[] { return [{ type: 'del', key: this.#current }, { type: 'del', key: this.#rejoin }] }
+
   /** Removes the record of a slot whose data is deleted. */
   async forget (slot: number): Promise<void> {
     await this.store.batch([{ type: 'del', key: this.#keyOf(slot) }], { sync: true })

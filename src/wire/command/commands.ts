@@ -1,4 +1,6 @@
-import { MalformedFrameError, NotLeaderError, ProtocolVersionError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
+import {
+  deletedOnWire, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError, RaftMeshError, UnknownOutcomeError
+} from '../../errors.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
 import { CommandFrame } from './pb/command.js'
@@ -115,6 +117,7 @@ export function checkCommandHello (frame: CommandFrame): Uint8Array | undefined 
 export function failureOf (err: unknown): Failure {
   const message = (err instanceof Error ? err.message : String(err)).slice(0, MAX_MESSAGE)
   if (err instanceof NotLeaderError) return { name: err.name, message, leader: err.leader }
+  if (err instanceof NamespaceDeletedError) return deletedOnWire(message)
   if (err instanceof RaftMeshError) return { name: err.name, message }
   return { name: UnknownOutcomeError.name, message: `the peer failed: ${message}` }
 }

@@ -20,7 +20,7 @@ import { Engine } from '../../../src/engine/index.js'
 import { genesisEntry } from '../../../src/formation/genesis.js'
 import { FormingSlots, Rendezvous } from '../../../src/formation/index.js'
 import { KvBudgets } from '../../../src/machine/index.js'
-import { openGroupStorage } from '../../../src/storage/index.js'
+import { Deletions, openGroupStorage } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
 import { Life } from './life.js'
 import { identities, protocolsOf, SimComponents } from './sim-components.js'
@@ -80,7 +80,7 @@ export class SimNode {
   get up (): boolean { return this.life !== undefined }
 
   /** The services for requests without a namespace. */
-  get services (): Pick<NodeContext, 'exchange' | 'balancer'> { return this.context as NodeContext }
+  get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> { return this.context as NodeContext }
 
   /** The current process. Throws if there is none. */
   get alive (): Life {
@@ -123,6 +123,7 @@ export class SimNode {
     const rendezvous = new Rendezvous({ routing, events, clock, deadlines, random, log })
     const addressBook = store === undefined ? undefined : new AddressBook({ store, peerStore, notes: addresses, events, clock, self: this.identity.peerId, log })
     const exchange = new PeerExchange({ components, addresses, port, clock, store, log })
+    const deletions = store === undefined ? undefined : new Deletions(store, log)
     this.context = {
       self: this.identity.peerId,
       components,
@@ -133,6 +134,7 @@ export class SimNode {
       port,
       engine,
       store,
+      deletions,
       newId: () => Array.from({ length: 16 }, () => Math.floor(random() * 16).toString(16)).join(''),
       commandSet: this.commandSet,
       entryPoints: () => this.entryPoints(),
@@ -156,7 +158,7 @@ export class SimNode {
     }
     engine?.start()
     rendezvous.start()
-    if (store !== undefined) for (const service of [addressBook, exchange]) service?.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
+    if (store !== undefined) for (const service of [deletions, addressBook, exchange]) service?.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
     for (const plan of this.wanted.values()) this.join(plan)
     world.mesh.refreshAll()
   }

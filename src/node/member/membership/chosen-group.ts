@@ -1,8 +1,9 @@
 import { fromString } from 'uint8arrays/from-string'
 import { InvalidArgumentError } from '../../../errors.js'
 import { hex } from '../../../base/bytes.js'
+import { deletedError } from '../../protocol/deletion.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
-import type { GroupStorage } from '../../../storage/index.js'
+import type { Deletions, GroupStorage } from '../../../storage/index.js'
 
 export interface ChosenGroupPorts {
   readonly options: Pick<ResolvedJoinOptions, 'clusterId' | 'machine'>
@@ -34,4 +35,22 @@ export async function storageOfChosenGroup (
   await storage.setAside({ reason: `this node was told to join cluster ${clusterId}`, at: now, rejoin })
   await storage.close()
   return await reopen()
+}
+
+/**
+ * Refuses to open a deleted namespace, unless the options ask for a new group: the mode `force`, or the cluster id of another group. A
+ * program that restarts with its usual options must not bring the name back as an empty namespace.
+ *
+ * @throws NamespaceDeletedError
+ */
+export async function checkNotDeleted (
+  { namespace, identity }: GroupStorage, options: Pick<ResolvedJoinOptions, 'bootstrap' | 'clusterId' | 'machine'>, deletions?: Deletions
+): Promise<void> {
+  const { bootstrap, clusterId, machine } = options
+  if (deletions === undefined || (identity !== undefined && (clusterId === undefined || clusterId === hex(identity.clusterId)))) return
+  if (!await deletions.hasName(namespace)) return
+  // A crash may have come between the marker and the reset.
+  if (identity === undefined) await machine?.reset?.()
+  const isNew = clusterId === undefined ? bootstrap.mode === 'force' : !await deletions.has(fromString(clusterId, 'base16'))
+  if (!isNew) throw deletedError(namespace)
 }

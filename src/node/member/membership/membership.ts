@@ -1,4 +1,4 @@
-import { changeByHand, Formation, Joiner, signJoin, Steward, UnknownSenders } from '../../../formation/index.js'
+import { changeByHand, Formation, isDeletionProven, Joiner, signJoin, Steward, UnknownSenders } from '../../../formation/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { CommandSets } from './command-sets.js'
@@ -8,7 +8,7 @@ import { memberPeers, NamespacePeers } from './namespace-peers.js'
 import { Access } from '../../access/access.js'
 import { membershipRecords } from '../../access/membership-records.js'
 import { allowListOf, policyOf } from '../../access/policy-edits.js'
-import { encodePolicy, provisionalPolicy } from '../../access/policy.js'
+import { encodePolicy, isDeleted, provisionalPolicy } from '../../access/policy.js'
 import { editAsLeader } from '../../leader/leader-edits.js'
 import { Merger } from '../../merge/merger.js'
 import { ProvisionalTimer } from '../../merge/provisional-timer.js'
@@ -45,6 +45,8 @@ export interface MembershipInit {
   readonly onProgress: (progress: FormationProgress) => void
   /** Called when another group of the same name comes into sight, or is gone. */
   readonly onOtherGroups: () => void
+  /** Called when other members have proven that the group was deleted. */
+  readonly onDeleted: () => void
 }
 
 /** The state of one membership. A node that is removed and joins again begins a new one, while late events of the old one still arrive. */
@@ -59,6 +61,8 @@ interface Incarnation {
   /** Created when they are first needed. Most members never lead, and get no message from an unknown sender. */
   steward?: Steward
   unknownSenders?: UnknownSenders
+  /** Peers that have reported that the group was deleted. */
+  deletionWitnesses?: Set<string>
   isEnforcing: boolean
   /** Whether this node asks to become a member whenever it is none. */
   isStarted: boolean
@@ -100,6 +104,7 @@ export class Membership {
     this.access = new Access({ namespace, self, options, clock, log })
     this.peers = new NamespacePeers({
       member, node, options,
+      onDeletion: peer => { this.heardOfDeletion(peer) },
       onOtherGroups: () => {
         onOtherGroups()
         this.merger.changed()
@@ -284,6 +289,28 @@ export class Membership {
   suspect (from: string): void {
     const own = this.#current
     if (own !== undefined && this.init.member.group !== undefined && memberPeers(own.group).includes(from)) this.#joiner(own).suspect()
+  }
+
+  /** The peer `from` says that the group was deleted. */
+  heardOfDeletion (from: string): void {
+    const own = this.#current
+    if (own === undefined || this.init.member.group !== own.group || this.init.member.isStopping) return
+    const isTrusted = (peer: string): boolean => this.access.mayVouch(peer)
+    // Strangers are not remembered, because anybody can generate any number of peer ids.
+    if (!this.access.isMember(from) && !isTrusted(from)) return
+    const witnesses = (own.deletionWitnesses ??= new Set()).add(from)
+    const { configuration } = own.group.status()
+    const isInLog = isDeleted(configuration.policy)
+    if (isDeletionProven({ self: own.group.self, configuration, isInLog, witnesses, isTrusted })) this.init.onDeleted()
+  }
+
+  /** Tells the other members that the deletion is committed. A member that misses this finds no leader, and then asks. */
+  announceDeletion (): void {
+    for (const peer of this.peers.members()) {
+      this.peers.request(peer, { deleted: {} }).catch((error: Error) => {
+        this.init.log('%s has not confirmed the deletion: %s', peer, error.message)
+      })
+    }
   }
 
   /** Changes the members because a person wants it. This member must lead. */

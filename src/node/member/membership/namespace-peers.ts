@@ -1,7 +1,8 @@
-import { EncryptionKeyError, UnknownNamespaceError } from '../../../errors.js'
+import { EncryptionKeyError, NamespaceDeletedError, UnknownNamespaceError } from '../../../errors.js'
 import { Candidates } from '../../../formation/index.js'
 import { OtherGroups } from './other-groups.js'
 import { isOnlyClient, MAX_PEERS_EXCHANGED } from '../../peers/peer-exchange.js'
+import { hasMarker, mayHideDeletion } from '../../protocol/deletion.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
@@ -30,6 +31,8 @@ export interface NamespacePeersInit {
   readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'keys'>
   /** Called when another group of the same name comes into sight, or is gone. */
   readonly onOtherGroups: () => void
+  /** Called when a peer reports that this node's group was deleted. */
+  readonly onDeletion: (peer: string) => void
 }
 
 /** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `service/peers/`. */
@@ -146,6 +149,11 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       member.keyTrouble = undefined
       return response
     } catch (error) {
+      // A peer that has erased an encrypted namespace cannot read the request.
+      const asks = clusterId !== undefined && action.members !== undefined && this.keys !== undefined && mayHideDeletion(error)
+      const isDeleted = error instanceof NamespaceDeletedError ||
+        (asks && await hasMarker(node.port, peerIdOf(peer), clusterId, { timeoutMs, signal }))
+      if (isDeleted && clusterId !== undefined && clusterId === member.groupId) this.init.onDeletion(peer)
       if (error instanceof EncryptionKeyError) member.keyTrouble = error.message
       if (isOnlyClient(error)) throw new UnknownNamespaceError(`${peer} hosts no namespaces: ask another`, { cause: error })
       throw error

@@ -1,4 +1,7 @@
-import { InvalidArgumentError, NoLeaderError, NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../../../errors.js'
+import {
+  InvalidArgumentError, NoLeaderError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
+} from '../../../errors.js'
+import { equalBytes } from '../../../base/bytes.js'
 import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
@@ -6,6 +9,7 @@ import { checkEdit, policyOf } from '../../access/policy-edits.js'
 import { encodePolicy, policyForClients } from '../../access/policy.js'
 import { checkCommand, checkKey } from '../../../api/kv-limits.js'
 import { checkPeer } from '../../../api/options.js'
+import { deletedError, mayHideDeletion } from '../../protocol/deletion.js'
 import { memberList } from '../../protocol/group-view.js'
 import { mayRelay } from '../../protocol/leader-call.js'
 import { decodeQuery, encodeResponse } from '../../protocol/query-codec.js'
@@ -41,18 +45,45 @@ interface Caller extends RequestSender { readonly by: string }
 type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
 
 /** The parts of this node that serve requests which are for no single namespace. */
-export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer'>
+export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
-  hosts: ReadonlyMap<string, RequestHost>, { exchange, balancer }: ServingNode, request: Omit<Request, 'id'>, from: RequestSender
+  hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Omit<Request, 'id'>, from: RequestSender
 ): Promise<Answer> {
+  const { exchange, balancer, deletions } = node
   if (request.leaderLoad !== undefined) {
     if (balancer === undefined) throw new UnavailableError('This node does not balance leaders')
     return { leaderLoad: balancer.answer(from.peer, request.leaderLoad) }
   }
   if (request.meet !== undefined) return { met: await exchange.answer(from.peer, { namespace: request.namespace, meet: request.meet }) }
-  return await handleRequest(hosts.get(request.namespace), request, from)
+  if (request.readDeletion !== undefined) {
+    return request.clusterId?.length === 32 && await deletions?.has(request.clusterId) === true ? { deleted: {} } : {}
+  }
+  const host = hosts.get(request.namespace)
+  try {
+    return await handleRequest(host?.member.isDeleted === true ? undefined : host, request, from)
+  } catch (error) {
+    // A write that may have been done before the deletion keeps its outcome.
+    if (!(error instanceof RaftMeshError) || error.outcome === 'unknown') throw error
+    throw await isForDeleted(host, request, error, node) ? deletedError(request.namespace) : error
+  }
+}
+
+/**
+ * Returns whether a request that was refused is for a deleted group. Of the requests that name no group, only a client's first one counts.
+ * Nodes that form a new group under the name must see this node as one that does not host it.
+ */
+async function isForDeleted (
+  host: RequestHost | undefined, { namespace, clusterId, exchangePeers }: Omit<Request, 'id'>, error: Error, { deletions }: ServingNode
+): Promise<boolean> {
+  const own = host?.member.groupId
+  if (clusterId === undefined) {
+    if (exchangePeers === undefined) return false
+    return host === undefined ? await deletions?.hasName(namespace) === true : host.member.isDeleted
+  }
+  if (own !== undefined && equalBytes(own, clusterId)) return host?.member.isDeleted === true
+  return clusterId.length === 32 && mayHideDeletion(error) && await deletions?.has(clusterId) === true
 }
 
 /** Carries out a request of a peer for one namespace. The peer gets the error if this throws. */
@@ -79,6 +110,10 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
   if (request.clusterId !== undefined) member.checkGroup(request.clusterId)
   if (request.removed !== undefined) {
     membership.suspect(sender.peer)
+    return {}
+  }
+  if (request.deleted !== undefined && request.clusterId !== undefined) {
+    membership.heardOfDeletion(sender.peer)
     return {}
   }
   if (request.stats !== undefined) {
@@ -108,6 +143,7 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
   if (request.join !== undefined) return await join(host, request.join, options, sender)
   if (request.ready !== undefined) return await ready(host, request.ready, options, sender)
   if (request.verify !== undefined) return await verify(host, request.verify, options, sender)
+  if (request.destroy !== undefined) return await destroy(host, request.destroy, options, sender)
   if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
   if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
   if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
@@ -257,6 +293,12 @@ function groupHealth ({ member, membership }: RequestHost, faultTolerance: numbe
 const verify: Handler<unknown> = async (host, _body, options, { by }) => {
   host.membership.access.checkAdmin(by, 'have the members check their data')
   return { verified: { json: JSON.stringify(await host.operations.verify(options)) } }
+}
+
+const destroy: Handler<unknown> = async (host, _body, options, { by }) => {
+  host.membership.access.checkAdmin(by, 'delete the namespace')
+  await host.operations.destroy(options)
+  return { deleted: {} }
 }
 
 function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Caller): Answer {

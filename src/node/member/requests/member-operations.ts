@@ -11,8 +11,10 @@ import { proposeKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
 import { append, SharedEntries, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../membership/member-changes.js'
-import { applyEdit } from '../../access/policy-edits.js'
+import { applyEdit, deletedPolicy } from '../../access/policy-edits.js'
+import { isDeleted } from '../../access/policy.js'
 import { parseAddresses } from '../../peers/addresses.js'
+import { deletedError } from '../../protocol/deletion.js'
 import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
 import { givenUpError } from '../../protocol/kv-results.js'
 import { mayRelay } from '../../protocol/leader-call.js'
@@ -227,6 +229,7 @@ export class MemberOperations {
       })
       // Another group has taken over the state, or soon will, and may have changed it.
       if (group.closed) {
+        if (isDeleted(group.status().configuration.policy)) throw new UnavailableError(`${member.namespace} is being deleted: try again`)
         throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
       }
       // A lease holds only if the clocks run alike, so it is no proof for later bounded reads.
@@ -311,6 +314,40 @@ export class MemberOperations {
       action: { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } },
       read: (response, peer) => requireField(response.index, 'an index', peer, true).index
     }, options)
+  }
+
+  /** Resolves once the deletion of the namespace is committed. */
+  async destroy (options: RequestOptions): Promise<void> {
+    const { member } = this.init
+    await this.callLeader({
+      what: 'the deletion',
+      write: true,
+      here: async group => { await this.#destroyHere(group) },
+      action: { destroy: {} },
+      read: (response, peer) => { requireField(response.deleted, 'the outcome of the deletion', peer, true) }
+    }, options).catch((error: unknown) => {
+      // The commit closes the group, and that may end this call first.
+      if (member.isDeleted) throw deletedError(member.namespace)
+      if (!(error instanceof InvalidArgumentError) || member.leading || member.leader === undefined) throw error
+      // The leader does not know this request.
+      throw outdatedError('destroy', member.namespace, [member.leader.toString()])
+    })
+  }
+
+  async #destroyHere (group: GroupHandle): Promise<void> {
+    const { member, membership } = this.init
+    await membership.commandSets?.require(NEEDED_SETS.deletion, 'destroy')
+    for (let tries = 1; ; tries++) {
+      const { configuration, configurationIndex } = await member.configurationSettled()
+      if (isDeleted(configuration.policy)) return
+      const policy = deletedPolicy(configuration, member.namespace)
+      try {
+        await group.changeMembers([], { expectedIndex: configurationIndex, policy })
+        return
+      } catch (error) {
+        if (!(error instanceof MembershipError) || tries === POLICY_TRIES) throw error
+      }
+    }
   }
 
   /** Hands leadership over to the peer `to`, or to a member that Raft chooses. */

@@ -530,6 +530,9 @@ export interface Request {
   knownCommands?: KnownCommands
   readDigest?: ReadDigest
   verify?: Verify
+  destroy?: Destroy
+  deleted?: Deleted
+  readDeletion?: ReadDeletion
 }
 
 export namespace Request {
@@ -735,6 +738,21 @@ export namespace Request {
         if (obj.verify != null) {
           w.uint32(386)
           Verify.codec().encode(obj.verify, w)
+        }
+
+        if (obj.destroy != null) {
+          w.uint32(482)
+          Destroy.codec().encode(obj.destroy, w)
+        }
+
+        if (obj.deleted != null) {
+          w.uint32(490)
+          Deleted.codec().encode(obj.deleted, w)
+        }
+
+        if (obj.readDeletion != null) {
+          w.uint32(498)
+          ReadDeletion.codec().encode(obj.readDeletion, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -972,6 +990,24 @@ export namespace Request {
               })
               break
             }
+            case 60: {
+              obj.destroy = Destroy.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.destroy
+              })
+              break
+            }
+            case 61: {
+              obj.deleted = Deleted.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.deleted
+              })
+              break
+            }
+            case 62: {
+              obj.readDeletion = ReadDeletion.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.readDeletion
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1023,6 +1059,7 @@ export interface Response {
   snapshotPart?: SnapshotPart
   stateDigest?: StateDigest
   verified?: Verified
+  deleted?: Deleted
 }
 
 export namespace Response {
@@ -1168,6 +1205,11 @@ export namespace Response {
         if (obj.verified != null) {
           w.uint32(386)
           Verified.codec().encode(obj.verified, w)
+        }
+
+        if (obj.deleted != null) {
+          w.uint32(490)
+          Deleted.codec().encode(obj.deleted, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1339,6 +1381,12 @@ export namespace Response {
             case 48: {
               obj.verified = Verified.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.verified
+              })
+              break
+            }
+            case 61: {
+              obj.deleted = Deleted.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.deleted
               })
               break
             }
@@ -6130,6 +6178,147 @@ export namespace Verified {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Verified>): Verified {
     return decodeMessage(buf, Verified.codec(), opts)
+  }
+}
+
+export interface Destroy {}
+
+export namespace Destroy {
+  let _codec: Codec<Destroy>
+
+  export const codec = (): Codec<Destroy> => {
+    if (_codec == null) {
+      _codec = message<Destroy>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Destroy>): Uint8Array {
+    return encodeMessage(obj, Destroy.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Destroy>): Destroy {
+    return decodeMessage(buf, Destroy.codec(), opts)
+  }
+}
+
+export interface Deleted {}
+
+export namespace Deleted {
+  let _codec: Codec<Deleted>
+
+  export const codec = (): Codec<Deleted> => {
+    if (_codec == null) {
+      _codec = message<Deleted>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Deleted>): Uint8Array {
+    return encodeMessage(obj, Deleted.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Deleted>): Deleted {
+    return decodeMessage(buf, Deleted.codec(), opts)
+  }
+}
+
+export interface ReadDeletion {}
+
+export namespace ReadDeletion {
+  let _codec: Codec<ReadDeletion>
+
+  export const codec = (): Codec<ReadDeletion> => {
+    if (_codec == null) {
+      _codec = message<ReadDeletion>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ReadDeletion>): Uint8Array {
+    return encodeMessage(obj, ReadDeletion.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadDeletion>): ReadDeletion {
+    return decodeMessage(buf, ReadDeletion.codec(), opts)
   }
 }
 

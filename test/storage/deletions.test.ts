@@ -1,0 +1,50 @@
+import { describe, expect, it } from 'vitest'
+import { silentLog } from '../../src/base/log.js'
+import { errorFromWire, NamespaceDeletedError } from '../../src/errors.js'
+import { Deletions, MemoryOrderedStore, openGroupStorage } from '../../src/storage/index.js'
+import { failureOf } from '../../src/wire/index.js'
+
+const NAME = '/raft/a'
+const clusterId = new Uint8Array(32).fill(1)
+
+/** Writes a namespace with one slot that is set aside and one in use. */
+async function fill (store: MemoryOrderedStore, namespace: string): Promise<void> {
+  const first = await openGroupStorage(store, namespace)
+  await first.create({ clusterId, incarnation: '1'.repeat(16) })
+  await first.setAside({ reason: 'removed', at: 1, rejoin: clusterId })
+  await first.close()
+  await (await openGroupStorage(store, namespace)).close()
+}
+
+describe('Deletions', () => {
+  it.each(['record', 'drop'] as const)('%s leaves all data or none, after a crash at any write', async step => {
+    const store = new MemoryOrderedStore({ record: true })
+    await fill(store, `${NAME}/other`)
+    const others = store.size
+    await fill(store, NAME)
+    const [before, full] = [store.history.length, store.size]
+    const deletions = new Deletions(store, silentLog)
+    await deletions[step](NAME, clusterId)
+    await deletions.whenErased(NAME)
+    expect(store.history.length).toBeGreaterThan(before + 3)
+
+    for (let count = before; count <= store.history.length; count++) {
+      const crashed = MemoryOrderedStore.replay(store.history.slice(0, count))
+      const restarted = new Deletions(crashed, silentLog)
+      await restarted.start()
+      await restarted.whenErased(NAME)
+      const isMarked = count > before && step === 'record'
+      expect([await restarted.has(clusterId), await restarted.hasName(NAME)]).toEqual([isMarked, isMarked])
+      expect(await restarted.hasName(`${NAME}/other`)).toBe(false)
+      expect(crashed.size).toBe(count === before ? full : others + (isMarked ? 2 : 0))
+      await restarted.drop(NAME)
+      expect(crashed.size).toBe(others)
+    }
+  })
+
+  it('are reported to older peers with an error that they know', () => {
+    const { name, message } = failureOf(new NamespaceDeletedError('gone'))
+    expect(name).toBe('UnknownNamespaceError')
+    expect(errorFromWire(name, message)).toEqual(new NamespaceDeletedError('gone'))
+  })
+})
