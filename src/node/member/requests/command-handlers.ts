@@ -41,7 +41,7 @@ export interface RequestSender { readonly peer: string, readonly signal?: AbortS
 
 type Answer = Omit<Response, 'id'>
 /** `by`: the peer whose rights decide. It is not the sender if a member forwarded the request. */
-interface Caller extends RequestSender { readonly by: string }
+interface Caller { readonly by: string, readonly peer: string, readonly sender: RequestSender }
 type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
 
 /** The parts of this node that serve requests which are for no single namespace. */
@@ -155,9 +155,10 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
  * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller.
  */
 function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken }: Omit<Request, 'id'>, sender: RequestSender): Caller {
-  if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { by: host.node.self.toString(), ...sender }
-  const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(sender.peer)
-  return { by: isForOther ? origin : sender.peer, ...sender }
+  const { peer } = sender
+  if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { by: host.node.self.toString(), peer, sender }
+  const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(peer)
+  return { by: isForOther ? origin : peer, peer, sender }
 }
 
 /** Names the leader in the response of a follower, so that the caller can go there at once next time. */
@@ -197,22 +198,22 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
 const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>
   ({ index, result: result as Uint8Array<ArrayBuffer>, refused: [...refused ?? []] })
 
-async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, signal }: Caller): Promise<Answer> {
+async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, sender }: Caller): Promise<Answer> {
   host.kv.checkBuiltIn(query.type)
-  if (query.type === 'rowsOf') return await answerMany(host, query, options, { by, signal })
+  if (query.type === 'rowsOf') return await answerMany(host, query, options, by)
   if ('key' in query) checkKey(query.key, host.options.limits)
   const { access } = host.membership
   const needs = rightsForQuery(query)
   const check = (): void => { access.check(by, needs) }
   check()
+  // Only for a long poll, because a peer's signal is created when it is read.
+  const signal = 'waitMs' in query ? sender.signal : undefined
   const found = await host.queries.ask(query, options, { by, signal, check })
   return Object.assign(encodeResponse(query.type, found), leaderHint(host))
 }
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
-async function answerMany (
-  host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, { by, signal }: Pick<Caller, 'by' | 'signal'>
-): Promise<Answer> {
+async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, by: string): Promise<Answer> {
   const { access } = host.membership
   access.check(by, [{ role: 'read', some: 'read' }])
   const holdsAll = access.holdsAll(by, 'read')
@@ -229,7 +230,7 @@ async function answerMany (
       throw new UnavailableError('The rights of the caller have changed during a read: try again', { cause })
     }
   }
-  const found = await host.queries.ask({ ...query, keys }, options, { by, signal, check })
+  const found = await host.queries.ask({ ...query, keys }, options, { by, check })
   // Large values may not all fit into the response. It then ends before the refusals that come later.
   const count = found.rows.length + found.refused.length
   const own = count === keys.length ? refused : refused.filter(({ position }, i) => position - i <= count)

@@ -88,6 +88,15 @@ describe('handleRequest', () => {
     await expect(handleRequest(fake().host, request({}), asker)).rejects.toThrow(InvalidArgumentError)
   })
 
+  it("ends a long poll with the signal of its sender, which a peer's request has as a getter", async () => {
+    const { signal } = new AbortController()
+    const sender = new (class { readonly peer = 'asker'; get signal () { return signal } })()
+    const { host } = fake()
+    const ask = vi.spyOn(host.queries, 'ask').mockResolvedValue({ changes: [], next: { revision: 1, skip: 0 } } as never)
+    await handleRequest(host, request({ changes: { from: utf8('a'), to: utf8('b'), revision: 1, skip: 0, waitMs: 1_000, maxBytes: 0 } }), sender)
+    expect(ask.mock.calls[0][2]?.signal).toBe(signal)
+  })
+
   it('refuses a request for another group with the same name, and does not run it', async () => {
     const { host, operations } = fake()
     const propose = { command: encode(toSet('k', 'v')), kv: true }
