@@ -31,7 +31,7 @@ export const layers = {
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },
   'pool': { uses: ['recipes', 'api'] },
   'node': {
-    uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api'],
+    uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool'],
     rooms: [
       'protocol', 'access', 'peers', 'leader', 'merge', 'handle', 'local-kv',
       'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests', 'member', 'client', 'service'

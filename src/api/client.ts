@@ -23,9 +23,16 @@ export interface ClientOptions {
    */
   peers?: Array<PeerId | Multiaddr | string> | undefined
   /**
+   * Returns the present members, in the form of `peers`. The client calls it, with back-off, while none of its peers serves the namespace.
+   * It believes the last result as it believes `peers`. If it throws NamespaceDeletedError, so do all later calls of the client.
+   */
+  findPeers?: ((options: { signal: AbortSignal }) => Promise<Array<PeerId | Multiaddr | string>>) | undefined
+  /** Cluster id, 64 hex digits: uses only this group. Default: the first group that the client meets. */
+  clusterId?: string | undefined
+  /**
    * Which peers the client believes. With `named`, it uses only `peers` and the members that they name. With `any`, it also uses every
    * other peer of the mesh that says it serves the namespace. Then anybody who has the namespace's key, or anybody at all if there is no
-   * key, can respond in the group's place. Default: `named` if there are `peers`, otherwise `any`.
+   * key, can respond in the group's place. Default: `named` with `peers` or `findPeers`, otherwise `any`.
    */
   trust?: 'named' | 'any' | undefined
   /**
@@ -58,6 +65,8 @@ export interface Client
    * client's requests.
    */
   readonly clusterId: string | undefined
+  /** Whether the client is closed. */
+  readonly closed: boolean
   /** Sends a command to the group's own state machine: see `Cluster.apply`. */
   apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{ index: number, result: Uint8Array }>
   /** Opens a session, whose writes are done exactly once: see `Cluster.session`. */

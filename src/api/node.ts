@@ -2,6 +2,7 @@ import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
 import type { JoinOptions } from './join-options.js'
 import type { LeaveOptions } from './membership.js'
+import type { Pool, PoolOptions } from './pool.js'
 import type { Logger } from './logger.js'
 import type { NodeStats } from './stats.js'
 import type { EntryPoint } from '../formation/index.js'
@@ -228,6 +229,23 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
    * ```
    */
   client: Raft['client']
+  /**
+   * Makes this node a part of a pool such as `/raft/tenants`: a set of nodes that place, repair and balance namespaces by themselves. After
+   * a restart, the node serves its namespaces again. It does not wait for other nodes. Calls on the pool do.
+   *
+   * @throws InvalidNamespaceError; InvalidArgumentError for a wrong option, or if the pool is open on this node already; the errors of
+   * `join` for the pool's directory
+   *
+   * @example
+   *
+   * ```ts
+   * const pool = await node.pool('/raft/tenants', { replicas: 3, zone: 'a' })
+   * const anna = await pool.open('anna')
+   * ```
+   */
+  pool: (name: string, options?: PoolOptions) => Promise<Pool>
+  /** Returns the pools that are open on this node. */
+  pools: () => Pool[]
   /**
    * Stops the node: closes every namespace, after handing over its leadership, then libp2p and the store. The node remains a member of its
    * groups and continues with its data at the next start.

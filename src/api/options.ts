@@ -64,6 +64,8 @@ export interface ResolvedJoinOptions {
 /** The checked options of `client`, with all defaults. */
 export interface ResolvedClientOptions {
   readonly peers: ReadonlyArray<PeerId | Multiaddr>
+  readonly findPeers?: (options: { signal: AbortSignal }) => Promise<Array<PeerId | Multiaddr>>
+  readonly clusterId?: string
   readonly trust: 'named' | 'any'
   readonly requestMs: number
   readonly attemptMs: number
@@ -168,11 +170,16 @@ function resolveAdmission (
  * @throws InvalidArgumentError, EncryptionKeyError
  */
 export function resolveClientOptions (options: ClientOptions = {}): ResolvedClientOptions {
-  checkOptions(options, ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken'], 'the options of client')
+  checkOptions(options, ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken', 'findPeers', 'clusterId'], 'the options of client')
   checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
   const peers = checkClientPeers(options.peers ?? [])
-  const trust = checkOneOf(options.trust, ['named', 'any'], peers.length === 0 ? 'any' : 'named', 'trust')
-  if (trust === 'named' && peers.length === 0) {
+  const { findPeers } = options
+  if (findPeers !== undefined && typeof findPeers !== 'function') {
+    throw new InvalidArgumentError(`findPeers must be a function, got ${describe(findPeers)}`)
+  }
+  const namesPeers = peers.length > 0 || findPeers !== undefined
+  const trust = checkOneOf(options.trust, ['named', 'any'], namesPeers ? 'named' : 'any', 'trust')
+  if (trust === 'named' && !namesPeers) {
     throw new InvalidArgumentError('trust "named" needs peers: name the members that the client may believe')
   }
   const requestMs = checkDuration(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', { min: 1, max: DAY })
@@ -184,6 +191,8 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
   const attempt = Math.max(1, Math.min(requestMs, Math.floor(requestMs / 3)))
   return {
     peers,
+    findPeers: findPeers === undefined ? undefined : async limit => checkClientPeers(await findPeers(limit)),
+    clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId),
     trust,
     requestMs,
     operatorToken,

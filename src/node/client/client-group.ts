@@ -8,6 +8,7 @@ import type { ResolvedClientOptions } from '../../api/options.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { PeerList } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
 
 export interface ClientGroupInit {
   readonly namespace: string
@@ -47,6 +48,8 @@ export class ClientGroup {
   /** Peer ids of the members, from the newest committed configuration that a trusted peer has sent. */
   #members: ReadonlySet<string> = new Set()
   #configurationIndex = -1
+  /** Peer ids that the program's `findPeers` has named last. */
+  #found: ReadonlySet<string> = new Set()
 
   constructor (init: ClientGroupInit) {
     this.#init = init
@@ -64,7 +67,13 @@ export class ClientGroup {
     const { trusts } = this.#init
     if (trusts === undefined) return true
     const name = peer.toString()
-    return this.#members.has(name) || trusts(name)
+    return this.#members.has(name) || this.#found.has(name) || trusts(name)
+  }
+
+  /** Trusts the peers that the program has found, in place of those that it found before. */
+  found (peers: ReadonlyArray<PeerId | Multiaddr>): void {
+    this.#found = new Set(peers.map(peer => peerOfAddress(peer).toString()))
+    this.#init.onChange?.()
   }
 
   /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */

@@ -1,10 +1,12 @@
 import { setMaxListeners } from 'node:events'
+import { fromString } from 'uint8arrays/from-string'
 import {
   asError, BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, NotLeaderError, RaftMeshError,
   UnavailableError, UnknownNamespaceError
 } from '../../errors.js'
+import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
-import { pause } from '../../base/async/signals.js'
+import { limited, pause } from '../../base/async/signals.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
@@ -99,11 +101,14 @@ export class ClientRequests {
   readonly #finder: PeerFinder
   readonly #group: ClientGroup
   readonly #closing = new AbortController()
+  /** Paces the calls of the option `findPeers`. */
+  #lookups: SearchSteps | undefined
   /** The leader that the client is connecting to. It tries no more often than every {@link FOLLOW_AGAIN_MS}. */
   #following: { name: string, until: number } | undefined
 
   constructor (private readonly init: ClientInit) {
-    const { namespace, port, clock, random, clusterId, trusts = trustedPeers(init.options) } = init
+    const { namespace, port, clock, random, options, trusts = trustedPeers(options) } = init
+    const clusterId = init.clusterId ?? (options.clusterId === undefined ? undefined : fromString(options.clusterId, 'base16'))
     // Each watch and lease of the program adds a listener.
     setMaxListeners(0, this.#closing.signal)
     this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer))
@@ -301,13 +306,30 @@ export class ClientRequests {
         throw this.#nobodyFound(at === undefined ? undefined : peerOfAddress(at))
       }
       this.#finder.search(at)
+      this.#askProgram()
       // The wait ends as soon as the search finds a peer. Failed steps of the search are repeated after it.
       await this.routing.change(Math.min(left, 500), signal)
     }
   }
 
+  #askProgram (): void {
+    const { clock, options: { findPeers, requestMs } } = this.init
+    if (findPeers === undefined) return
+    this.#lookups ??= new SearchSteps(clock)
+    this.#lookups.start('findPeers', async () => {
+      try {
+        const peers = await limited(clock, requestMs, this.signal, async signal => await findPeers({ signal }))
+        this.#group.found(peers)
+        for (const peer of peers) this.#finder.search(peer)
+      } catch (cause) {
+        if (cause instanceof NamespaceDeletedError) this.setDeleted()
+        throw new Error(`has failed: ${asError(cause).message}`, { cause })
+      }
+    })
+  }
+
   #nobodyFound (at: PeerId | undefined): NoPeerError {
-    const report = this.#finder.report()
+    const report = [this.#finder.report(), this.#lookups?.report() ?? ''].filter(part => part !== '').join('; ')
     const details = report === '' ? '' : ` (${report})`
     if (at !== undefined) {
       const advice = this.#group.trusts(at)

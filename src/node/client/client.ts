@@ -84,6 +84,8 @@ export class Client extends KvHandle implements ClientApi {
     return clusterId === undefined ? undefined : hex(clusterId)
   }
 
+  get closed (): boolean { return this.#requests.signal.aborted }
+
   /** Not longer than the client waits for a member that does not respond at all. */
   protected get pollMs (): number { return Math.min(MAX_POLL_MS, this.init.options.attemptMs) }
 

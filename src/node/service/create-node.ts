@@ -20,14 +20,18 @@ import { resolveNodeLimits } from '../../api/node-limits.js'
 import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { isUnlisted } from '../peers/unknown-node.js'
+import { createPool } from '../../pool/pool.js'
+import { poolPorts } from './pool-ports.js'
 import { raftService } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
 import { resolvePatchLibp2p } from '../../api/options.js'
 import type {
-  BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Raft, RaftNode as RaftNodeApi, RaftNodeEvents
+  BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, Raft,
+  RaftNode as RaftNodeApi, RaftNodeEvents
 } from '../../api/api.js'
 import type { EntryPoint } from '../../formation/index.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
+import type { Pool } from '../../pool/pool.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { KadDHTComponents } from '@libp2p/kad-dht'
 import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
@@ -162,6 +166,9 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
 
 class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   readonly #dialer: BootstrapDialer
+  readonly #logger: NodeLogger
+  /** Undefined while a pool is being opened. */
+  readonly #pools = new Map<string, Pool | undefined>()
   #stopped: Promise<void> | undefined
   // libp2p does not dial the peers that mDNS finds.
   readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
@@ -178,6 +185,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   ) {
     const log = logger.forComponent('raft:node')
     super(log)
+    this.#logger = logger
     for (const error of invalid) log.error('%s', error.message)
     this.#dialer = new BootstrapDialer(bootstrap, {
       connectionManager: {
@@ -207,6 +215,28 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   async join (namespace: string, options?: JoinOptions): Promise<Cluster> { return await this.raft.join(namespace, options) }
   client (namespace: string, options?: ClientOptions): Client { return this.raft.client(namespace, options) }
 
+  async pool (name: string, options?: PoolOptions): Promise<PoolApi> {
+    if (this.#pools.has(name) && this.#pools.get(name)?.isClosed !== true) {
+      throw new InvalidArgumentError(`The pool ${name} is open on this node already: use the first one, or close it`)
+    }
+    const closed = this.#pools.get(name)
+    this.#pools.set(name, undefined)
+    try {
+      await closed?.close()
+      const log = this.#logger.forComponent('raft:pool')
+      const ports = poolPorts({ libp2p: this.libp2p, store: this.store?.store, nodeName: this.#logger.name, log }, name)
+      const pool = await createPool(ports, name, options)
+      this.#pools.set(name, pool)
+      if (this.#stopped !== undefined) await pool.stop()
+      return pool
+    } catch (error) {
+      this.#pools.delete(name)
+      throw error
+    }
+  }
+
+  pools (): PoolApi[] { return [...this.#pools.values()].filter((pool): pool is Pool => pool?.isClosed === false) }
+
   async stop (options: { leave?: boolean } = {}): Promise<void> {
     warnOfIgnored(options, 'stop', ['leave'])
     const { leave = false } = options
@@ -215,6 +245,8 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   }
 
   async #stopOnce (leave: boolean): Promise<void> {
+    // First, or a pool would join the groups again that this node leaves.
+    await Promise.all([...this.#pools.values()].map(async pool => { await pool?.stop() }))
     const failure = leave ? await this.raft.leaveAll().then(() => undefined, (error: Error) => error) : undefined
     this.#dialer.stop()
     this.libp2p.removeEventListener('peer:discovery', this.#onDiscovery)

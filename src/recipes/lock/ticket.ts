@@ -111,12 +111,12 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
 }
 
 /** Revokes a lease. Waits for a second at most and never rejects. */
-export async function revokeSoon (context: RecipeContext, lease: Lease): Promise<void> {
+export async function revokeSoon (context: Pick<RecipeContext, 'clock' | 'log'>, lease: Lease): Promise<void> {
   await endSoon(context, `lease ${lease.id}`, lease.revoke())
 }
 
 /** Waits for the end of something that also ends after its ttl. Waits for a second at most and never rejects. */
-export async function endSoon ({ clock, log }: RecipeContext, what: string, ending: Promise<void>): Promise<void> {
+export async function endSoon ({ clock, log }: Pick<RecipeContext, 'clock' | 'log'>, what: string, ending: Promise<void>): Promise<void> {
   await new Promise<void>(resolve => {
     const timer = clock.setTimer(REVOKE_TIMEOUT_MS, resolve)
     ending.catch((error: unknown) => {

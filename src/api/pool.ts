@@ -1,0 +1,159 @@
+import type { Client } from './client.js'
+import type { JoinOptions, Preset } from './join-options.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { Duration, Size } from '../base/values.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** Settings that a namespace of a pool gets when it is created. They are stored in the directory. */
+export interface PoolNamespaceSettings {
+  /** Its first quota. Change it later with `setQuota` of its handle. Default: none. */
+  quota?: { bytes?: Size | undefined, keys?: number | undefined } | undefined
+  /** Set of timeouts, by the distance between the nodes. Default `regional`. */
+  preset?: Preset | undefined
+}
+
+/** Options of the namespaces of a pool. Set them alike on all nodes. They never enter the directory, except as first settings. */
+export interface PoolNamespaceOptions extends PoolNamespaceSettings,
+  Pick<JoinOptions, 'timeouts' | 'snapshots' | 'limits' | 'history' | 'leaseReads' | 'encryptionKey' | 'encryptAtRest'> {}
+
+/** Options of `pool`. The signal aborts only the call itself. */
+export interface PoolOptions extends AbortOptions {
+  /** Number of copies of each namespace: 1, 3, 5, 7 or 9. The value of the first node is stored, and applies to all. Default 3. */
+  replicas?: number | undefined
+  /** Rack, room or region of this node. The copies of a namespace are spread over as many zones as possible. Default: none. */
+  zone?: string | undefined
+  /** How long a node may be down before its copies are made again elsewhere, in ms. Set it alike on all nodes. Default 300,000. */
+  repairAfter?: Duration | undefined
+  /** Whether this node hosts namespaces. If not, it only uses them. Default: true if the node has a `dataDir`. */
+  hosts?: boolean | undefined
+  /** Secret of the directory and of all namespaces: see `encryptionKey` of `join`. Only nodes that have it can take part. Default: none. */
+  encryptionKey?: JoinOptions['encryptionKey']
+  /** Options of `join` for the directory, which is the namespace with the pool's name. */
+  directory?: Pick<JoinOptions, 'bootstrap' | 'admission' | 'preset' | 'timeouts'> | undefined
+  /** Options of all namespaces, or a function that returns those of a name. */
+  namespaces?: PoolNamespaceOptions | ((name: string) => PoolNamespaceOptions) | undefined
+}
+
+export interface PoolOpenOptions extends PoolNamespaceSettings, AbortOptions {
+  /** Whether a new name is created. If this is false, it throws UnknownNamespaceError. Default true. */
+  create?: boolean | undefined
+}
+
+export interface PoolListOptions extends AbortOptions {
+  /** Lists only the names after this one. */
+  after?: string | undefined
+  /** Maximum number of names. Default and at most 1,000. */
+  limit?: number | undefined
+}
+
+export interface PoolDeleteOptions extends AbortOptions {
+  /** Makes the nodes drop their copies without a decision of the group. Use it for a group that has lost its majority. Default false. */
+  force?: boolean | undefined
+}
+
+export interface PoolDrainOptions extends AbortOptions {
+  /** Ends the draining, so that the node gets namespaces again. Default false. */
+  cancel?: boolean | undefined
+}
+
+/** Where a namespace of a pool lives. */
+export interface PoolPlacement {
+  /** Its name in the pool, such as `anna`. */
+  readonly name: string
+  /** Its full name, such as `/raft/tenants/anna`. */
+  readonly namespace: string
+  /** Only a namespace that is `ready` can be used. */
+  readonly state: 'creating' | 'ready' | 'deleting'
+  /** Identifies its group. Absent until that is founded. */
+  readonly clusterId?: string | undefined
+  /** Peer ids of the nodes that should have a copy. */
+  readonly nodes: readonly string[]
+  /** Peer ids of the nodes that may still have a copy, and will give it up. */
+  readonly leaving: readonly string[]
+  /** Whether some of `nodes` are still getting their copy. */
+  readonly moving: boolean
+}
+
+/** A node that hosts namespaces of a pool. */
+export interface PoolNode {
+  /** Its peer id. */
+  readonly peer: string
+  /** Its name, for people. */
+  readonly name?: string | undefined
+  /** Its option `zone`. */
+  readonly zone?: string | undefined
+  /** A node is `lost` once it has been down for `repairAfter`. */
+  readonly state: 'up' | 'down' | 'lost'
+  /** Whether its namespaces are being moved away. */
+  readonly draining: boolean
+  /** Number of copies that it has or is getting. For a node that is up, this includes those that it has yet to give up. */
+  readonly copies: number
+}
+
+/** The state of a pool, as its directory has it. */
+export interface PoolStatus {
+  /** Name of the pool, such as `/raft/tenants`. */
+  readonly name: string
+  /** Number of copies that each namespace should have. */
+  readonly replicas: number
+  /** Peer id of the node that plans the moves. Absent while none is elected. */
+  readonly planner?: string | undefined
+  /** All nodes, sorted by peer id. */
+  readonly nodes: readonly PoolNode[]
+  /** Number of namespaces. */
+  readonly namespaces: number
+  /** The first 100 namespaces that have too few copies on nodes that are up. Without a majority, a namespace serves nobody. */
+  readonly lacking: ReadonlyArray<{ readonly name: string, readonly copies: number, readonly hasMajority: boolean }>
+  /** Number of all such namespaces. */
+  readonly lackingCount: number
+  /** The first 100 moves that are under way, with the peer ids that give up a copy and that get one. */
+  readonly moves: ReadonlyArray<{ readonly name: string, readonly from: readonly string[], readonly to: readonly string[] }>
+  /** Number of all moves that are under way. */
+  readonly moveCount: number
+  /** Trouble that a person should look at, in words. */
+  readonly alarms: readonly string[]
+}
+
+/** A set of nodes that place, repair and balance namespaces by themselves. From `node.pool()`. */
+export interface Pool extends AsyncDisposable {
+  /** Name of the pool and of its directory, such as `/raft/tenants`. */
+  readonly name: string
+  /**
+   * Returns a handle on a namespace of the pool, wherever it lives. Creates it if it is new. The handle follows the namespace when it
+   * moves. All calls with one name return the same handle, until it is closed.
+   *
+   * @param name - letters, digits, ".", "_" and "-"
+   * @throws InvalidNamespaceError; UnknownNamespaceError if the name is new and `create` is false; UnavailableError if the pool has too
+   * few nodes, or its directory has no majority and this node has never opened the name
+   *
+   * @example
+   *
+   * ```ts
+   * const anna = await pool.open('anna')
+   * await anna.set('plan', 'pro')
+   * ```
+   */
+  open: (name: string, options?: PoolOpenOptions) => Promise<Client>
+  /** Returns where a namespace lives, or undefined if there is none of this name. */
+  find: (name: string, options?: AbortOptions) => Promise<PoolPlacement | undefined>
+  /** Lists namespaces in the order of their names. */
+  list: (options?: PoolListOptions) => Promise<PoolPlacement[]>
+  /**
+   * Deletes a namespace with all its data. Resolves with false if there is none of this name. The name can be used again afterwards.
+   *
+   * @throws UnavailableError if its group does not respond. The deletion then goes on as soon as it does
+   */
+  delete: (name: string, options?: PoolDeleteOptions) => Promise<boolean>
+  /**
+   * Begins to move all namespaces away from a node. It can be switched off once `status()` shows no copies on it. A node that is lost is
+   * then forgotten.
+   *
+   * @param node - its peer id or its name
+   * @throws NotFoundError if the pool has no such node
+   */
+  drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>
+  /** Returns the nodes with their load, and what is wrong or under way. It reads the whole directory. */
+  status: (options?: AbortOptions) => Promise<PoolStatus>
+  /** Closes all handles, and stops hosting. The node keeps its data, and counts as down until it opens the pool again. */
+  close: () => Promise<void>
+}

@@ -1,0 +1,65 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
+import { systemClock } from '../../base/async/clock.js'
+import { prefixRange } from '../../storage/index.js'
+import { nodeKey } from '../../storage/keys.js'
+import type { Raft } from '../../api/api.js'
+import type { Log } from '../../base/log.js'
+import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
+import type { OrderedStore } from '../../storage/index.js'
+import type { Libp2p, ServiceMap } from '@libp2p/interface'
+
+export interface PoolNodeParts {
+  readonly libp2p: Libp2p<ServiceMap & { raft: Raft }>
+  readonly store: OrderedStore | undefined
+  readonly nodeName: string
+  readonly log: Log
+}
+
+/** Returns what a pool needs from a node of `createNode`. */
+export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool: string): PoolPorts {
+  return {
+    raft: libp2p.services.raft,
+    self: libp2p.peerId.toString(),
+    nodeName,
+    clock: systemClock,
+    random: Math.random,
+    log,
+    memory: store === undefined ? undefined : poolMemory(store, pool),
+    addresses: () => libp2p.getMultiaddrs().map(String),
+    reach: async (peer, addresses, { signal }) => {
+      const id = peerIdFromString(peer)
+      if (id.equals(libp2p.peerId) || libp2p.getConnections(id).length > 0) return true
+      try {
+        await libp2p.dial(addresses.length === 0 ? id : addresses.map(address => multiaddr(address)), { signal })
+        return true
+      } catch (error) {
+        log('peer %s cannot be reached: %s', peer, (error as Error).message)
+        return false
+      }
+    }
+  }
+}
+
+/** Keeps the texts of a pool among the node's own keys. */
+export function poolMemory (store: OrderedStore, pool: string): PoolMemory {
+  const keyOf = (key: string): Uint8Array => nodeKey(`pool${pool} ${key}`)
+  const decoder = new TextDecoder()
+  return {
+    get: async key => {
+      const value = await store.get(keyOf(key))
+      return value === undefined ? undefined : decoder.decode(value)
+    },
+    list: async prefix => {
+      const [found, first] = [new Map<string, string>(), keyOf(prefix)]
+      for await (const page of store.range(prefixRange(first))) {
+        for (const [key, value] of page) found.set(decoder.decode(key.subarray(first.length)), decoder.decode(value))
+      }
+      return found
+    },
+    set: async (name, text) => {
+      const key = keyOf(name)
+      await store.batch([text === undefined ? { type: 'del', key } : { type: 'put', key, value: Buffer.from(text) }], { sync: true })
+    }
+  }
+}

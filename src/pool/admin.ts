@@ -1,0 +1,238 @@
+import { raceSignal } from 'race-signal'
+import { CompactedError, InvalidArgumentError, NotFoundError, UnavailableError } from '../errors.js'
+import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../base/arguments.js'
+import { LinkedSignal, pause } from '../base/async/signals.js'
+import { isTransient } from '../recipes/shared/waiting.js'
+import { deleted, Directory, majorityOf, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
+import { checkSettings } from './options.js'
+import { place } from './planner.js'
+import { plannedNodes, statusOf } from './status.js'
+import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
+import type { PlannedNode } from './planner.js'
+import type { PoolPorts } from './ports.js'
+import type {
+  KeyValue, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolNamespaceSettings, PoolPlacement, PoolStatus
+} from '../api/api.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { Recipes } from '../recipes/recipes.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** Longest creation or deletion, in ms. */
+const OPERATION_MS = 30_000
+/** How long a founder has to record its group before another node is asked, in ms. */
+const FOUNDER_MS = 5_000
+/** Longest dial of a node that was chosen for a new name, in ms. */
+const REACH_MS = 500
+/** How long the list of nodes serves for new names, in ms. */
+const NODES_MS = 1_000
+const RETRY_MS = 100
+const MAX_LISTED = 1_000
+
+export interface PoolAdminInit extends Pick<PoolPorts, 'clock' | 'random'>, Partial<Pick<PoolPorts, 'reach' | 'self'>> {
+  /** Any handle on the pool's directory. */
+  readonly directory: KeyValue & Pick<Recipes, 'election'>
+}
+
+type Candidate = PlannedNode & { copies: number, readonly addresses: readonly string[] }
+interface Candidates { readonly replicas: number | undefined, readonly nodes: readonly Candidate[] }
+
+/** Creates, deletes and lists the namespaces of a pool. It only changes the directory, and the nodes do the rest. */
+export class PoolAdmin {
+  readonly #directory: Directory
+  #candidates: { readonly at: number, readonly reading: Promise<Candidates> } | undefined
+
+  constructor (private readonly init: PoolAdminInit) { this.#directory = new Directory(init.directory) }
+
+  /** Creates a namespace unless it exists. Resolves once it can be used. */
+  async create (name: string, options: PoolNamespaceSettings & AbortOptions = {}): Promise<PoolPlacement> {
+    checkOptions(options, ['quota', 'preset', 'signal'], 'the options of create')
+    return this.#view(name, await this.ensure(name, checkSettings(options), options))
+  }
+
+  /** Like {@link create}, and returns the placement as it is stored. */
+  async ensure (name: string, settings: PoolNamespaceSettings, options: AbortOptions): Promise<Placement> {
+    let isFounderLate = false
+    return await this.#persist(`${this.#directory.namespaceOf(name)} could not be opened`, options, async (signal, waitsFor) => {
+      let found = await this.#directory.placement(name, { signal })
+      if (found?.value.state === 'ready') return found.value
+      if (found === undefined || found.value.state === 'deleted' || (isFounderLate && isUnfounded(found.value))) {
+        found = await this.#directory.change(name, found, await this.#newPlacement(found?.value, settings, signal), { signal })
+      }
+      isFounderLate = false
+      if (found === undefined) return undefined
+      waitsFor(found.value.state === 'deleting' ? 'it is still being deleted' : `its nodes ${found.value.nodes.join(', ')} have no majority`)
+      const last = await this.#until(name, found, ({ state }) => state === 'ready' || state === 'deleted', signal)
+      isFounderLate = last === found && isUnfounded(found.value)
+      return last?.value.state === 'ready' ? last.value : undefined
+    })
+  }
+
+  async find (name: string, options: AbortOptions = {}): Promise<PoolPlacement | undefined> {
+    checkSignal(options, 'find')
+    this.#directory.namespaceOf(name)
+    const found = (await this.#directory.placement(name, options))?.value
+    return found === undefined || found.state === 'deleted' ? undefined : this.#view(name, found)
+  }
+
+  async list (options: PoolListOptions = {}): Promise<PoolPlacement[]> {
+    checkOptions(options, ['after', 'limit', 'signal'], 'the options of list')
+    const limit = checkNumber(options.limit, MAX_LISTED, 'limit', { min: 1, max: MAX_LISTED, integer: true })
+    const after = options.after === undefined ? undefined : PLACEMENTS + options.after
+    const listed: PoolPlacement[] = []
+    for await (const row of this.#directory.kv.rows({ prefix: PLACEMENTS, after, signal: options.signal })) {
+      const { value } = versioned<Placement>(row)
+      if (value.state !== 'deleted' && listed.push(this.#view(nameIn(row.key, PLACEMENTS), value)) === limit) break
+    }
+    return listed
+  }
+
+  async delete (name: string, options: PoolDeleteOptions = {}): Promise<boolean> {
+    checkOptions(options, ['force', 'signal'], 'the options of delete')
+    const force = checkBoolean(options.force, false, 'force')
+    /** The group that this call deletes. Another caller may create the name again meanwhile. */
+    let target: Placement | undefined
+    return await this.#persist(`${this.#directory.namespaceOf(name)} is not deleted yet`, options, async (signal, waitsFor) => {
+      let found = await this.#directory.placement(name, { signal })
+      if (found === undefined || found.value.state === 'deleted') return target !== undefined
+      if (target?.id !== undefined && found.value.id !== target.id) return true
+      target = found.value
+      // Nobody has had a handle on a group that never was ready.
+      const after: Placement = force || target.state === 'creating' ? deleted(target) : { ...target, state: 'deleting' }
+      if (after.state !== target.state) found = await this.#directory.change(name, found, after, { signal })
+      if (found === undefined) return undefined
+      if (after.state === 'deleted') return true
+      waitsFor('its group does not respond. The deletion goes on when it does. If its majority is lost for good, delete it with force')
+      await this.#until(name, found, ({ state }) => state !== 'deleting', signal)
+      return undefined
+    })
+  }
+
+  async drain (node: PeerId | string, options: PoolDrainOptions = {}): Promise<void> {
+    checkOptions(options, ['cancel', 'signal'], 'the options of drain')
+    const draining = !checkBoolean(options.cancel, false, 'cancel')
+    const [given, { pool }] = [String(node), this.#directory]
+    const missing = (): Error => new NotFoundError(`The pool ${pool} has no node "${given}": its status lists the nodes`)
+    const records = await this.#directory.readAll<NodeRecord>(NODES, options)
+    const peers = records.has(given) ? [given] : [...records].filter(([, { value }]) => value.name === given).map(([peer]) => peer)
+    if (peers.length === 0) throw missing()
+    if (peers.length > 1) throw new InvalidArgumentError(`${peers.length} nodes of ${pool} are named "${given}": use the peer id`)
+    await this.#directory.changeNode(peers[0], before => {
+      if (before === undefined) throw missing()
+      return { ...before, draining }
+    }, options)
+  }
+
+  async status (options: AbortOptions = {}): Promise<PoolStatus> {
+    checkSignal(options, 'status')
+    const directory = this.#directory
+    const [settings, records, presence, placements, planner] = await Promise.all([
+      directory.read<Settings>(SETTINGS, options),
+      directory.readAll<NodeRecord>(NODES, options),
+      directory.readAll<Presence>(PRESENCE, options),
+      directory.readAll<Placement>(PLACEMENTS, options),
+      this.init.directory.election(PLANNER).leader(options)
+    ])
+    const status = statusOf({ settings: settings?.value, records, presence, placements })
+    return { name: directory.pool, planner: planner === undefined ? undefined : new TextDecoder().decode(planner.value), ...status }
+  }
+
+  /** Repeats a step until it has a result. Each step begins with a read, so a change whose outcome is unknown does no harm. */
+  async #persist<T> (
+    failure: string, options: AbortOptions, step: (signal: AbortSignal, waitsFor: (why: string) => void) => Promise<T | undefined>
+  ): Promise<T> {
+    const { clock } = this.init
+    let why = `the directory ${this.#directory.pool} does not respond`
+    using limit = new LinkedSignal([options.signal])
+    limit.limit(clock, OPERATION_MS, () => new UnavailableError(`${failure} after ${OPERATION_MS} ms: ${why}`))
+    const { signal } = limit
+    for (;;) {
+      try {
+        const result = await step(signal, reason => { why = reason })
+        if (result !== undefined) return result
+      } catch (error) {
+        signal.throwIfAborted()
+        if (!isTransient(error) && !(error instanceof CompactedError)) throw error
+        why = error.message
+        await pause(clock, RETRY_MS, signal)
+      }
+    }
+  }
+
+  /** Returns the placement once `isDone` accepts it, or as it is after {@link FOUNDER_MS}. */
+  async #until (
+    name: string, from: Versioned<Placement>, isDone: (placement: Placement) => boolean, caller: AbortSignal
+  ): Promise<Versioned<Placement> | undefined> {
+    using limit = new LinkedSignal([caller])
+    limit.limit(this.init.clock, FOUNDER_MS, () => new UnavailableError('the placement has not changed'))
+    let last = from
+    try {
+      await using watch = await this.#directory.kv.watch({ key: PLACEMENTS + name, revision: from.revision + 1, signal: limit.signal })
+      for await (const { row } of watch) {
+        if (row === undefined) return undefined
+        last = versioned(row)
+        if (isDone(last.value)) break
+      }
+    } catch (error) {
+      if (caller.aborted || !limit.signal.aborted) throw error
+    }
+    return last
+  }
+
+  /** Chooses the nodes for a name that has no group. `before` is that of a deleted group, or of a founder that was late. */
+  async #newPlacement (before: Placement | undefined, settings: PoolNamespaceSettings, signal: AbortSignal): Promise<Placement> {
+    const { random, reach, self } = this.init
+    const leaving = [...before?.leaving ?? [], ...before?.nodes.slice(0, 1) ?? []]
+    const { replicas = 1, nodes: all } = await this.#readCandidates(signal)
+    let candidates = all.filter(({ peer }) => !leaving.includes(peer))
+    for (;;) {
+      const peers = place({ nodes: candidates, replicas, random })
+      const chosen = candidates.filter(({ peer }) => peers.includes(peer))
+      // A node that has just died still has its lease.
+      const reached = await Promise.all(chosen.map(async ({ peer, addresses }) => {
+        using limit = new LinkedSignal([signal])
+        limit.limit(this.init.clock, REACH_MS, () => new UnavailableError(`peer ${peer} does not respond`))
+        return await reach?.(peer, addresses, { signal: limit.signal }) ?? true
+      }))
+      if (reached.includes(false)) {
+        candidates = candidates.filter(node => reached[chosen.indexOf(node)] !== false)
+        continue
+      }
+      if (peers.length < majorityOf(replicas)) {
+        this.#candidates = undefined
+        // No other node can take over from the founder, so it keeps its task.
+        if (before?.state === 'creating') return before
+        throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majorityOf(replicas)} nodes that are up, and the pool has ` +
+          `${peers.length}. Start more nodes, or make a pool with replicas: 1`)
+      }
+      for (const node of chosen) node.copies++
+      const nodes = self !== undefined && peers.includes(self) ? [self, ...without(peers, [self])] : peers
+      return { state: 'creating', nodes, arriving: nodes, leaving, settings: before?.settings ?? settings }
+    }
+  }
+
+  async #readCandidates (signal: AbortSignal): Promise<Candidates> {
+    const read = async (): Promise<Candidates> => {
+      // Without the caller's signal, because other callers share the result.
+      const [settings, records, presence] = await Promise.all([
+        this.#directory.read<Settings>(SETTINGS, {}), this.#directory.readAll<NodeRecord>(NODES, {}),
+        this.#directory.readAll<Presence>(PRESENCE, {})
+      ])
+      const nodes = plannedNodes({ records, presence }).map(node => {
+        return { ...node, copies: presence.get(node.peer)?.value.copies ?? 0, addresses: records.get(node.peer)?.value.addresses ?? [] }
+      })
+      // While the first nodes start, each new name should get all that are there.
+      if (nodes.length < (settings?.value.replicas ?? Infinity)) this.#candidates = undefined
+      return { replicas: settings?.value.replicas, nodes }
+    }
+    const now = this.init.clock.now()
+    if (this.#candidates === undefined || now - this.#candidates.at > NODES_MS) this.#candidates = { at: now, reading: read() }
+    return await raceSignal(this.#candidates.reading, signal)
+  }
+
+  #view (name: string, { state, id, nodes, arriving, leaving }: Placement): PoolPlacement {
+    const namespace = this.#directory.namespaceOf(name)
+    return { name, namespace, state: state === 'deleted' ? 'deleting' : state, clusterId: id, nodes, leaving, moving: arriving.length > 0 }
+  }
+}
+
+const isUnfounded = ({ state, id }: Placement): boolean => state === 'creating' && id === undefined

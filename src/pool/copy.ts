@@ -1,0 +1,222 @@
+import { NamespaceDeletedError } from '../errors.js'
+import { deleted, NODES, without } from './directory.js'
+import { loop } from './loop.js'
+import { nextStep } from './reconcile.js'
+import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
+import type { ResolvedPoolOptions } from './options.js'
+import type { PoolMemory, PoolPorts } from './ports.js'
+import type { Step } from './reconcile.js'
+import type { Cluster, JoinOptions } from '../api/api.js'
+import type { Repeater } from '../base/async/repeater.js'
+
+/** Prefix of the placements that a node remembers for its copies. */
+export const HOSTED = 'hosted/'
+/** Pause while a step waits for others, in ms. Most waits end earlier, with an event. */
+const WAIT_MS = 1_000
+/** Pause until a change of members is committed, in ms. No event says so on every member. */
+const COMMIT_MS = 20
+
+export interface CopyInit {
+  readonly ports: PoolPorts
+  readonly memory: PoolMemory
+  readonly directory: Directory
+  readonly options: ResolvedPoolOptions
+  readonly replicas: () => number
+  /** Called when the directory names this node no more, and nothing is left to do. */
+  readonly onEnd: (name: string) => void
+}
+
+/**
+ * This node's copy of one namespace, from its assignment to the end: founds or joins the group, carries out moves while this node leads,
+ * and drops the data. Each step follows from the newest placement, so it can be repeated after a crash.
+ */
+export class Copy {
+  readonly #namespace: string
+  readonly #steps: Repeater
+  /** Undefined once the directory has no assignment. Revision 0: from this node's memory. */
+  #assigned: Versioned<Placement> | undefined
+  #remembered: string | undefined
+  #cluster: Cluster | undefined
+
+  constructor (private readonly init: CopyInit, readonly name: string) {
+    this.#namespace = init.directory.namespaceOf(name)
+    this.#steps = loop(init.ports, `the copy of ${this.#namespace}`, async signal => await this.#step(signal))
+  }
+
+  /** Whether the directory wishes a copy here. */
+  get isWished (): boolean { return this.#assigned?.value.nodes.includes(this.init.ports.self) === true }
+
+  /** Continues as before a restart, without the directory. */
+  restore (remembered: string): void {
+    this.#remembered = remembered
+    this.assign({ value: JSON.parse(remembered) as Placement, revision: 0 })
+  }
+
+  assign (assigned: Versioned<Placement> | undefined): void {
+    // This copy's own changes are ahead of the watch.
+    if (assigned !== undefined && this.#assigned !== undefined && assigned.revision <= this.#assigned.revision) return
+    this.#assigned = assigned
+    this.#steps.kick()
+  }
+
+  /** Ends the pool's work on the group. The node remains a member. */
+  async stop (): Promise<void> { await this.#steps.stop() }
+
+  async close (): Promise<void> {
+    await this.#cluster?.close()
+    this.#cluster = undefined
+  }
+
+  async #step (signal: AbortSignal): Promise<number> {
+    const assigned = this.#assigned
+    if (assigned === undefined) return await this.#end()
+    const { value: placement } = assigned
+    const { self } = this.init.ports
+    try {
+      if (!placement.nodes.includes(self)) return await this.#leave(assigned, signal)
+      if (placement.id === undefined) return placement.nodes[0] === self ? await this.#found(assigned, signal) : Infinity
+      await this.#remember(placement)
+      return await this.#lead(assigned, await this.#join(placement, signal), signal)
+    } catch (error) {
+      if (!(error instanceof NamespaceDeletedError) || placement.state === 'deleted') throw error
+      // Also if a program has called `destroy` on a handle.
+      return await this.#change(assigned, deleted(placement), signal)
+    }
+  }
+
+  /** Data that the directory does not name stays on the disk. A copy that was dropped has none. */
+  async #end (): Promise<number> {
+    const { ports: { log }, onEnd } = this.init
+    if (this.#remembered !== undefined) log.error('the directory does not place %s here: its data stays on this disk', this.#namespace)
+    await this.close()
+    await this.#remember(undefined)
+    if (this.#assigned === undefined) onEnd(this.name)
+    return Infinity
+  }
+
+  async #found (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
+    const { value: placement } = assigned
+    const cluster = await this.#join(placement, signal)
+    await cluster.waitForLeader({ signal })
+    const arriving = without(placement.arriving, [this.init.ports.self])
+    return await this.#change(assigned, { ...placement, id: cluster.clusterId, arriving }, signal)
+  }
+
+  async #join ({ id, nodes, settings }: Placement, signal: AbortSignal): Promise<Cluster> {
+    const { ports: { raft }, options, replicas } = this.init
+    const isOther = id !== undefined && this.#cluster?.clusterId !== id
+    if (isOther || this.#cluster?.state() === 'failed' || this.#cluster?.state() === 'closed') await this.close()
+    if (this.#cluster !== undefined) return this.#cluster
+    const { quota, ...own } = options.optionsOf(this.name)
+    const how: JoinOptions = id === undefined ? { bootstrap: { mode: 'force' } } : { bootstrap: { mode: 'join' }, clusterId: id }
+    if (id !== undefined && this.#assigned?.revision !== 0) this.#reach(nodes, signal)
+    const cluster = this.#cluster = await raft.join(this.#namespace, {
+      ...own,
+      ...how,
+      preset: settings?.preset ?? own.preset,
+      maxVoters: replicas(),
+      // Only the planner decides that a node is lost.
+      removeAfter: Infinity,
+      advertise: false,
+      admission: async ({ peer }, limit) => await this.#admits(peer, limit.signal),
+      signal
+    })
+    const kick = (): void => { this.#steps.kick() }
+    for (const event of ['leader', 'members'] as const) cluster.addEventListener(event, kick)
+    cluster.addEventListener('state', ({ detail: { state } }) => { if (state === 'failed' || state === 'closed') kick() })
+    return cluster
+  }
+
+  /** Connects to the other nodes, so that this one need not find the group through the DHT. */
+  #reach (peers: readonly string[], signal: AbortSignal): void {
+    const { ports: { self, reach, log }, directory } = this.init
+    for (const peer of without(peers, [self])) {
+      directory.read<NodeRecord>(NODES + peer, { signal })
+        .then(async record => await reach(peer, record?.value.addresses ?? [], { signal }))
+        .catch((error: Error) => { log('the addresses of %s could not be read: %s', peer, error.message) })
+    }
+  }
+
+  async #admits (peer: string, signal: AbortSignal): Promise<boolean> {
+    if (this.#assigned?.value.nodes.includes(peer) === true) return true
+    // The new node may have seen the placement first.
+    return (await this.init.directory.placement(this.name, { signal }))?.value.nodes.includes(peer) === true
+  }
+
+  async #lead (assigned: Versioned<Placement>, cluster: Cluster, signal: AbortSignal): Promise<number> {
+    // A remembered wish may be out of date.
+    if (!cluster.isLeader() || assigned.revision === 0) return Infinity
+    if (assigned.value.state === 'deleting') {
+      await cluster.destroy({ signal })
+      return await this.#change(assigned, deleted(assigned.value), signal)
+    }
+    const { configurationIndex, commitIndex, configuration } = cluster.stats()
+    if (configurationIndex > commitIndex || configuration.outgoing.length > 0) return COMMIT_MS
+    const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
+    const members = { leader: this.init.ports.self, voters: peers(true), learners: peers(false), removed: cluster.policy().removed ?? [] }
+    const step = nextStep(assigned.value, members, this.init.replicas())
+    if (step.type === 'done') return Infinity
+    if (step.type === 'wait') return WAIT_MS
+    if (step.type !== 'confirm') {
+      await carryOut(cluster, step, { signal, expectedIndex: configurationIndex })
+      return COMMIT_MS
+    }
+    // A leader that was deposed may know older members.
+    await cluster.barrier({ signal })
+    return cluster.stats().configurationIndex === configurationIndex ? await this.#change(assigned, step.placement, signal) : 0
+  }
+
+  /** Remains a member until the group has all its copies without this one, and then drops the data. */
+  async #leave (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
+    const { value: placement } = assigned
+    const { raft, self } = this.init.ports
+    const hosted = this.#remembered === undefined ? undefined : (JSON.parse(this.#remembered) as Placement).id
+    const isOwnGroup = placement.id !== undefined && placement.id === (this.#cluster?.clusterId ?? hosted)
+    if (isOwnGroup && (placement.arriving.length > 0 || placement.state === 'deleting')) {
+      return await this.#lead(assigned, await this.#join(placement, signal), signal)
+    }
+    // The data of any other group of this name is empty, or was deleted by the user.
+    if (placement.id !== undefined && !await this.#isDispensable(placement, signal)) return WAIT_MS
+    await this.close()
+    await this.#remember(undefined)
+    await raft.dropData(this.#namespace)
+    return await this.#change(assigned, { ...placement, leaving: without(placement.leaving, [self]) }, signal)
+  }
+
+  /** Asks the group itself whether all wished nodes vote, and this one is no member. */
+  async #isDispensable ({ id, nodes, arriving, state }: Placement, signal: AbortSignal): Promise<boolean> {
+    const { ports: { raft, self }, options } = this.init
+    if (arriving.length > 0 || state !== 'ready') return false
+    await using client = raft.client(this.#namespace, {
+      peers: [...nodes], clusterId: id, encryptionKey: options.optionsOf(this.name).encryptionKey
+    })
+    const { members } = await client.members({ signal })
+    const voters = members.filter(({ voter }) => voter).map(({ peer }) => peer.toString())
+    return without(nodes, voters).length === 0 && !members.some(({ peer }) => peer.toString() === self)
+  }
+
+  /** If another change has come first, the watch brings it, and with it the next step. */
+  async #change (before: Versioned<Placement>, after: Placement, signal: AbortSignal): Promise<number> {
+    const written = await this.init.directory.change(this.name, before, after, { signal })
+    if (written !== undefined && [...after.nodes, ...after.leaving].includes(this.init.ports.self)) this.assign(written)
+    return Infinity
+  }
+
+  /** Stores what a restart needs to join the group without the directory. */
+  async #remember (placement: Placement | undefined): Promise<void> {
+    const { self } = this.init.ports
+    const least = { state: 'ready', id: placement?.id, nodes: [self], arriving: [], leaving: [], settings: placement?.settings }
+    const text = placement === undefined ? undefined : JSON.stringify(least)
+    if (text === this.#remembered) return
+    await this.init.memory.set(HOSTED + this.name, text)
+    this.#remembered = text
+  }
+}
+
+async function carryOut (cluster: Cluster, step: Step, options: { signal: AbortSignal, expectedIndex: number }): Promise<void> {
+  if (step.type === 'invite') await cluster.addLearner(step.peer, undefined, options)
+  else if (step.type === 'promote') await cluster.promote(step.peer, options)
+  else if (step.type === 'replace') await cluster.replace(step.old, step.peer, options)
+  else if (step.type === 'remove') await cluster.removeServer(step.peer, options)
+  else if (step.type === 'hand-over') await cluster.transferLeadership(undefined, { signal: options.signal })
+}

@@ -1,0 +1,142 @@
+import { InvalidNamespaceError, InvalidValueError } from '../errors.js'
+import { describe } from '../base/arguments.js'
+import { checkNamespace } from '../api/validate.js'
+import type { Comparison, KeyValue, PoolNamespaceSettings, Row, TxnOperation } from '../api/api.js'
+import type { AbortOptions } from '../base/async/signals.js'
+
+/** Prefix of all rows that the planner reads. */
+export const PLANNED = 'pool/'
+export const SETTINGS = 'pool/settings'
+export const PLACEMENTS = 'pool/ns/'
+export const NODES = 'pool/node/'
+export const PRESENCE = 'pool/up/'
+/** Name of the election of the planner. */
+export const PLANNER = 'pool-planner'
+
+/** Returns the prefix of a node's assignments: a copy of each placement that names it. The key of the prefix itself has its seat. */
+export const assignmentsOf = (peer: string): string => `at/${peer}/`
+
+/** The directory's wish for one name. The group's own log decides who its members are. */
+export interface Placement {
+  /** A `deleted` placement stays until all nodes have dropped their copies. */
+  readonly state: 'creating' | 'ready' | 'deleting' | 'deleted'
+  /** Cluster id of the group. Until it is recorded, the first of `nodes` is to found the group. */
+  readonly id?: string
+  readonly nodes: readonly string[]
+  /** Those of `nodes` whose arrival the group's leader has not confirmed yet. */
+  readonly arriving: readonly string[]
+  /** Nodes that may have data of this name, and are to drop it. They get no new copy until then. */
+  readonly leaving: readonly string[]
+  readonly settings?: PoolNamespaceSettings
+}
+
+/** A value with the revision of its row, for compare-and-set. */
+export interface Versioned<T> { readonly value: T, readonly revision: number }
+
+/** What the directory knows of a node, also while it is down. */
+export interface NodeRecord {
+  readonly name?: string
+  readonly zone?: string
+  readonly addresses: readonly string[]
+  readonly draining?: boolean
+  readonly lost?: boolean
+}
+
+/** A row that lasts as long as its node keeps a lease alive. */
+export interface Presence { readonly copies: number }
+export interface Settings { readonly replicas: number }
+/** How a node takes part in the directory. */
+export type Seat = 'member' | 'client'
+
+export const majorityOf = (count: number): number => Math.floor(count / 2) + 1
+export const without = (peers: readonly string[], others: readonly string[]): string[] => peers.filter(peer => !others.includes(peer))
+
+const decoder = new TextDecoder()
+
+/** Returns the rest of a key after its prefix. */
+export const nameIn = (key: Uint8Array, prefix: string): string => decoder.decode(key).slice(prefix.length)
+
+/** @throws InvalidValueError if another program has written the row */
+export function versioned<T> ({ key, value, modRevision }: Row): Versioned<T> {
+  try {
+    return { value: JSON.parse(decoder.decode(value)) as T, revision: modRevision }
+  } catch (cause) {
+    throw new InvalidValueError(`The key "${decoder.decode(key)}" in the directory of a pool is not JSON: delete it, ` +
+      "and keep a program's own keys in other namespaces", { cause })
+  }
+}
+
+/** Reads and changes the rows of a pool's directory. */
+export class Directory {
+  constructor (readonly kv: KeyValue) {}
+
+  get pool (): string { return this.kv.namespace }
+
+  /** @throws InvalidNamespaceError */
+  namespaceOf (name: unknown): string {
+    if (typeof name !== 'string' || name.includes('/')) {
+      throw new InvalidNamespaceError(`A name in the pool ${this.pool} is one segment, such as "anna", got ${describe(name)}`)
+    }
+    const namespace = `${this.pool}/${name}`
+    checkNamespace(namespace)
+    return namespace
+  }
+
+  async read<T> (key: string, { signal }: AbortOptions): Promise<Versioned<T> | undefined> {
+    const { row } = await this.kv.read(key, { signal })
+    return row === undefined ? undefined : versioned(row)
+  }
+
+  /** Returns all rows with a prefix, by the rest of their keys. */
+  async readAll<T> (prefix: string, { signal }: AbortOptions): Promise<Map<string, Versioned<T>>> {
+    const found = new Map<string, Versioned<T>>()
+    for await (const row of this.kv.rows({ prefix, signal })) found.set(nameIn(row.key, prefix), versioned(row))
+    return found
+  }
+
+  async placement (name: string, options: AbortOptions): Promise<Versioned<Placement> | undefined> {
+    return await this.read(PLACEMENTS + name, options)
+  }
+
+  /**
+   * Replaces a placement and the assignments of its nodes in one step. Resolves with undefined if the placement has changed since
+   * `before`, or `fence` does not hold.
+   */
+  async change (
+    name: string, before: Versioned<Placement> | undefined, after: Placement, options: AbortOptions & { fence?: Comparison }
+  ): Promise<Versioned<Placement> | undefined> {
+    const [key, value] = [PLACEMENTS + name, JSON.stringify(after)]
+    const named = [...after.nodes, ...after.leaving]
+    const dismissed = before === undefined ? [] : without([...before.value.nodes, ...before.value.leaving], named)
+    const then: TxnOperation[] = [
+      named.length === 0 ? { type: 'delete', key } : { type: 'set', key, value },
+      ...named.map(peer => ({ type: 'set' as const, key: assignmentsOf(peer) + name, value })),
+      ...dismissed.map(peer => ({ type: 'delete' as const, key: assignmentsOf(peer) + name }))
+    ]
+    const compare = [unchanged(key, before), ...options.fence === undefined ? [] : [options.fence]]
+    const { succeeded, revision } = await this.kv.txn({ compare, then }, { signal: options.signal })
+    return succeeded ? { value: after, revision } : undefined
+  }
+
+  /** Changes the record of a node, and tries again if another change comes first. `also`: more operations of the same step. */
+  async changeNode (
+    peer: string, change: (before: NodeRecord | undefined) => NodeRecord, { signal, also = [] }: AbortOptions & { also?: TxnOperation[] }
+  ): Promise<void> {
+    const key = NODES + peer
+    for (;;) {
+      const before = await this.read<NodeRecord>(key, { signal })
+      const then: TxnOperation[] = [{ type: 'set', key, value: JSON.stringify(change(before?.value)) }, ...also]
+      if ((await this.kv.txn({ compare: [unchanged(key, before)], then }, { signal })).succeeded) return
+    }
+  }
+}
+
+/** Returns a comparison that holds while a row is as it was read. */
+export function unchanged (key: string, before: Versioned<unknown> | undefined): Comparison {
+  return before === undefined ? { key, exists: false } : { key, modRevision: before.revision }
+}
+
+/** Returns the placement of a group that has ended. All its nodes drop their copies. */
+export function deleted ({ nodes, leaving }: Placement): Placement {
+  return { state: 'deleted', nodes: [], arriving: [], leaving: [...leaving, ...nodes] }
+}

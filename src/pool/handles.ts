@@ -1,0 +1,122 @@
+import { raceSignal } from 'race-signal'
+import { NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { LinkedSignal } from '../base/async/signals.js'
+import { isTransient } from '../recipes/shared/waiting.js'
+import { NODES } from './directory.js'
+import type { PoolAdmin } from './admin.js'
+import type { Directory, NodeRecord, Placement } from './directory.js'
+import type { ResolvedPoolOptions } from './options.js'
+import type { PoolPorts } from './ports.js'
+import type { Client, PoolNamespaceSettings } from '../api/api.js'
+import type { AbortOptions } from '../base/async/signals.js'
+
+/** Prefix of the placements that a node remembers for the names that it has opened. */
+const OPENED = 'opened/'
+/** How long `open` trusts what it knows of a name, in ms. Another node may delete the name and create it again. */
+const TRUST_MS = 1_000
+/** How long `open` waits for the directory if it knows the name, and how long it leaves a silent directory alone, in ms. */
+const ASK_MS = 1_000
+const SILENT_MS = 10_000
+
+/** The group of a name, and the nodes that it was last known to be on. */
+interface Location { readonly id: string, readonly nodes: readonly string[] }
+interface Opened { readonly client: Client, location: Location, checkedAt: number }
+
+export interface HandlesInit {
+  readonly ports: PoolPorts
+  readonly directory: Directory
+  readonly admin: PoolAdmin
+  readonly options: ResolvedPoolOptions
+}
+
+/** The handles that a pool has given out on this node. They work without the directory for as long as one of their nodes is up. */
+export class Handles {
+  readonly #opened = new Map<string, Opened>()
+  #silentUntil = -Infinity
+
+  constructor (private readonly init: HandlesInit) {}
+
+  /** `settings`: those for a new namespace, or undefined if none may be created. */
+  async open (name: string, settings: PoolNamespaceSettings | undefined, options: AbortOptions): Promise<Client> {
+    const { ports: { clock, memory }, admin, directory } = this.init
+    const opened = this.#opened.get(name)
+    if (opened?.client.closed === false && clock.now() - opened.checkedAt < TRUST_MS) return opened.client
+    const remembered = opened === undefined ? await memory?.get(OPENED + name) : undefined
+    const known = opened?.location ?? (remembered === undefined ? undefined : JSON.parse(remembered) as Location)
+    let placement: Placement | undefined
+    if (known !== undefined) {
+      const answer = await this.#askBriefly(name, options)
+      if (answer === 'silent') return await this.#handleAt(name, known)
+      placement = answer
+    } else if (settings === undefined) placement = (await directory.placement(name, options))?.value
+    if (placement?.state !== 'ready') {
+      if (known !== undefined && known.id !== placement?.id) await this.forget(name, known.id)
+      if (settings === undefined && placement?.state !== 'creating') {
+        throw new UnknownNamespaceError(`The pool ${directory.pool} has no namespace "${name}": create it first`)
+      }
+      placement = await admin.ensure(name, settings ?? {}, options)
+    }
+    const location = { id: placement.id as string, nodes: placement.nodes }
+    if (JSON.stringify(location) !== JSON.stringify(known)) await memory?.set(OPENED + name, JSON.stringify(location))
+    return await this.#handleAt(name, location)
+  }
+
+  /** Forgets a group that was deleted, and closes its handle. Without `id`: whichever group the name had. */
+  async forget (name: string, id?: string): Promise<void> {
+    const opened = this.#opened.get(name)
+    if (id !== undefined && opened !== undefined && opened.location.id !== id) return
+    this.#opened.delete(name)
+    await this.init.ports.memory?.set(OPENED + name, undefined)
+    await opened?.client.close()
+  }
+
+  async close (): Promise<void> {
+    await Promise.all([...this.#opened.values()].map(async ({ client }) => { await client.close() }))
+    this.#opened.clear()
+  }
+
+  async #askBriefly (name: string, { signal }: AbortOptions): Promise<Placement | undefined | 'silent'> {
+    const { ports: { clock, log }, directory } = this.init
+    if (clock.now() < this.#silentUntil) return 'silent'
+    using limit = new LinkedSignal([signal])
+    limit.limit(clock, ASK_MS, () => new UnavailableError(`it has not responded within ${ASK_MS} ms`))
+    try {
+      return (await raceSignal(directory.placement(name, { signal: limit.signal }), limit.signal))?.value
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (!isTransient(error)) throw error
+      log('%s is opened without its directory: %s', directory.namespaceOf(name), error.message)
+      this.#silentUntil = clock.now() + SILENT_MS
+      return 'silent'
+    }
+  }
+
+  async #handleAt (name: string, location: Location): Promise<Client> {
+    const { ports: { raft, clock }, directory, options } = this.init
+    const before = this.#opened.get(name)
+    if (before?.client.closed === false && before.location.id === location.id) {
+      before.location = location
+      before.checkedAt = clock.now()
+      return before.client
+    }
+    const client = raft.client(directory.namespaceOf(name), {
+      peers: [...location.nodes],
+      clusterId: location.id,
+      encryptionKey: options.optionsOf(name).encryptionKey,
+      findPeers: async limit => await this.#findPeers(name, location.id, limit)
+    })
+    this.#opened.set(name, { client, location, checkedAt: clock.now() })
+    await before?.client.close()
+    return client
+  }
+
+  /** Returns the nodes that a group is on now, with their addresses. */
+  async #findPeers (name: string, id: string, options: AbortOptions): Promise<string[]> {
+    const { directory } = this.init
+    const placement = (await directory.placement(name, options))?.value
+    if (placement?.id !== id) throw new NamespaceDeletedError(`${directory.namespaceOf(name)} was deleted: open the name again`)
+    const peers = placement.arriving.length > 0 ? [...placement.nodes, ...placement.leaving] : placement.nodes
+    const records = await Promise.all(peers.map(async peer => await directory.read<NodeRecord>(NODES + peer, options)))
+    return [...peers, ...records.flatMap(record => record?.value.addresses ?? [])]
+  }
+}

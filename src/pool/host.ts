@@ -1,0 +1,139 @@
+import { ConflictError } from '../errors.js'
+import { pause, LinkedSignal } from '../base/async/signals.js'
+import { TaskLimit } from '../base/async/task-limit.js'
+import { logFailure } from '../base/log.js'
+import { revokeSoon } from '../recipes/lock/ticket.js'
+import { Copy, HOSTED } from './copy.js'
+import { assignmentsOf, PRESENCE, SETTINGS } from './directory.js'
+import { follow } from './follow.js'
+import { loop } from './loop.js'
+import { DEFAULT_REPLICAS } from './options.js'
+import { supervise } from './supervisor.js'
+import type { CopyInit } from './copy.js'
+import type { Directory, Placement, Seat, Settings, Versioned } from './directory.js'
+import type { ResolvedPoolOptions } from './options.js'
+import type { PoolMemory, PoolPorts } from './ports.js'
+import type { DirectorySeat } from './seat.js'
+import type { Client, TxnOperation } from '../api/api.js'
+import type { Repeater } from '../base/async/repeater.js'
+
+const REPLICAS = 'replicas'
+/** Time between two looks at the number of this node's copies, in ms. */
+const REPORT_MS = 500
+/** Maximum number of namespaces that are closed at a time. Each may hand over its leadership. */
+const CLOSING = 128
+
+export interface HostInit {
+  readonly ports: PoolPorts
+  readonly memory: PoolMemory
+  readonly client: Client
+  readonly directory: Directory
+  readonly seat: DirectorySeat
+  readonly options: ResolvedPoolOptions
+}
+
+/** The part of a pool that hosts namespaces on this node: says that the node is up, follows its assignments, and stands for planner. */
+export class Host {
+  readonly #copies = new Map<string, Copy>()
+  readonly #copyInit: CopyInit
+  readonly #presence: Repeater
+  /** These begin once the directory has named the number of replicas. */
+  readonly #later: readonly Repeater[]
+  #replicas = DEFAULT_REPLICAS
+  #hasSettings = false
+
+  constructor (private readonly init: HostInit) {
+    const { ports, memory, client, directory, options } = init
+    this.#copyInit = { ports, memory, directory, options, replicas: () => this.#replicas, onEnd: name => { this.#copies.delete(name) } }
+    this.#presence = loop(ports, `the presence in ${directory.pool}`, async signal => await this.#stayPresent(signal))
+    this.#later = [
+      loop(ports, `the watch of ${directory.pool}`, async signal => await this.#followAssignments(signal)),
+      loop(ports, `the election in ${directory.pool}`, async signal => {
+        await supervise({ ports, client, directory, repairMs: options.repairMs }, signal)
+        return 0
+      })
+    ]
+  }
+
+  /** Joins the groups that this node remembers. It does not wait for them, or for the directory. */
+  async start (): Promise<void> {
+    const { memory } = this.init
+    this.#replicas = Number(await memory.get(REPLICAS) ?? DEFAULT_REPLICAS)
+    for (const [name, remembered] of await memory.list(HOSTED)) this.#copyOf(name).restore(remembered)
+    this.#presence.kick()
+  }
+
+  async stop (): Promise<void> {
+    await Promise.all([this.#presence, ...this.#later].map(async each => { await each.stop() }))
+    await Promise.all([...this.#copies.values()].map(async copy => { await copy.stop() }))
+  }
+
+  async close (): Promise<void> {
+    const limit = new TaskLimit(CLOSING)
+    await Promise.all([...this.#copies.values()].map(async copy => { await limit.run(async () => { await copy.close() }) }))
+  }
+
+  /** Keeps a row with a lease in the directory, until the lease is lost. */
+  async #stayPresent (stopping: AbortSignal): Promise<number> {
+    const { ports: { self, clock, nodeName: name, addresses }, client, directory, options: { zone } } = this.init
+    if (!this.#hasSettings) await this.#readSettings(stopping)
+    const lease = await client.lease({ signal: stopping })
+    using ended = new LinkedSignal([stopping, lease.signal])
+    const { signal } = ended
+    const count = (): number => [...this.#copies.values()].filter(copy => copy.isWished).length
+    const present = (copies: number): TxnOperation => {
+      return { type: 'set', key: PRESENCE + self, value: JSON.stringify({ copies }), lease: lease.id }
+    }
+    try {
+      let reported = count()
+      await directory.changeNode(self, before => ({ name, zone, addresses: addresses(), draining: before?.draining }), {
+        signal, also: [present(reported)]
+      })
+      for (;;) {
+        await pause(clock, REPORT_MS, signal)
+        const copies = count()
+        if (copies !== reported) await client.txn({ then: [present(reported = copies)] }, { signal })
+      }
+    } catch (error) {
+      if (!lease.signal.aborted) throw error
+      return 0
+    } finally {
+      await revokeSoon(this.init.ports, lease)
+    }
+  }
+
+  async #readSettings (signal: AbortSignal): Promise<void> {
+    const { client, directory, memory, options, ports: { log } } = this.init
+    const value = JSON.stringify({ replicas: options.replicas ?? DEFAULT_REPLICAS })
+    await client.txn({ compare: [{ key: SETTINGS, exists: false }], then: [{ type: 'set', key: SETTINGS, value }] }, { signal })
+    const { replicas } = (await directory.read<Settings>(SETTINGS, { signal }) as Versioned<Settings>).value
+    if (options.replicas !== undefined && options.replicas !== replicas) {
+      const error = new ConflictError(`The pool has ${replicas} replicas, which cannot change: set the option replicas to ${replicas}`)
+      logFailure(log, { kind: 'group', source: directory.pool, message: `the option replicas: ${options.replicas} is ignored`, error })
+    }
+    await memory.set(REPLICAS, String(replicas))
+    this.#replicas = replicas
+    this.#hasSettings = true
+    for (const each of this.#later) each.kick()
+  }
+
+  async #followAssignments (signal: AbortSignal): Promise<never> {
+    const { ports: { self }, client, seat } = this.init
+    const changed = (name: string, row: Versioned<unknown> | undefined): void => {
+      if (name === '') seat.wish(row?.value as Seat | undefined ?? 'member')
+      else if (row === undefined) this.#copies.get(name)?.assign(undefined)
+      else this.#copyOf(name).assign(row as Versioned<Placement>)
+    }
+    const loaded = (rows: Map<string, Versioned<unknown>>): void => {
+      for (const name of this.#copies.keys()) if (!rows.has(name)) changed(name, undefined)
+      for (const [name, row] of rows) changed(name, row)
+    }
+    return await follow(client, assignmentsOf(self), { loaded, changed }, signal)
+  }
+
+  #copyOf (name: string): Copy {
+    const copy = this.#copies.get(name) ?? new Copy(this.#copyInit, name)
+    this.#copies.set(name, copy)
+    return copy
+  }
+}

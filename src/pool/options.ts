@@ -1,0 +1,60 @@
+import { InvalidArgumentError } from '../errors.js'
+import { checkBoolean, checkDuration, checkOptions, describe } from '../base/arguments.js'
+import { resolveJoinOptions, resolveKeyRing } from '../api/options.js'
+import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
+
+export const DEFAULT_REPLICAS = 3
+/** Number of nodes that are members of the directory. */
+export const SEATS = 5
+const REPAIR_AFTER = { min: 1_000, max: 30 * 24 * 60 * 60_000 }
+const NAMESPACE_OPTIONS = ['quota', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'leaseReads', 'encryptionKey', 'encryptAtRest']
+
+/** The checked options of `pool`. */
+export interface ResolvedPoolOptions {
+  /** Undefined if the program has not set it. */
+  readonly replicas: number | undefined
+  readonly zone: string | undefined
+  readonly repairMs: number
+  readonly hosts: boolean
+  readonly directory: JoinOptions
+  /** @throws InvalidArgumentError if the program's function returns a wrong option */
+  readonly optionsOf: (name: string) => PoolNamespaceOptions
+}
+
+/** @throws InvalidArgumentError, EncryptionKeyError */
+export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): ResolvedPoolOptions {
+  const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'signal']
+  checkOptions(options, known, 'the options of pool')
+  checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts'], 'the option directory')
+  const { replicas, zone, namespaces = {} } = options
+  if (replicas !== undefined && ![1, 3, 5, 7, 9].includes(replicas)) {
+    throw new InvalidArgumentError(`replicas must be 1, 3, 5, 7 or 9, got ${describe(replicas)}`)
+  }
+  if (zone !== undefined && (typeof zone !== 'string' || !/^[\w.:/-]{1,64}$/.test(zone))) {
+    throw new InvalidArgumentError(`zone must be 1 to 64 letters, digits and ".:/_-", got ${describe(zone)}`)
+  }
+  const hosts = checkBoolean(options.hosts, hasDisk, 'hosts')
+  if (hosts && !hasDisk) throw new InvalidArgumentError('This node has no dataDir, so it can host nothing: give it one, or leave out hosts')
+  const repairMs = checkDuration(options.repairAfter, 300_000, 'repairAfter', REPAIR_AFTER)
+  const encryptionKey = resolveKeyRing(options.encryptionKey)
+  const directory = { ...options.directory, encryptionKey, maxVoters: SEATS }
+  resolveJoinOptions(directory)
+
+  const complete = (own: PoolNamespaceOptions): PoolNamespaceOptions => {
+    checkOptions(own, NAMESPACE_OPTIONS, 'the option namespaces')
+    const { quota, ...join } = { ...own, encryptionKey: own?.encryptionKey ?? encryptionKey }
+    checkSettings({ quota })
+    resolveJoinOptions(join)
+    return { quota, ...join }
+  }
+  const common = typeof namespaces === 'function' ? {} : complete(namespaces)
+  const optionsOf = (name: string): PoolNamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
+  return { replicas, zone, repairMs, hosts, directory, optionsOf }
+}
+
+/** Checks settings before they enter the directory, where a wrong one would stop the founder. */
+export function checkSettings ({ quota, preset }: PoolNamespaceSettings): PoolNamespaceSettings {
+  resolveJoinOptions({ preset })
+  if (quota !== undefined) throw new InvalidArgumentError('A pool cannot set quotas')
+  return { quota, preset }
+}

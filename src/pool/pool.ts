@@ -1,0 +1,114 @@
+import { ClosedError } from '../errors.js'
+import { checkBoolean, checkOptions } from '../base/arguments.js'
+import { checkNamespace } from '../api/validate.js'
+import { PoolAdmin } from './admin.js'
+import { Directory } from './directory.js'
+import { Handles } from './handles.js'
+import { Host } from './host.js'
+import { checkSettings, resolvePoolOptions } from './options.js'
+import { DirectorySeat } from './seat.js'
+import type { ResolvedPoolOptions } from './options.js'
+import type { PoolPorts } from './ports.js'
+import type {
+  Client, Pool as PoolApi, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions, PoolPlacement, PoolStatus
+} from '../api/api.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { PeerId } from '@libp2p/interface'
+
+/**
+ * Makes a node a part of a pool. It does not wait for the directory, which may still have to form.
+ *
+ * @throws InvalidArgumentError for a wrong option; the errors of `join` for the directory
+ */
+export async function createPool (ports: PoolPorts, name: string, given: PoolOptions = {}): Promise<Pool> {
+  checkNamespace(name)
+  const { memory } = ports
+  const options = resolvePoolOptions(given, memory !== undefined)
+  given.signal?.throwIfAborted()
+  const seat = memory === undefined || !options.hosts ? undefined : new DirectorySeat(ports, memory, name, options.directory)
+  await seat?.start(given)
+  const pool = new Pool(ports, name, options, seat)
+  try {
+    await pool.start()
+  } catch (error) {
+    await pool.close()
+    throw error
+  }
+  return pool
+}
+
+/** A pool on one node: see {@link PoolApi}. */
+export class Pool implements PoolApi {
+  /** All parts use this client, also on a member, because the planner may change which nodes are members. */
+  readonly #client: Client
+  readonly #directory: Directory
+  readonly #admin: PoolAdmin
+  readonly #handles: Handles
+  readonly #host: Host | undefined
+  #stopping: Promise<void> | undefined
+  #closing: Promise<void> | undefined
+
+  constructor (
+    ports: PoolPorts, readonly name: string, private readonly options: ResolvedPoolOptions, private readonly seat: DirectorySeat | undefined
+  ) {
+    const { raft, memory, clock, random, reach, self } = ports
+    const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey })
+    const directory = this.#directory = new Directory(client)
+    const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self })
+    this.#handles = new Handles({ ports, directory, admin, options })
+    this.#host = seat === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, seat, options })
+  }
+
+  get isClosed (): boolean { return this.#stopping !== undefined }
+
+  async start (): Promise<void> { await this.#host?.start() }
+
+  async open (name: string, options: PoolOpenOptions = {}): Promise<Client> {
+    checkOptions(options, ['create', 'quota', 'preset', 'signal'], 'the options of open')
+    this.#checkOpen()
+    this.#directory.namespaceOf(name)
+    options.signal?.throwIfAborted()
+    if (!checkBoolean(options.create, true, 'create')) return await this.#handles.open(name, undefined, options)
+    const { quota, preset } = checkSettings(options)
+    const common = this.options.optionsOf(name)
+    return await this.#handles.open(name, { quota: quota ?? common.quota, preset: preset ?? common.preset }, options)
+  }
+
+  async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }
+  async list (options?: PoolListOptions): Promise<PoolPlacement[]> { return await this.#open.list(options) }
+  async drain (node: PeerId | string, options?: PoolDrainOptions): Promise<void> { await this.#open.drain(node, options) }
+  async status (options?: AbortOptions): Promise<PoolStatus> { return await this.#open.status(options) }
+
+  async delete (name: string, options?: PoolDeleteOptions): Promise<boolean> {
+    const existed = await this.#open.delete(name, options)
+    await this.#handles.forget(name)
+    return existed
+  }
+
+  /** Ends all work of the pool, and leaves its groups open. A node that stops closes them together with its others. */
+  async stop (): Promise<void> {
+    this.#stopping ??= Promise.all([this.#host?.stop(), this.seat?.stop(), this.#handles.close()]).then(async () => {
+      await this.#client.close()
+    })
+    await this.#stopping
+  }
+
+  async close (): Promise<void> {
+    this.#closing ??= this.stop().then(async () => {
+      await this.#host?.close()
+      await this.seat?.close()
+    })
+    await this.#closing
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  get #open (): PoolAdmin {
+    this.#checkOpen()
+    return this.#admin
+  }
+
+  #checkOpen (): void {
+    if (this.isClosed) throw new ClosedError(`The pool ${this.name} is closed on this node: call node.pool() again`)
+  }
+}

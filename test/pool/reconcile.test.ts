@@ -1,0 +1,44 @@
+import { describe, expect, it } from 'vitest'
+import { nextStep } from '../../src/pool/reconcile.js'
+import { chooseSeats } from '../../src/pool/supervisor.js'
+import type { Placement } from '../../src/pool/directory.js'
+
+const peers = (names: string) => names.split('')
+const move: Placement = { state: 'ready', id: 'id', nodes: peers('abd'), arriving: ['d'], leaving: ['c'] }
+const step = (placement: Placement, voters: string, learners = '', { leader = 'a', removed = '' } = {}) =>
+  nextStep(placement, { leader, voters: peers(voters), learners: peers(learners), removed: peers(removed) }, 3)
+
+describe('the next step of a leader', () => {
+  it('adds before it removes, and confirms last', () => {
+    expect(step(move, 'abc')).toEqual({ type: 'wait' })
+    expect(step(move, 'abc', 'd')).toEqual({ type: 'replace', old: 'c', peer: 'd' })
+    expect(step(move, 'abd', 'c')).toEqual({ type: 'remove', peer: 'c' })
+    expect(step(move, 'abd')).toEqual({ type: 'confirm', placement: { ...move, arriving: [] } })
+    expect(step({ ...move, arriving: [] }, 'abd')).toEqual({ type: 'done' })
+  })
+
+  it('invites a node that was moved away before, and hands over before it loses its vote', () => {
+    expect(step(move, 'abc', '', { removed: 'd' })).toEqual({ type: 'invite', peer: 'd' })
+    expect(step(move, 'abc', 'd', { leader: 'c' })).toMatchObject({ type: 'hand-over' })
+  })
+
+  it('makes a new group ready only at a majority of voters', () => {
+    const creating: Placement = { state: 'creating', id: 'id', nodes: peers('abc'), arriving: peers('bc'), leaving: [] }
+    expect(step(creating, 'a', 'bc')).toEqual({ type: 'wait' })
+    expect(step(creating, 'ab')).toEqual({ type: 'confirm', placement: { ...creating, state: 'ready', arriving: ['c'] } })
+  })
+})
+
+describe('the members of the directory', () => {
+  const node = (peer: string, more = {}) => ({ peer, zone: undefined, state: 'up' as const, draining: false, ...more })
+  const votes = new Map(peers('cdefg').map(peer => [peer, true]))
+
+  it('stay as they are while a member is only down', () => {
+    expect(chooseSeats([...peers('abcdef').map(peer => node(peer)), node('g', { state: 'down' })], votes).sort()).toEqual(peers('cdefg'))
+  })
+
+  it('do not include lost and draining nodes, and spread over the zones', () => {
+    expect(chooseSeats([...peers('abcde').map(peer => node(peer)), node('f', { draining: true }), node('g', { state: 'lost' })], votes).sort()).toEqual(peers('abcde'))
+    expect(chooseSeats([node('a', { zone: 'far' }), ...peers('bcdefg').map(peer => node(peer, { zone: 'near' }))], votes)).toContain('a')
+  })
+})
