@@ -60,7 +60,8 @@ export class PoolAdmin {
       }
       isFounderLate = false
       if (found === undefined) return undefined
-      waitsFor(found.value.state === 'deleting' ? 'it is still being deleted' : `its nodes ${found.value.nodes.join(', ')} have no majority`)
+      const { state: now, nodes } = found.value
+      waitsFor(now === 'deleting' ? 'it is still being deleted' : `too few of its nodes respond: ${nodes.join(', ')}`)
       const last = await this.#until(name, found, ({ state }) => state === 'ready' || state === 'deleted', signal)
       isFounderLate = last === found && isUnfounded(found.value)
       return last?.value.state === 'ready' ? last.value : undefined
@@ -201,8 +202,8 @@ export class PoolAdmin {
         this.#candidates = undefined
         // No other node can take over from the founder, so it keeps its task.
         if (before?.state === 'creating') return before
-        throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majorityOf(replicas)} nodes that are up, and the pool has ` +
-          `${peers.length}. Start more nodes, or make a pool with replicas: 1`)
+        throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majorityOf(replicas)} nodes that are up, ` +
+          `and the pool has ${peers.length}. Start more nodes, or make a pool with replicas: 1`)
       }
       for (const node of chosen) node.copies++
       const nodes = self !== undefined && peers.includes(self) ? [self, ...without(peers, [self])] : peers

@@ -107,7 +107,7 @@ export class Copy {
     const isOther = id !== undefined && this.#cluster?.clusterId !== id
     if (isOther || this.#cluster?.state() === 'failed' || this.#cluster?.state() === 'closed') await this.close()
     if (this.#cluster !== undefined) return this.#cluster
-    const { quota, ...own } = options.optionsOf(this.name)
+    const own = options.optionsOf(this.name).join
     const how: JoinOptions = id === undefined ? { bootstrap: { mode: 'force' } } : { bootstrap: { mode: 'join' }, clusterId: id }
     if (id !== undefined && this.#assigned?.revision !== 0) this.#reach(nodes, signal)
     const cluster = this.#cluster = await raft.join(this.#namespace, {
@@ -188,7 +188,7 @@ export class Copy {
     const { ports: { raft, self }, options } = this.init
     if (arriving.length > 0 || state !== 'ready') return false
     await using client = raft.client(this.#namespace, {
-      peers: [...nodes], clusterId: id, encryptionKey: options.optionsOf(this.name).encryptionKey
+      peers: [...nodes], clusterId: id, encryptionKey: options.optionsOf(this.name).join.encryptionKey
     })
     const { members } = await client.members({ signal })
     const voters = members.filter(({ voter }) => voter).map(({ peer }) => peer.toString())

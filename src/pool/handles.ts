@@ -102,7 +102,7 @@ export class Handles {
     const client = raft.client(directory.namespaceOf(name), {
       peers: [...location.nodes],
       clusterId: location.id,
-      encryptionKey: options.optionsOf(name).encryptionKey,
+      encryptionKey: options.optionsOf(name).join.encryptionKey,
       findPeers: async limit => await this.#findPeers(name, location.id, limit)
     })
     this.#opened.set(name, { client, location, checkedAt: clock.now() })

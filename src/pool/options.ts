@@ -9,6 +9,8 @@ export const SEATS = 5
 const REPAIR_AFTER = { min: 1_000, max: 30 * 24 * 60 * 60_000 }
 const NAMESPACE_OPTIONS = ['quota', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'leaseReads', 'encryptionKey', 'encryptAtRest']
 
+interface NamespaceOptions { readonly quota: PoolNamespaceOptions['quota'], readonly join: JoinOptions }
+
 /** The checked options of `pool`. */
 export interface ResolvedPoolOptions {
   /** Undefined if the program has not set it. */
@@ -18,7 +20,7 @@ export interface ResolvedPoolOptions {
   readonly hosts: boolean
   readonly directory: JoinOptions
   /** @throws InvalidArgumentError if the program's function returns a wrong option */
-  readonly optionsOf: (name: string) => PoolNamespaceOptions
+  readonly optionsOf: (name: string) => NamespaceOptions
 }
 
 /** @throws InvalidArgumentError, EncryptionKeyError */
@@ -40,15 +42,15 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const directory = { ...options.directory, encryptionKey, maxVoters: SEATS }
   resolveJoinOptions(directory)
 
-  const complete = (own: PoolNamespaceOptions): PoolNamespaceOptions => {
+  const complete = (own: PoolNamespaceOptions): NamespaceOptions => {
     checkOptions(own, NAMESPACE_OPTIONS, 'the option namespaces')
     const { quota, ...join } = { ...own, encryptionKey: own?.encryptionKey ?? encryptionKey }
     checkSettings({ quota })
     resolveJoinOptions(join)
-    return { quota, ...join }
+    return { quota, join }
   }
-  const common = typeof namespaces === 'function' ? {} : complete(namespaces)
-  const optionsOf = (name: string): PoolNamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
+  const common = complete(typeof namespaces === 'function' ? {} : namespaces)
+  const optionsOf = (name: string): NamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
   return { replicas, zone, repairMs, hosts, directory, optionsOf }
 }
 

@@ -71,7 +71,7 @@ export class Pool implements PoolApi {
     if (!checkBoolean(options.create, true, 'create')) return await this.#handles.open(name, undefined, options)
     const { quota, preset } = checkSettings(options)
     const common = this.options.optionsOf(name)
-    return await this.#handles.open(name, { quota: quota ?? common.quota, preset: preset ?? common.preset }, options)
+    return await this.#handles.open(name, { quota: quota ?? common.quota, preset: preset ?? common.join.preset }, options)
   }
 
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }

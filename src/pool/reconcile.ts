@@ -11,10 +11,10 @@ export interface GroupMembers {
 }
 
 export type Step =
-  | { readonly type: 'invite' | 'promote' | 'remove' | 'hand-over', readonly peer: string }
+  | { readonly type: 'invite' | 'promote' | 'remove', readonly peer: string }
   | { readonly type: 'replace', readonly old: string, readonly peer: string }
   | { readonly type: 'confirm', readonly placement: Placement }
-  | { readonly type: 'wait' | 'done' }
+  | { readonly type: 'hand-over' | 'wait' | 'done' }
 
 /** Returns what the leader of a group does next, so that its members become those that the directory wishes. It adds before it removes. */
 export function nextStep (placement: Placement, { leader, voters, learners, removed }: GroupMembers, replicas: number): Step {
@@ -28,15 +28,15 @@ export function nextStep (placement: Placement, { leader, voters, learners, remo
   const learner = waiting.find(peer => learners.includes(peer))
   const old = others.find(peer => voters.includes(peer))
   if (learner !== undefined && old !== undefined) {
-    return old === leader && voting.length > 0 ? { type: 'hand-over', peer: voting[0] } : { type: 'replace', old, peer: learner }
+    return old === leader && voting.length > 0 ? { type: 'hand-over' } : { type: 'replace', old, peer: learner }
   }
-  // In a new group, the steward gives the votes by itself.
-  if (learner !== undefined && state === 'ready') return { type: 'promote', peer: learner }
+  // The steward would give this vote too, but only after some seconds.
+  if (learner !== undefined) return { type: 'promote', peer: learner }
   const excluded = waiting.find(peer => removed.includes(peer))
   if (excluded !== undefined) return { type: 'invite', peer: excluded }
   // A wished node that is down must not keep a move from ending, or the planner could never replace it.
   if (waiting.some(peer => arriving.includes(peer)) || state !== 'ready') return { type: 'wait' }
-  if (others.includes(leader)) return { type: 'hand-over', peer: voting[0] }
+  if (others.includes(leader)) return { type: 'hand-over' }
   if (others.length > 0) return { type: 'remove', peer: others[0] }
   return arriving.length > 0 ? { type: 'confirm', placement: { ...placement, arriving: [] } } : { type: 'done' }
 }

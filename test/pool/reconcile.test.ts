@@ -24,7 +24,7 @@ describe('the next step of a leader', () => {
 
   it('makes a new group ready only at a majority of voters', () => {
     const creating: Placement = { state: 'creating', id: 'id', nodes: peers('abc'), arriving: peers('bc'), leaving: [] }
-    expect(step(creating, 'a', 'bc')).toEqual({ type: 'wait' })
+    expect(step(creating, 'a', 'bc')).toEqual({ type: 'promote', peer: 'b' })
     expect(step(creating, 'ab')).toEqual({ type: 'confirm', placement: { ...creating, state: 'ready', arriving: ['c'] } })
   })
 })
