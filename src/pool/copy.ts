@@ -23,7 +23,7 @@ export interface CopyInit {
   readonly options: ResolvedPoolOptions
   readonly replicas: () => number
   /** Called when the directory names this node no more, and nothing is left to do. */
-  readonly onEnd: (name: string) => void
+  readonly onEnd: (copy: Copy) => void
 }
 
 /**
@@ -90,7 +90,7 @@ export class Copy {
     if (this.#remembered !== undefined) log.error('the directory does not place %s here: its data stays on this disk', this.#namespace)
     await this.close()
     await this.#remember(undefined)
-    if (this.#assigned === undefined) onEnd(this.name)
+    if (this.#assigned === undefined) onEnd(this)
     return Infinity
   }
 
@@ -172,7 +172,7 @@ export class Copy {
     const { raft, self } = this.init.ports
     const hosted = this.#remembered === undefined ? undefined : (JSON.parse(this.#remembered) as Placement).id
     const isOwnGroup = placement.id !== undefined && placement.id === (this.#cluster?.clusterId ?? hosted)
-    if (isOwnGroup && (placement.arriving.length > 0 || placement.state === 'deleting')) {
+    if (isOwnGroup && (placement.arriving.length > 0 || placement.state === 'deleting' || this.#cluster?.isLeader() === true)) {
       return await this.#lead(assigned, await this.#join(placement, signal), signal)
     }
     // The data of any other group of this name is empty, or was deleted by the user.

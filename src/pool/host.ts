@@ -44,7 +44,8 @@ export class Host {
 
   constructor (private readonly init: HostInit) {
     const { ports, memory, client, directory, options } = init
-    this.#copyInit = { ports, memory, directory, options, replicas: () => this.#replicas, onEnd: name => { this.#copies.delete(name) } }
+    const onEnd = (copy: Copy): void => { if (this.#copies.get(copy.name) === copy) this.#copies.delete(copy.name) }
+    this.#copyInit = { ports, memory, directory, options, replicas: () => this.#replicas, onEnd }
     this.#presence = loop(ports, `the presence in ${directory.pool}`, async signal => await this.#stayPresent(signal))
     this.#later = [
       loop(ports, `the watch of ${directory.pool}`, async signal => await this.#followAssignments(signal)),

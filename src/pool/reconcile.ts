@@ -25,7 +25,11 @@ export function nextStep (placement: Placement, { leader, voters, learners, remo
   if (state === 'creating' && voting.length >= majorityOf(replicas)) {
     return { type: 'confirm', placement: { ...placement, state: 'ready', arriving: others.length === 0 ? waiting : arriving } }
   }
-  const learner = waiting.find(peer => learners.includes(peer))
+  const awaited = waiting.filter(peer => arriving.includes(peer))
+  // A wished node that is down may have lost its vote. It must not keep the move from ending, or the planner could never replace it.
+  const isHeldUp = state === 'ready' && arriving.length > 0 && awaited.length === 0 && waiting.length > 0
+  if (isHeldUp) return { type: 'confirm', placement: { ...placement, arriving: [] } }
+  const learner = (awaited.length > 0 ? awaited : waiting).find(peer => learners.includes(peer))
   const old = others.find(peer => voters.includes(peer))
   if (learner !== undefined && old !== undefined) {
     return old === leader && voting.length > 0 ? { type: 'hand-over' } : { type: 'replace', old, peer: learner }
@@ -34,8 +38,7 @@ export function nextStep (placement: Placement, { leader, voters, learners, remo
   if (learner !== undefined) return { type: 'promote', peer: learner }
   const excluded = waiting.find(peer => removed.includes(peer))
   if (excluded !== undefined) return { type: 'invite', peer: excluded }
-  // A wished node that is down must not keep a move from ending, or the planner could never replace it.
-  if (waiting.some(peer => arriving.includes(peer)) || state !== 'ready') return { type: 'wait' }
+  if (waiting.length > 0 || state !== 'ready') return { type: 'wait' }
   if (others.includes(leader)) return { type: 'hand-over' }
   if (others.length > 0) return { type: 'remove', peer: others[0] }
   return arriving.length > 0 ? { type: 'confirm', placement: { ...placement, arriving: [] } } : { type: 'done' }

@@ -184,5 +184,7 @@ export function chooseSeats (nodes: readonly PlannedNode[], votes: ReadonlyMap<s
     const best = fit.reduce((a, b) => rank(b) < rank(a) ? b : a)
     chosen.push(...fit.splice(fit.indexOf(best), 1))
   }
-  return chosen.map(({ peer }) => peer)
+  // With fewer than three members, the directory would survive no failure.
+  const needed = nodes.filter(({ peer, state, draining }) => draining && state !== 'lost' && votes.has(peer))
+  return [...chosen, ...needed.slice(0, Math.max(0, 3 - chosen.length))].map(({ peer }) => peer)
 }

@@ -22,6 +22,11 @@ describe('the next step of a leader', () => {
     expect(step(move, 'abc', 'd', { leader: 'c' })).toMatchObject({ type: 'hand-over' })
   })
 
+  it('ends a move although another wished node has lost its vote, and removes nobody then', () => {
+    expect(step(move, 'acd', 'b')).toEqual({ type: 'confirm', placement: { ...move, arriving: [] } })
+    expect(step({ ...move, arriving: [] }, 'acd', 'b')).toEqual({ type: 'replace', old: 'c', peer: 'b' })
+  })
+
   it('makes a new group ready only at a majority of voters', () => {
     const creating: Placement = { state: 'creating', id: 'id', nodes: peers('abc'), arriving: peers('bc'), leaving: [] }
     expect(step(creating, 'a', 'bc')).toEqual({ type: 'promote', peer: 'b' })
@@ -35,6 +40,10 @@ describe('the members of the directory', () => {
 
   it('stay as they are while a member is only down', () => {
     expect(chooseSeats([...peers('abcdef').map(peer => node(peer)), node('g', { state: 'down' })], votes).sort()).toEqual(peers('cdefg'))
+  })
+
+  it('include a draining node if the directory could not survive a failure without it', () => {
+    expect(chooseSeats([node('c'), node('d'), node('e', { draining: true })], votes)).toEqual(peers('cde'))
   })
 
   it('do not include lost and draining nodes, and spread over the zones', () => {
