@@ -32,6 +32,15 @@ export class InvalidNamespaceError extends InvalidArgumentError { static overrid
 export class InvalidValueError extends InvalidArgumentError { static override readonly name: string = 'InvalidValueError' }
 /** A key or value is larger than its limit. */
 export class TooLargeError extends InvalidArgumentError { static override readonly name: string = 'TooLargeError' }
+/**
+ * A write would exceed the quota of its namespace, and changed nothing. The message names the namespace, the limit and the usage. Delete
+ * data, or raise the quota.
+ */
+export class QuotaExceededError extends TooLargeError { static override readonly name: string = 'QuotaExceededError' }
+/** Begins the message of a QuotaExceededError. Peers send that as a TooLargeError, which old clients know, so this text never changes. */
+const QUOTA_EXCEEDED = 'The quota is exceeded'
+/** Returns a QuotaExceededError that peers recognize. */
+export function quotaExceeded (detail: string): QuotaExceededError { return new QuotaExceededError(`${QUOTA_EXCEEDED}: ${detail}`) }
 
 /** This member is not the leader. `leader` is the peer id of the leader, if it is known. */
 export class NotLeaderError extends RaftMeshError {
@@ -164,6 +173,7 @@ export function errorFromWire (name: string, message: string, leader?: string): 
   if (name === UnknownNamespaceError.name && message.startsWith(DELETED_PREFIX)) {
     return new NamespaceDeletedError(message.slice(DELETED_PREFIX.length))
   }
+  if (name === TooLargeError.name && message.startsWith(QUOTA_EXCEEDED)) return new QuotaExceededError(message)
   const Known = FATAL.includes(name) ? undefined : byName.get(name)
   return Known !== undefined ? new Known(message) : new UnknownOutcomeError(`${name}: ${message}`)
 }

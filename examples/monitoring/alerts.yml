@@ -63,6 +63,14 @@ groups:
           summary: '{{ $labels.instance }} is far behind in {{ $labels.namespace }}'
           description: Its disk or CPU may be too slow for the writes of this namespace.
 
+      - alert: RaftQuotaNearlyUsed
+        expr: max by (namespace) (raft_quota_used_ratio) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.namespace }} has used {{ $value | humanizePercentage }} of its quota'
+          description: At the quota, writes that add data are refused. Delete data, or raise it with "raftmesh quota".
+
       - alert: RaftNodeDown
         expr: up{job="raftmesh"} == 0
         for: 1m

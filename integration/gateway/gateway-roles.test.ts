@@ -233,6 +233,9 @@ const cases: Record<string, Case[]> = {
   // The group has one member, so it refuses these two changes for a reason of its own.
   'DELETE /v1/members/{peer}': [['admin', 409, [`/v1/members/${STRANGER}`]]],
   'POST /v1/leader': [['admin', 409, ['/v1/leader', { body: { peer: STRANGER } }]]],
+  'GET /v1/quota': [['any role', 200, ['/v1/quota']]],
+  'PUT /v1/quota': [['admin', 204, ['/v1/quota', { body: { bytes: '1GiB' } }]]],
+  'DELETE /v1/quota': [['admin', 204, ['/v1/quota']]],
   'POST /v1/tokens': [['admin', 201, ['/v1/tokens', { body: { label: 'made' } }]]],
   'GET /v1/tokens': [['admin', 200, ['/v1/tokens']]],
   'DELETE /v1/tokens/{id}': [['admin', 204, async () => {

@@ -25,7 +25,7 @@ export function evaluate (expression: string, scrapes: readonly Scrape[]): Sampl
   // From the operator that binds least.
   const forms: ReadonlyArray<[RegExp, (...parts: string[]) => Sample[]]> = [
     [/^(.+) and (.+)$/, (left, right) => of(left).filter(sample => of(right).map(keyOf).includes(keyOf(sample)))],
-    [/^(.+) (==|<|>) (-?\d+)$/, (left, operator, limit) => of(left).filter(({ value }) => COMPARISONS[operator](value, Number(limit)))],
+    [/^(.+) (==|<|>) (-?[\d.]+)$/, (left, operator, limit) => of(left).filter(({ value }) => COMPARISONS[operator](value, Number(limit)))],
     [/^(.+) - on \((\w+)\) group_right \(\) (.+)$/, (left, label, right) => of(right).flatMap(({ labels, value }) => {
       return of(left).filter(one => one.labels[label] === labels[label]).map(one => ({ labels, value: one.value - value }))
     })],

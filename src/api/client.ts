@@ -2,6 +2,7 @@ import type { BackupOperations } from './backup.js'
 import type { DeletionOperations } from './deletion.js'
 import type { LeaveOptions, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
+import type { QuotaOperations } from './quota.js'
 import type { ClusterStats } from './stats.js'
 import type { KeyRing, KeyRingInit, Secret } from '../crypto/index.js'
 import type { VerifyOperations } from './verification.js'
@@ -41,8 +42,8 @@ export interface ClientOptions {
    */
   timeouts?: { request?: Duration | undefined, attempt?: Duration | undefined } | undefined
   /**
-   * The `operatorToken` of the node that is the first one in `peers`. Changes of members and rights then go only to that node, and have its
-   * rights. Default: none. The client then has the rights of its own peer id.
+   * The `operatorToken` of the node that is the first one in `peers`. Changes of members, rights and the quota then go only to that node,
+   * and have its rights. Default: none. The client then has the rights of its own peer id.
    */
   operatorToken?: string | undefined
 }
@@ -56,7 +57,7 @@ export interface ClientOptions {
  */
 export interface Client
   extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable,
-  DeletionOperations {
+  DeletionOperations, QuotaOperations {
   /** Name of the namespace, such as `/raft/orders`. */
   readonly namespace: string
   /**

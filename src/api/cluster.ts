@@ -3,6 +3,7 @@ import type { DeletionOperations } from './deletion.js'
 import type { LimitOptions } from './join-options.js'
 import type { LeaveOptions, Member, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
+import type { QuotaOperations, QuotaStatus } from './quota.js'
 import type { ClusterState, ClusterStats, OtherGroup } from './stats.js'
 import type { VerifyOperations } from './verification.js'
 import type { Recipes } from '../recipes/recipes.js'
@@ -40,7 +41,7 @@ export interface ClusterEvents {
  */
 export interface Cluster
   extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable,
-  DeletionOperations, TypedEventTarget<ClusterEvents> {
+  DeletionOperations, QuotaOperations, TypedEventTarget<ClusterEvents> {
   /** Name of the namespace, such as `/raft/orders`. */
   readonly namespace: string
   /** Identifies the group: 64 hex digits. Undefined while the group is forming. */
@@ -103,6 +104,8 @@ export interface Cluster
   ready: (options?: ReadyOptions) => Promise<void>
   /** Returns who may join, read and write, as this member knows it. */
   policy: () => GroupPolicy
+  /** Returns the quota and its usage as this member has applied them, without asking the leader. */
+  localQuota: () => QuotaStatus
   /** Returns how this member sees the group: state, leader, log, and how many voters may fail. */
   stats: () => ClusterStats
   /** Deletes data of earlier memberships that this node has set aside. `stats().setAside` lists them. Default: deletes all of them. */

@@ -98,7 +98,8 @@ function check (command: KvCommand, limits: Limits): void {
       checkValue(command.value, limits)
       return
     case 'line-cancel': return
-    case 'grant': case 'revoke': case 'compact': return
+    case 'grant': case 'revoke': case 'compact': case 'quota-set': return
+    case 'quota-count': throw new InvalidArgumentError('Only a leader can count the rows for a quota: use setQuota')
     case 'import': case 'raise': throw new InvalidArgumentError('Only a leader can import the state of another group: use a transaction')
     case 'stamped': case 'tick': throw new InvalidArgumentError('Only a leader can advance the clock: send the command without a time')
     case 'require': throw new InvalidArgumentError('Only a leader can require a version of the members')

@@ -1,3 +1,4 @@
+import type { QuotaStatus } from './quota.js'
 import type { LatencyStats } from '../engine/loop/apply-latency.js'
 import type { Configuration } from '../raft/types.js'
 import type { AtRest, SetAside } from '../storage/index.js'
@@ -93,6 +94,8 @@ export interface ClusterStats {
   readonly commandSet?: number | undefined
   /** On the leader: peer ids of the members that keep the group from a newer command set. Absent if there are none. */
   readonly outdated?: readonly string[] | undefined
+  /** The quota and its usage, as this member has applied them. Absent if the namespace has no quota. */
+  readonly quota?: QuotaStatus | undefined
   /** Whether the group is idle. Its members then send no heartbeats until there is something to do. */
   readonly quiesced: boolean
   /** Size of this member's log on disk, in bytes. */

@@ -9,12 +9,12 @@ import type { Configuration } from '../raft/types.js'
  * 2. The command set in the configuration, and marks at which members compare their states.
  * 3. Appointed voters in the policy's record of members.
  * 4. Further commands and operations of the key-value machine: see `neededSet`.
- * 5. The deletion of the namespace in the policy.
+ * 5. Quotas, and the deletion of the namespace in the policy.
  */
 export const COMMAND_SET = 5
 
 /** The first command set that has each of these features. */
-export const NEEDED_SETS = { marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5 } as const
+export const NEEDED_SETS = { marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
 export function commandSetOf ({ commandSet }: Pick<Configuration, 'commandSet'>): number { return commandSet ?? 1 }

@@ -16,6 +16,7 @@ import { migrateCommands } from './commands/migrate.js'
 import { offlineCommands } from './commands/offline.js'
 import { policyCommands } from './commands/policy.js'
 import { queueCommands } from './commands/queue.js'
+import { quotaCommands } from './commands/quota.js'
 import { startCommands } from './commands/start.js'
 import { memberListCommands, statusCommands } from './commands/status.js'
 import { watchCommands } from './commands/watch.js'
@@ -46,6 +47,7 @@ export const commands = {
   ...migrateCommands,
   ...idCommands,
   ...policyCommands,
+  ...quotaCommands,
   completion: completionCommand((): Record<string, CommandSpec> => commands),
   ...statusCommands
 } as const satisfies Record<string, Command>

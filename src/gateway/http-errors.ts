@@ -1,8 +1,8 @@
 import { ZodError } from 'zod'
 import {
   BusyError, ClosedError, CompactedError, ConflictError, InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError,
-  messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, RaftMeshError, StorePermissionError, TooLargeError,
-  UnavailableError, UnknownNamespaceError, UnknownOutcomeError
+  messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, QuotaExceededError, RaftMeshError,
+  StorePermissionError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 import { json } from './reply.js'
 import type { Reply } from './reply.js'
@@ -19,6 +19,7 @@ export class HttpError extends Error {
 
 /** The first class that fits an error decides, so subclasses come before their base classes. */
 const statuses: ReadonlyArray<readonly [new (...args: never[]) => Error, number]> = [
+  [QuotaExceededError, 507],
   [TooLargeError, 413],
   // An argument that is wrong for the node's operator, not for the client.
   [StorePermissionError, 500],

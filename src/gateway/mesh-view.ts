@@ -1,7 +1,7 @@
 import { mainAddress } from '../node/peers/describe-node.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
-import type { Client, Cluster, ClusterStats } from '../api/api.js'
+import type { Client, Cluster, ClusterStats, QuotaStatus } from '../api/api.js'
 import type { Clock } from '../base/async/clock.js'
 
 /** One member of a group, as it last described itself. */
@@ -30,6 +30,7 @@ export interface NamespaceView {
   readonly commitIndex: number
   readonly faultTolerance?: number | undefined
   readonly needsDecision?: string | undefined
+  readonly quota?: QuotaStatus | undefined
   /** Number of other groups under this name. */
   readonly otherGroups: number
   readonly members: readonly MemberView[]
@@ -97,6 +98,7 @@ export class MeshView {
     const leading = leader === this.node.peerId.toString() ? own : this.#known.get(`${namespace} ${leader}`)?.stats
     return {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, needsDecision,
+      quota: own.quota,
       otherGroups: otherGroups.length,
       members: cluster.members().map(member => {
         const { name, voter, self } = member

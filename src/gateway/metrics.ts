@@ -1,6 +1,6 @@
 import { Counter, Gauge, Registry } from 'prom-client'
 import { LATENCY_BOUNDS } from '../engine/loop/apply-latency.js'
-import { raftMetrics } from '../node/service/metrics.js'
+import { quotaShare, raftMetrics } from '../node/service/metrics.js'
 import { whyNotServing } from './health.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { ClusterStats, Raft } from '../api/api.js'
@@ -8,9 +8,11 @@ import type { Metric } from 'prom-client'
 
 /**
  * Number of namespaces that always have metrics of their own. Each is a time series, and a node can have thousands of namespaces. As many
- * again have them while they do not serve, so that the alerts see them.
+ * again have them while they do not serve, and as many while they are near their quota, so that the alerts see them.
  */
 const MOST = 100
+/** Share of its quota from which on a namespace counts as near it. */
+const NEAR_QUOTA = 0.8
 
 /**
  * Returns a function that writes the metrics of a node in Prometheus' text format. They are the same that libp2p's metrics components get,
@@ -24,7 +26,8 @@ export function prometheusMetrics (
     const registry = new Registry()
     const open = served.all().filter(({ namespace }) => isOpen(namespace))
     const ill = open.slice(MOST).filter(cluster => whyNotServing(cluster) !== undefined)
-    const stats = [...open.slice(0, MOST), ...ill.slice(0, MOST)].map(cluster => cluster.stats())
+    const full = open.slice(MOST).filter(cluster => (quotaShare(cluster.localQuota()) ?? 0) >= NEAR_QUOTA)
+    const stats = [...new Set([...open.slice(0, MOST), ...ill.slice(0, MOST), ...full.slice(0, MOST)])].map(cluster => cluster.stats())
     for (const { name, label, help, isCounter, read } of raftMetrics({ node: () => raft.stats(), namespaces: () => stats })) {
       const options = { name, help, labelNames: [label], registers: [registry] }
       const metric = isCounter ? new Counter(options) : new Gauge(options)
@@ -32,7 +35,7 @@ export function prometheusMetrics (
     }
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency_seconds', 1_000))
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency', 1))
-    const help = `Number of namespaces on this node. The first ${MOST} have metrics of their own, and up to ${MOST} that do not serve`
+    const help = `Number of namespaces on this node. The first ${MOST} have metrics of their own, and more that need attention`
     new Gauge({ name: 'raft_namespaces', help, registers: [registry] }).set(open.length)
     return await registry.metrics()
   }

@@ -1,5 +1,5 @@
 import type { Entry, SnapshotMeta } from '../raft/types.js'
-import type { KvChange, KvRow } from './kv/commands/kv-types.js'
+import type { KvChange, KvRow, QuotaRecord } from './kv/commands/kv-types.js'
 import type { StoreOp } from '../storage/types.js'
 
 /** A committed command, as a state machine gets it. */
@@ -130,6 +130,8 @@ export interface KvObserver {
   ) => void
   /** Called after `changed`, when the history up to this revision was deleted. */
   compacted?: (revision: number) => void
+  /** Called when a namespace without a quota has got one. */
+  quotaSet?: () => void
   /** Called when a snapshot has replaced the whole state. Everything that the observer knew must be read again. */
   replaced?: () => void
 }
@@ -140,6 +142,8 @@ export interface KvState extends KvReader {
   readonly revision: number
   /** The last applied log index. */
   readonly appliedIndex: number
+  /** The quota and its usage. Undefined if there is none. */
+  readonly quota: QuotaRecord | undefined
   /** The last compacted revision. */
   readonly compacted: number
   row: (key: Uint8Array) => Promise<KvRow | undefined>

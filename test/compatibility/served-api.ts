@@ -26,7 +26,10 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
   const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-api-'))
   try {
     await using node = await createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })
-    await (await node.join('/raft/api', { bootstrap: { mode: 'force' } })).set('key', 'value')
+    const cluster = await node.join('/raft/api', { bootstrap: { mode: 'force' } })
+    // Some metrics exist only with a quota.
+    await cluster.setQuota({ bytes: '1MiB', keys: 100 })
+    await cluster.set('key', 'value')
     await using server = await serveHttp(node)
     const request = async (route: string): Promise<{ status: number, text: string }> => {
       const [method, path = ''] = route.split(' ')

@@ -51,6 +51,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['rows in a page', PAGE, MAX_PAGE],
   ['uncommitted', defaultLimits.uncommitted],
   ['name of a namespace', MAX_NAMESPACE_BYTES],
+  ['bytes and keys of a namespace'],
 
   ['leases', MAX_LEASES],
   ['keys of one lease', MAX_LEASE_KEYS],

@@ -11,8 +11,9 @@ const node = { commands: { streams: 0, inflight: 2 }, links: { queuedBytes: 3 },
 
 async function metrics (namespaces: readonly string[], isOpen: (namespace: string) => boolean = () => true, failed?: string): Promise<string> {
   const all = namespaces.map(namespace => {
-    const stats: ClusterStats = { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1 }
-    return { namespace, stats: () => stats, state: () => stats.state, leader: () => stats.leader } as unknown as Cluster
+    const quota = { limits: { bytes: 100, keys: 10 }, usage: { bytes: namespace === '/raft/full' ? 95 : 0, keys: 1 }, counting: false }
+    const stats: ClusterStats = { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1, quota }
+    return { namespace, stats: () => stats, localQuota: () => quota, state: () => stats.state, leader: () => stats.leader } as unknown as Cluster
   })
   return await prometheusMetrics({ stats: () => node }, { all: () => all } as unknown as ServedNamespaces)(isOpen)
 }
@@ -39,7 +40,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([9, 13])
+    expect([alerts.length, panels.length]).toEqual([10, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -63,6 +64,12 @@ describe('the metrics', () => {
     const text = await metrics(Array.from({ length: 1_000 }, (_, i) => `/raft/${i}`))
     expect(text).toContain('raft_namespaces 1000\n')
     expect(text.match(/^raft_term\{/mg)).toHaveLength(100)
+  })
+
+  it('show a namespace near its quota beyond that number', async () => {
+    const text = await metrics([...Array.from({ length: 200 }, (_, i) => `/raft/${i}`), '/raft/full'])
+    expect(text.match(/^raft_quota_used_ratio.* 0\.1$/mg)).toHaveLength(100)
+    expect(text).toContain('raft_quota_used_ratio{namespace="/raft/full"} 0.95\n')
   })
 
   it('show a failed namespace beyond that number', async () => {

@@ -5,7 +5,7 @@ import { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, random } from '../storage/support.js'
 import { hex, ManualTimers, stateOf } from './support.js'
-import { bytesOf, commandLists } from './random-commands.js'
+import { bytesOf, commandLists, quotaCommandLists } from './random-commands.js'
 import type { Entry } from '../../src/raft/types.js'
 
 const entry = (index: number, time: number, data: Uint8Array): Entry => ({ index, term: 1, kind: 'command', time, data })
@@ -39,8 +39,8 @@ async function changesOf (machine: KvMachine): Promise<unknown[]> {
   return found
 }
 
-it('commands in bundles, with writes to the store and restarts between them, have the same results as single commands', async () => {
-  await fc.assert(fc.asyncProperty(commandLists, fc.integer(), async (list, seed) => {
+it.each([['without', commandLists, 60], ['with', quotaCommandLists, 15]])('commands in bundles, with writes to the store and restarts between them, have the same results as single commands, %s a quota', async (_name, lists, numRuns) => {
+  await fc.assert(fc.asyncProperty(lists, fc.integer(), async (list, seed) => {
     const next = random(seed)
     const store = new MemoryOrderedStore({ pageEntries: 3 })
     const calm = await openCalm()
@@ -69,5 +69,5 @@ it('commands in bundles, with writes to the store and restarts between them, hav
     }
     expect(await stateOf(restless)).toBe(await stateOf(calm))
     expect(await changesOf(restless)).toEqual(await changesOf(calm))
-  }), { numRuns: 60, seed: 7 })
+  }), { numRuns, seed: 7 })
 })

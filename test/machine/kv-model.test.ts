@@ -2,11 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
 import { attachedKey, decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
+import { QUOTA_KEY, quotaAt } from '../../src/machine/kv/rules/quota-record.js'
 import { byteString } from '../../src/storage/index.js'
 import { random } from '../storage/support.js'
-import { KvModel } from './kv-model.js'
+import { KvModel, usageOf } from './kv-model.js'
 import { MemoryKv, MemoryView } from './memory-view.js'
-import { bytesOf, commandLists, grant, lineCommandLists, plainCommands, sessionCommands } from './random-commands.js'
+import { bytesOf, commandLists, grant, lineCommandLists, plainCommands, quotaCommandLists, sessionCommands } from './random-commands.js'
 import type { KvRow } from '../../src/machine/kv/commands/kv-types.js'
 import type { ModelCommand } from './kv-model.js'
 
@@ -18,13 +19,13 @@ function expectSound ({ tables }: MemoryView): void {
     const id = leaseIdOf(new Uint8Array(Buffer.from(name, 'latin1')))
     expect(decodeLease(record).keys, `keys of lease ${id}`).toBe([...tables.row.values()].filter(row => row.lease === id).length)
   }
-  for (const name of tables.answer.keys()) expect(tables.lease.has(name.slice(0, 8)), 'each result has a lease').toBe(true)
+  for (const name of tables.answer.keys()) expect(name === byteString(QUOTA_KEY) || tables.lease.has(name.slice(0, 8)), 'each result has a lease').toBe(true)
 }
 
 const sorted = (rows: Iterable<KvRow>): KvRow[] => [...rows].sort((a, b) => byteString(a.key) < byteString(b.key) ? -1 : 1)
 
 describe('the machine and a simple model of it', () => {
-  it.each([['all commands', commandLists, 150], ['waiting lines', lineCommandLists, 40]])('return the same results and have the same state, for %s', (_name, lists, numRuns) => {
+  it.each([['all commands', commandLists, 150], ['waiting lines', lineCommandLists, 40], ['quotas', quotaCommandLists, 40]])('return the same results and have the same state, for %s', (_name, lists, numRuns) => {
     fc.assert(fc.property(lists, list => {
       const [kv, model] = [new MemoryKv(), new KvModel()]
       for (const command of list) {
@@ -33,6 +34,7 @@ describe('the machine and a simple model of it', () => {
         expect(kv.rows()).toEqual(sorted(model.state.rows.values()))
         expect(kv.leases()).toEqual(model.state.leases)
         expect(kv.view.compacted).toBe(model.state.compacted)
+        if (kv.view.hasQuota) expect(quotaAt(kv.view)).toMatchObject(usageOf(model.state))
         expectSound(kv.view)
         if (!result.ok && command.type !== 'session') expect(kv.view.touched).toBe(false)
         if (!result.ok) expect(changes).toEqual([])

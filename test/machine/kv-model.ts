@@ -1,6 +1,6 @@
 import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/line.js'
 import { byteString } from '../../src/storage/index.js'
-import type { Compare, KvCommand, KvResult, KvRow, LineCommand, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvResult, KvRow, LineCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
 
 interface State {
   rows: Map<string, KvRow>
@@ -8,12 +8,19 @@ interface State {
   /** The lease that each claim of a ticket got last. It may have ended since. */
   claims: Map<string, number>
   compacted: number
+  limits: QuotaLimits
   /** For each lease: the stored results by number, and the number up to which they were acknowledged. */
   sessions: Map<number, { floor: number, secret: string, answers: Map<number, KvResult> }>
 }
 
+interface Usage { readonly bytes: number, readonly keys: number }
+
+export function usageOf ({ rows }: State): Usage {
+  return { bytes: [...rows.values()].reduce((sum, { key, value }) => sum + key.length + value.length, 0), keys: rows.size }
+}
+
 class Refusal {
-  constructor (readonly reason: RefusalReason) {}
+  constructor (readonly reason: RefusalReason, readonly excess?: QuotaExcess) {}
 }
 
 type Inner = Exclude<KvCommand, { type: 'session' }>
@@ -33,7 +40,7 @@ export class KvModel {
   last = 0
   revision = 0
   touched = false
-  state: State = { rows: new Map(), leases: new Map(), claims: new Map(), compacted: 0, sessions: new Map() }
+  state: State = { rows: new Map(), leases: new Map(), claims: new Map(), compacted: 0, limits: {}, sessions: new Map() }
 
   apply (command: ModelCommand): KvResult {
     this.revision = this.last + 1
@@ -47,12 +54,20 @@ export class KvModel {
     const before = structuredClone(this.state)
     try {
       const result = this.#run(command)
+      this.#checkQuota(usageOf(before), usageOf(this.state))
       return result.ok && !this.touched ? { ...result, revision: this.last } : result
     } catch (refusal) {
       if (!(refusal instanceof Refusal)) throw refusal
       this.state = before
       this.touched = false
-      return { ok: false, reason: refusal.reason }
+      return { ok: false, reason: refusal.reason, excess: refusal.excess }
+    }
+  }
+
+  #checkQuota (before: Usage, after: Usage): void {
+    for (const unit of ['bytes', 'keys'] as const) {
+      const [limit = Infinity, used] = [this.state.limits[unit], before[unit]]
+      if (after[unit] > Math.max(limit, used)) throw new Refusal('quota-exceeded', { unit, limit, used, needed: after[unit] - used })
     }
   }
 
@@ -98,6 +113,9 @@ export class KvModel {
         return written
       }
       case 'revoke': return { ok: true, type: 'counted', revision, count: command.leases.filter(lease => this.#revoke(lease)).length }
+      case 'quota-set':
+        state.limits = command.limits
+        return written
       case 'compact':
         if (command.revision > this.last) throw new Refusal('future-revision')
         state.compacted = Math.max(state.compacted, command.revision)

@@ -1,6 +1,7 @@
 import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
 import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
+import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
 import { runEncoded } from '../../src/machine/kv/rules/run-command.js'
 import { byteString } from '../../src/storage/index.js'
 import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
@@ -22,6 +23,10 @@ export class MemoryView implements View {
 
   /** @param look - called before each read of the state. If it throws, the command throws the same error. */
   constructor (readonly look: () => void = () => {}) {}
+
+  get hasQuota (): boolean { return this.tables.answer.has(byteString(QUOTA_KEY)) }
+
+  valueBytes (key: Uint8Array): number | undefined { return this.row(key)?.value.length }
 
   get leases (): number { return this.tables.lease.size }
 

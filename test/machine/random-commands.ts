@@ -48,5 +48,9 @@ export const grant: ModelCommand = { type: 'grant', ttl: 1000 }
 export const lineCommandLists = fc.array(fc.oneof({ arbitrary: lineCommand, weight: 5 }, plainCommands), { minLength: 10, maxLength: 25 }).map(list => [grant, grant, grant, filled, ...list])
 /** Lists of commands that begin with three leases and four keys. */
 export const commandLists = fc.array(fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, sessionCommands), { maxLength: 40 }).map(list => [grant, grant, grant, filled, ...list])
+const setQuota = fc.record({ type: type('quota-set'), limits: fc.record({ bytes: fc.nat(60), keys: fc.nat(8) }, { requiredKeys: [] }) })
+/** Like {@link commandLists}, with a small quota that changes now and then. */
+export const quotaCommandLists = fc.tuple(setQuota, fc.array(fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, plainCommands, plainCommands, sessionCommands, setQuota), { minLength: 10, maxLength: 25 }))
+  .map(([first, list]) => [grant, grant, grant, filled, first, ...list])
 
 export const bytesOf = (command: ModelCommand): Uint8Array => encodeKvCommand(command.type === 'session' ? { ...command, command: encodeKvCommand(command.command) } : command)

@@ -92,6 +92,15 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual(['RaftManyLeaderChanges /raft/restless'])
   },
 
+  RaftQuotaNearlyUsed: async () => {
+    const [leader] = await form('/raft/tenant')
+    await leader.setQuota({ bytes: 100 })
+    await leader.set('k', 'v'.repeat(89))
+    expect(await alerts()).toEqual([])
+    await leader.set('k', 'v'.repeat(90))
+    await expect.poll(alerts, wait).toEqual(['RaftQuotaNearlyUsed /raft/tenant'])
+  },
+
   RaftMemberFarBehind: async () => {
     let release = (): void => {}
     const released = new Promise<void>(resolve => { release = resolve })

@@ -3,6 +3,7 @@ import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
+import { quotaRows } from './quota.js'
 import type { Client, ClusterStats, RemoteMembers } from '../../api/api.js'
 import type { Command, Context, Parsed } from '../command.js'
 
@@ -68,6 +69,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
     ['committed', String(commitIndex)],
     ['applied', String(appliedIndex)],
+    ...stats.quota === undefined ? [] : quotaRows(stats.quota),
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))

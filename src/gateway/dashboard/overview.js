@@ -2,6 +2,7 @@ import { el, svg } from './dom.js'
 import { colourOf, count, duration, plural, shortNamespace, shortPeer, timeOfDay } from './format.js'
 import { drawMembers } from './group.js'
 import { drawMesh } from './mesh.js'
+import { drawQuota } from './quota.js'
 import { drawTimeline } from './timeline.js'
 
 /** Returns what is wrong with a group, in words, or undefined. */
@@ -98,6 +99,7 @@ export function overview (app) {
         drawMesh({ peers, group, leads, isWriting: (rates.at(-1) ?? 0) > 0 })),
       drawFigures(group, samples.get(group.namespace) ?? [], peers)),
     drawMembers(app),
+    group.quota !== undefined && drawQuota(group),
     el('section', { class: 'card' },
       el('h2', null, 'Leaders over time', el('span', { class: 'note legend' }, peers.map(peer => el('span', null, drawPeer(peer, peers))))),
       drawTimeline({ namespaces: mesh.namespaces, events, now: mesh.at, peers }),

@@ -5,6 +5,7 @@ import { kvEndpoints } from './kv.js'
 import { lockEndpoints } from './locks.js'
 import { memberEndpoints } from './members.js'
 import { queueEndpoints } from './queues.js'
+import { quotaEndpoints } from './quota.js'
 import { statusEndpoints } from './status.js'
 import { tokenEndpoints } from './tokens.js'
 import { txnEndpoints } from './txn.js'
@@ -14,5 +15,5 @@ import type { Endpoint } from '../endpoint.js'
 /** All endpoints, in the order in which the description of the API lists them. */
 export const endpoints: readonly Endpoint[] = [
   ...kvEndpoints, ...txnEndpoints, ...watchEndpoints, ...lockEndpoints, ...queueEndpoints, ...cronEndpoints, ...configEndpoints,
-  ...eventEndpoints, ...statusEndpoints, ...memberEndpoints, ...tokenEndpoints
+  ...eventEndpoints, ...statusEndpoints, ...memberEndpoints, ...quotaEndpoints, ...tokenEndpoints
 ]

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { nodeEndpoint } from '../endpoint.js'
 import { unknownNamespace } from '../http-errors.js'
 import { Reply } from '../reply.js'
+import { quotaSchema } from './quota.js'
 import type { Call, Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
 import type { MeshSnapshot } from '../mesh-view.js'
@@ -19,6 +20,7 @@ const stats = z.looseObject({
   appliedIndex: z.int(),
   lastIndex: z.int(),
   faultTolerance: z.int().optional().describe('Number of voters that may fail now'),
+  quota: quotaSchema.optional(),
   members: z.array(z.object({ peer: z.string(), voter: z.boolean(), leader: z.boolean() }))
 })
 

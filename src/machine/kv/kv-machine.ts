@@ -24,6 +24,7 @@ import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, leaseIdOf } from './rules/leases.js'
+import { decodeQuota, QUOTA_KEY } from './rules/quota-record.js'
 import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
@@ -44,7 +45,7 @@ import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Region } from './rows/name-index.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
-import type { KvChange, KvCommand, KvRow } from './commands/kv-types.js'
+import type { KvChange, KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell } from './rows/overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -52,6 +53,7 @@ import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
+const QUOTA_NAME = cellName('answer', QUOTA_KEY)
 /** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
 const REFERRED_ENTRY_BYTES = 1024
 const DEFAULT_PAGE_BYTES = 1024 * 1024
@@ -155,6 +157,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Leases that were granted and that ended since observers were last called. */
   #granted: Array<{ id: number, ttl: number }> = []
   #ended: number[] = []
+  /** The record of the quota, and whether it was created since observers were last called. */
+  #quota: Uint8Array | undefined
+  #isQuotaNew = false
   /** The compacted revision that observers know. */
   #reportedCompacted = 0
 
@@ -198,6 +203,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   get compacted (): number { return this.#history.compacted }
   get history (): KvState['history'] { return this.#history }
 
+  get quota (): QuotaRecord | undefined { return this.#quota === undefined ? undefined : decodeQuota(this.#quota) }
+
   /** Whether the state was checked since the machine was opened. */
   get isScrubbed (): boolean { return this.#isScrubbed }
 
@@ -239,7 +246,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       await this.#scrub(view, { pace: bytes => allowance?.take(bytes) ?? true })
     }
     await this.#loadLeases()
+    this.#loadQuota()
   }
+
+  #loadQuota (): void { this.#quota = this.cell(QUOTA_NAME, 'answer', QUOTA_KEY)?.value }
 
   async #loadLeases (): Promise<void> {
     // Without a snapshot, because nothing is written before the machine is open.
@@ -359,6 +369,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#newest.forget(name)
     else this.#newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
+    else if (cell.table === 'answer' && name === QUOTA_NAME) {
+      this.#isQuotaNew ||= this.#quota === undefined
+      this.#quota = cell.value
+    }
   }
 
   /** Returns whether a cell has changed since the last write began, and is neither in the store nor on its way there. */
@@ -403,7 +417,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       if (changes.length > 0) observer.changed?.(changes)
       if (isCompacted) observer.compacted?.(this.compacted)
       if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
+      if (this.#isQuotaNew) observer.quotaSet?.()
     }
+    this.#isQuotaNew = false
     if (this.#history.windowBytes > 0) this.#reportCaches()
     this.#planWrite()
     this.#pendingBudget?.set(this, this.#newest.bytes)
@@ -515,6 +531,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   // The state that the views of commands read.
+
+  get hasQuota (): boolean { return this.#quota !== undefined }
 
   get leaseCount (): number { return this.#leases.ttls.size }
 
@@ -859,6 +877,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#isHeld = false
         this.#history.reset(restored.chunks, restored.revision, restored.compacted)
         this.#leases = restored.leases
+        this.#loadQuota()
         this.#tally = restored.tally
         this.#isTallied = true
         this.#deleteGenerations([old])

@@ -30,6 +30,7 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
     case 'line-join': return [{ role: 'write', span: toSpan({ prefix: command.prefix }) }]
     // Only the peer that has joined knows the claim.
     case 'line-cancel': return [{ role: 'write', some: 'leave a line' }]
+    case 'quota-set': case 'quota-count': return [{ role: 'admin', what: 'set the quota' }]
     case 'compact': return [{ role: 'admin', what: 'compact history' }]
     case 'import': case 'raise': return [{ role: 'admin', what: 'import the state of another group' }]
     case 'require': return [{ role: 'admin', what: 'require a version of the members' }]
@@ -110,6 +111,7 @@ export function rightsForQuery (query: Query): RequiredRight[] {
     case 'rows': case 'changes': return [{ role: 'read', span: query.span }]
     case 'keepAlive': return [{ role: 'write', some: 'keep leases alive' }]
     case 'leaseStatus': case 'leases': return [{ role: 'read', some: 'look at leases' }]
+    case 'quota': return [{ role: 'read', some: 'see the quota' }]
     case 'publish': return [{ role: 'write', key: encoder.encode(query.topic) }]
     case 'listen': return [{ role: 'read', key: encoder.encode(query.topic) }]
   }

@@ -16,9 +16,11 @@ import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy } from '../access/policy-edits.js'
 import { untilDeleted } from '../protocol/deletion.js'
+import { readResult } from '../protocol/kv-results.js'
 import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
+import { readQuota, toSetQuota } from '../handle/quota.js'
 import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
@@ -28,6 +30,7 @@ import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../../api/api.js'
+import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js'
@@ -146,6 +149,17 @@ export class Client extends KvHandle implements ClientApi {
         anyone: query.type === 'changes'
       })
   }
+
+  async setQuota (limits: QuotaOptions, options?: AbortOptions): Promise<void> {
+    const command = toSetQuota(limits, options) as Uint8Array<ArrayBuffer>
+    const read: Read<Proposed> = (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
+    const { result } = await this.#administer('setQuota', { propose: { command, kv: true } }, read, {
+      signal: options?.signal, write: true, explain: (error, peer) => explainError(error, command, { namespace: this.namespace, peer })
+    })
+    readResult(result)
+  }
+
+  async quota (options?: AbortOptions): Promise<QuotaStatus> { return await readQuota(this, options) }
 
   async session (options?: SessionOptions): Promise<Session> {
     const { requestMs, attemptMs } = this.init.options

@@ -1,5 +1,5 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { BusyError, NotLeaderError, RaftMeshError, SessionExpiredError, UnknownOutcomeError } from '../../errors.js'
+import { BusyError, NotLeaderError, QuotaExceededError, RaftMeshError, SessionExpiredError, UnknownOutcomeError } from '../../errors.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { MAX_SESSION_ANSWERS } from '../../machine/kv/commands/kv-types.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
@@ -85,6 +85,8 @@ export class SessionWrites {
         if (reason !== 'session-full') return proposed
         failure = new BusyError(`The session ${lease} of ${namespace} has too many writes in flight`)
       } catch (error) {
+        // The session has kept this refusal, so no earlier try has happened either.
+        if (error instanceof QuotaExceededError) throw error
         failure = error
       }
       doubtful ||= failure instanceof RaftMeshError && failure.outcome === 'unknown'

@@ -7,6 +7,7 @@ import { ClockKeeper } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
+import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../protocol/group-view.js'
 import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
@@ -54,7 +55,9 @@ export interface ReadableKv {
 }
 
 /** The services that only the leader provides. */
-interface LeaderServices { readonly leases: LeaseKeeper, readonly live: LiveTopics, readonly history: HistoryKeeper }
+interface LeaderServices {
+  readonly leases: LeaseKeeper, readonly live: LiveTopics, readonly history: HistoryKeeper, readonly quota: QuotaCounter
+}
 
 interface OpenKv {
   readonly group: GroupHandle
@@ -136,6 +139,7 @@ export class LocalKv {
     services?.leases.update(leads)
     services?.live.lead(term)
     services?.history.update(leads)
+    services?.quota.update(leads)
     open.time.update(leads)
     if (leads) open.cron.start()
     else open.cron.stop()
@@ -152,6 +156,7 @@ export class LocalKv {
     leader?.leases.close()
     leader?.live.close()
     leader?.history.close()
+    leader?.quota.close()
     feed.close()
     this.#open = undefined
   }
@@ -209,6 +214,7 @@ function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit):
       notesExpiry: () => commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       group: { leads, propose, readIndex: async () => await group.readIndex() }
     }),
+    quota: new QuotaCounter({ state, clock, log, propose }),
     history: new HistoryKeeper({
       state, clock, log,
       policy: options.history,

@@ -9,6 +9,7 @@ import { queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
 import { holderName } from '../access/lease-rights.js'
+import { quotaStatus } from '../protocol/quota-results.js'
 import type { LocalKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
 import type { LeaseAccess } from '../access/lease-rights.js'
@@ -115,6 +116,11 @@ export class MemberQueries {
       sender?.check()
       const limit = Math.max(1, Math.min(query.limit, MAX_LEASES_PAGE))
       return await this.#scanned(sender, async () => leasePage(kv.leases(), query.after, limit))
+    },
+    quota: async (query, options, sender) => {
+      const { kv, age } = await this.init.kv.readable(query, options)
+      sender?.check()
+      return { status: quotaStatus(kv.quota), revision: kv.revision, index: kv.appliedIndex, age: age() }
     },
     publish: async (query, options, sender) => {
       checkAnyTopic(query.topic)

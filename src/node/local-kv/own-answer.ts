@@ -14,6 +14,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   keepAlive: kept => kept,
   leaseStatus: status => ({ ...status, keys: status.keys.map(copyOf) }),
   leases: page => page,
+  quota: found => found,
   publish: listeners => listeners,
   listen: heard => ({ ...heard, messages: heard.messages.map(({ data, publisher }) => ({ data: copyOf(data), publisher })) })
 }

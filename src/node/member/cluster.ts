@@ -14,10 +14,13 @@ import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { KvHandle } from '../handle/handle.js'
 import { ownAnswer } from '../local-kv/own-answer.js'
+import { readQuota, toSetQuota } from '../handle/quota.js'
 import { openSession } from '../handle/session.js'
 import { connectionsTo, emptyStats, viewMembers, viewStats } from '../protocol/group-view.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
+import { readResult } from '../protocol/kv-results.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
+import { quotaStatus } from '../protocol/quota-results.js'
 import { NotMemberError } from '../protocol/retry.js'
 import { checkVerify } from '../protocol/verification.js'
 import { COMMAND_SET } from '../../base/command-set.js'
@@ -32,6 +35,7 @@ import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
   RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../../api/api.js'
+import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SessionInit } from '../handle/session.js'
@@ -153,6 +157,13 @@ export class Cluster extends KvHandle implements ClusterApi {
       throw error
     }
   }
+
+  async setQuota (limits: QuotaOptions, options?: AbortOptions): Promise<void> {
+    readResult((await this.propose('setQuota', toSetQuota(limits, options), options)).result)
+  }
+
+  async quota (options?: AbortOptions): Promise<QuotaStatus> { return await readQuota(this, options) }
+  localQuota (): QuotaStatus { return quotaStatus(this.host.kv.state?.quota) }
 
   async session (options?: SessionOptions): Promise<Session> {
     const { requestMs } = this.host.options
@@ -287,7 +298,9 @@ export class Cluster extends KvHandle implements ClusterApi {
       })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
-    return { ...stats, ...pendingMerges, ...this.#soundness(), atRest, setAside, servedThrough: route.servedThrough?.toString() }
+    const quota = this.localQuota()
+    const optional = { ...pendingMerges, ...quota.usage === undefined ? {} : { quota }, ...this.#soundness() }
+    return { ...stats, ...optional, atRest, setAside, servedThrough: route.servedThrough?.toString() }
   }
 
   async dropSetAside (incarnation?: string): Promise<void> {

@@ -103,6 +103,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.membership = new Membership({
       member, node, options, log,
       stamp: command => this.kv.stamp(command),
+      hasQuota: () => this.kv.state?.quota !== undefined,
       ownRow: async (key, signal) => {
         const { kv } = await this.kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })
         return await kv.row(key)

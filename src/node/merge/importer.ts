@@ -4,7 +4,7 @@ import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readItemTimings } from './other-items.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
-import type { KvCommand, KvResult, KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
 
 export interface ImporterPorts {
   /** Cluster id of the other group, hex. */
@@ -55,6 +55,11 @@ export async function importState ({ source, read, own, propose, hasClock }: Imp
  */
 export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>, above: number): Promise<void> {
   await run(propose, { type: 'raise', revision: above + 1 })
+}
+
+/** Gives this group the limits of the other one. */
+export async function adoptQuota ({ propose }: Pick<ImporterPorts, 'propose'>, limits: QuotaLimits): Promise<void> {
+  await run(propose, { type: 'quota-set', limits })
 }
 
 async function run (propose: ImporterPorts['propose'], command: KvCommand): Promise<KvResult> {

@@ -4,7 +4,7 @@ import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
 import { factsAfterImport, nextMergeFacts, nextStep, noMerge, WILLINGNESS } from '../../formation/index.js'
-import { importState, raiseRevision } from './importer.js'
+import { adoptQuota, importState, raiseRevision } from './importer.js'
 import { OtherGroupReader } from './other-group-reader.js'
 import { policyOf } from '../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../access/policy.js'
@@ -39,6 +39,8 @@ export interface MergerInit extends OtherGroupReaderInit {
   readonly otherGroups: () => readonly OtherGroup[]
   /** Returns a row of this group's KV as this member has applied it. */
   readonly ownRow: (key: Uint8Array, signal: AbortSignal) => Promise<KvRow | undefined>
+  /** Whether this group has a quota, as this member has applied it. */
+  readonly hasQuota: () => boolean
   /** Adds the time of the replicated clock to a command that needs it. */
   readonly stamp: (command: Uint8Array) => Uint8Array
   readonly editPolicy: EditPolicy
@@ -230,6 +232,10 @@ export class Merger {
       own: async key => await this.init.ownRow(key, signal),
       read: async behind => await this.#reader.rows(other, behind, signal)
     }, this.init.options.onSplit ?? 'keep-both')
+    if (commandSetOf(group.status().configuration) >= NEEDED_SETS.quotas && !this.init.hasQuota()) {
+      const limits = await this.#reader.quota(other, signal)
+      if (limits !== undefined && !this.init.hasQuota()) await adoptQuota({ propose }, limits)
+    }
     await raiseRevision({ propose }, await this.#reader.lastRevision(other, signal))
   }
 

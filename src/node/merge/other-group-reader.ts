@@ -1,6 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { limited } from '../../base/async/signals.js'
 import { prove, WILLINGNESS } from '../../formation/index.js'
@@ -10,7 +10,7 @@ import type { CommandPort } from '../protocol/requests.js'
 import type { Query } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Proven, Witness } from '../../formation/index.js'
-import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
 import type { GroupFacts, RequestBody, Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -18,6 +18,7 @@ const TIMEOUT_MS = 3_000
 /** Peers of one group that are asked at a time. It is more than a group has voters. */
 const MAX_ASKED = 32
 const PAGE = 500
+const STALE = { consistency: 'stale', maxAge: 0 } as const
 
 export interface OtherGroupReaderInit {
   readonly namespace: string
@@ -64,19 +65,41 @@ export class OtherGroupReader {
   async rows (
     group: Proven, after: Uint8Array | undefined, signal: AbortSignal
   ): Promise<{ rows: readonly KvRow[], more: boolean, revision: number }> {
-    const { facts, voters, configurationIndex } = group
     const from = after === undefined ? new Uint8Array(0) : Buffer.concat([after, Uint8Array.of(0)])
-    const query: Query<'rows'> = {
-      type: 'rows', span: { from }, limit: PAGE, keysOnly: false, reverse: false, consistency: 'stale', maxAge: 0
-    }
-    const request = { clusterId: fromString(facts.clusterId, 'base16'), forwarded: true, ...queryCodecs.rows.encodeRequest(query) }
+    const query: Query<'rows'> = { type: 'rows', span: { from }, limit: PAGE, keysOnly: false, reverse: false, ...STALE }
+    const { rows, more, revision } = await this.#fromVoter(group, signal, async (id, send) => {
+      return queryCodecs.rows.decodeResponse(await send(queryCodecs.rows.encodeRequest(query)), id, query)
+    })
+    return { rows, more, revision }
+  }
+
+  /** Returns the limits of a group whose log is closed. Undefined if it has no quota. */
+  async quota (group: Proven, signal: AbortSignal): Promise<QuotaLimits | undefined> {
+    const query: Query<'quota'> = { type: 'quota', ...STALE }
+    const { status } = await this.#fromVoter(group, signal, async (id, send) => {
+      try {
+        return queryCodecs.quota.decodeResponse(await send(queryCodecs.quota.encodeRequest(query)), id, query)
+      } catch (error) {
+        // The voter does not know this request, so its group cannot have a quota.
+        if (error instanceof InvalidArgumentError) return { status: undefined, index: Infinity }
+        throw error
+      }
+    })
+    return status?.usage === undefined ? undefined : status.limits
+  }
+
+  /** Returns the first answer of a voter that has applied all that there is. */
+  async #fromVoter<T extends { index: number }> (
+    { facts, voters, configurationIndex }: Proven, signal: AbortSignal,
+    ask: (voter: PeerId, send: (action: Partial<RequestBody>) => Promise<Response>) => Promise<T>
+  ): Promise<T> {
+    const clusterId = fromString(facts.clusterId, 'base16')
     let problem = 'it is behind'
     for (const peer of voters) {
       try {
         const id = peerIdFromString(peer)
-        const response = await this.#request(id, request, signal)
-        const { rows, more, revision, index } = queryCodecs.rows.decodeResponse(response, id, query)
-        if (index >= configurationIndex) return { rows, more, revision }
+        const answer = await ask(id, async action => await this.#request(id, { clusterId, forwarded: true, ...action }, signal))
+        if (answer.index >= configurationIndex) return answer
       } catch (error) {
         signal.throwIfAborted()
         problem = (error as Error).message

@@ -1,6 +1,6 @@
 import {
-  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, SessionExpiredError, TooLargeError,
-  UnknownOutcomeError
+  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, quotaExceeded, SessionExpiredError,
+  TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
 import { decodeBundle, decodeKvResult } from '../../machine/index.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES } from '../../machine/kv/commands/kv-types.js'
@@ -28,6 +28,7 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
     'nothing was written. Set the key to a number, or delete it'),
   overflow: () => new InvalidValueError(`Cannot increment a key beyond ±${Number.MAX_SAFE_INTEGER}: ` +
     'nothing was written. Set the key to a smaller number'),
+  'quota-exceeded': () => quotaExceeded('delete data, or have an admin raise the quota'),
   'too-large': () => new TooLargeError('The transaction reads more than fits into one response: read less at a time'),
   'session-full': () => new BusyError('The session has the maximum number of unfinished writes: wait for some of them'),
   'answer-forgotten': () => new UnknownOutcomeError('This write was received before, and its result is no longer stored: ' +

@@ -15,6 +15,7 @@ export function outdatedError (feature: string, namespace: string, peers: readon
 /** Names a command of a newer set in {@link outdatedError}. */
 export function featureOf (command: KvCommand): string {
   if (command.type === 'session' || command.type === 'owned') return featureOf(decodeKvCommand(command.command))
+  if (command.type === 'quota-set') return 'A quota'
   if (command.type === 'put') return 'The ttl of a key'
   return command.type === 'txn' || command.type === 'batch' ? 'An operation of this write' : `The command "${command.type}"`
 }

@@ -1,4 +1,4 @@
-import type { Consistency } from '../../api/api.js'
+import type { Consistency, QuotaStatus } from '../../api/api.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { KvChange, KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { RefusedItem } from './refused-items.js'
@@ -76,6 +76,7 @@ export interface Queries {
     asks: { readonly after: number, readonly limit: number }
     answer: { readonly leases: readonly LeaseTtl[], readonly more: boolean }
   }
+  quota: { asks: RequiredFreshness, answer: PageFreshness & { readonly status: QuotaStatus } }
   publish: { asks: { readonly topic: string, readonly data: Uint8Array }, answer: number }
   listen: {
     asks: { readonly topic: string, readonly position: TopicPosition, readonly waitMs: number }
@@ -94,6 +95,7 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   keepAlive: 'keepAlive',
   leaseStatus: 'timeToLive',
   leases: 'a list of leases',
+  quota: 'quota',
   publish: 'publish',
   listen: 'subscribe'
 }

@@ -57,6 +57,19 @@ const rowsOf: QueryCodec<'rowsOf'> = {
   }
 }
 
+const quota: QueryCodec<'quota'> = {
+  encodeRequest: wanted => ({ readQuota: encodeRequiredFreshness(wanted) }),
+  decodeRequest: ({ readQuota }) => readQuota === undefined ? undefined : { type: 'quota', ...decodeRequiredFreshness(readQuota) },
+  encodeResponse: ({ status: { limits, usage, counting }, revision, age, index }) => ({
+    quotaState: { limits, usage, counting, freshness: { ...encodeFreshness({ revision, age }), index } }
+  }),
+  decodeResponse: (response, peer) => {
+    const { limits = {}, usage, counting, freshness } = requireField(response.quotaState, 'a quota', peer)
+    const used = usage === undefined ? {} : { usage: { bytes: usage.bytes ?? 0, keys: usage.keys ?? 0 } }
+    return { status: { limits, ...used, counting }, ...decodeFreshness(freshness), index: freshness?.index ?? 0 }
+  }
+}
+
 const rows: QueryCodec<'rows'> = {
   encodeRequest: ({ span, limit, keysOnly, reverse, ...wanted }) => ({
     scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...encodeRequiredFreshness(wanted) }
@@ -166,7 +179,7 @@ const listen: QueryCodec<'listen'> = {
 }
 
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
-  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, publish, listen
+  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */

@@ -1,7 +1,14 @@
-import type { ClusterStats, NodeStats } from '../../api/api.js'
+import type { ClusterStats, NodeStats, QuotaStatus } from '../../api/api.js'
 import type { CounterGroup, Metrics } from '@libp2p/interface'
 
 type Read = (stats: ClusterStats) => number | undefined
+
+/** Returns the used share of the limit that is nearest: 1 or more if the namespace is full. Undefined if it has no quota. */
+export function quotaShare (quota: QuotaStatus | undefined): number | undefined {
+  if (quota?.usage === undefined) return undefined
+  const share = (used: number, limit = Infinity): number => limit === 0 ? 1 : used / limit
+  return Math.max(share(quota.usage.bytes, quota.limits.bytes), share(quota.usage.keys, quota.limits.keys))
+}
 
 /** Metrics of each namespace: the Prometheus name, what it means, and where the value comes from. */
 const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>> = {
@@ -25,6 +32,11 @@ const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>>
   raft_applied_index: ['Last log entry that this node has applied', stats => stats.appliedIndex],
   raft_last_index: ['Last log entry that this node has', stats => stats.lastIndex],
   raft_log_size_bytes: ["Size of this node's log on disk", stats => stats.logBytes],
+  raft_quota_bytes: ['Maximum size of the keys and values of the namespace', stats => stats.quota?.limits.bytes],
+  raft_quota_keys: ['Maximum number of keys of the namespace', stats => stats.quota?.limits.keys],
+  raft_usage_bytes: ['Size of the keys and values of a namespace that has a quota', stats => stats.quota?.usage?.bytes],
+  raft_usage_keys: ['Number of keys of a namespace that has a quota', stats => stats.quota?.usage?.keys],
+  raft_quota_used_ratio: ['Used share of the quota, for the limit that is nearest. 1 is full', stats => quotaShare(stats.quota)],
   raft_elections_total: ['Number of times that this node stood for election', stats => stats.elections],
   raft_leadership_changes_total: ['Number of times that this node got a new leader', stats => stats.leaderChanges],
   // The name that other Raft systems use.

@@ -1,4 +1,4 @@
-import { TooLargeError } from '../../errors.js'
+import { QuotaExceededError, TooLargeError } from '../../errors.js'
 import { toBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -36,7 +36,8 @@ export async function importEntries (
     await target.batch(batch, { signal }).catch((cause: unknown) => {
       if (!(cause instanceof TooLargeError)) throw cause
       const which = batch.length === 1 ? `entry ${written + 1}` : `entries ${written + 1} to ${written + batch.length}`
-      throw new TooLargeError(`Cannot import ${which}: ${cause.message}. ${written} entries were written before`, { cause })
+      const Refusal = cause instanceof QuotaExceededError ? QuotaExceededError : TooLargeError
+      throw new Refusal(`Cannot import ${which}: ${cause.message}. ${written} entries were written before`, { cause })
     })
     written += batch.length
     batch = []

@@ -1,5 +1,6 @@
 import {
-  deletedOnWire, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError, RaftMeshError, UnknownOutcomeError
+  deletedOnWire, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError, QuotaExceededError, RaftMeshError,
+  TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
@@ -118,6 +119,7 @@ export function failureOf (err: unknown): Failure {
   const message = (err instanceof Error ? err.message : String(err)).slice(0, MAX_MESSAGE)
   if (err instanceof NotLeaderError) return { name: err.name, message, leader: err.leader }
   if (err instanceof NamespaceDeletedError) return deletedOnWire(message)
+  if (err instanceof QuotaExceededError) return { name: TooLargeError.name, message }
   if (err instanceof RaftMeshError) return { name: err.name, message }
   return { name: UnknownOutcomeError.name, message: `the peer failed: ${message}` }
 }

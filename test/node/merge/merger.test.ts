@@ -67,6 +67,7 @@ class Member {
       otherGroups: () => [{ clusterId: OTHER, peers: others.slice(0, 1) }],
       access: { checkJoin: this.checkJoin, holdsAll: () => true },
       stamp: command => command,
+      hasQuota: () => false,
       ownRow: async () => undefined,
       editPolicy: async (group, edit) => { await editAsLeader(leader, group, edit) },
       onProgress: () => {}

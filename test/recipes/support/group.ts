@@ -73,6 +73,7 @@ export class SimGroup {
         const found = [...this.kv.leases()].map(([id, ttl]) => ({ id, ttl })).filter(({ id }) => id > query.after).sort((a, b) => a.id - b.id)
         return { leases: found.slice(0, query.limit), more: found.length > query.limit }
       }
+      case 'quota': throw new Error('quotas are not simulated here')
       case 'publish':
       case 'listen': throw new Error('live topics are not simulated here')
     }

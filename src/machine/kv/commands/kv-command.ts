@@ -4,6 +4,7 @@ import { PutCommand } from './applied-change.js'
 import { Input, Output } from './kv-bytes.js'
 import { LINE, readLineCommand, writeLineCommand } from './line-codec.js'
 import { isQueueTag, readQueueCommand, writeQueueCommand } from './queue-codec.js'
+import { readLimits, writeLimits } from './quota-codec.js'
 import { MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_SESSION_SECRET, MAX_TIME } from './kv-types.js'
 import { readOp, readTtl, readTxn, writeOp, writeTxn } from './txn-codec.js'
 import type { KvCommand, QueuePush } from './kv-types.js'
@@ -31,6 +32,8 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *   tick     65
  *   put      66, ttl, key length, key, value to the end: a put with a ttl
  *   revoke   47, number of leases, leases: a revoke that is `expired` and `noted`
+ *   quota    80, limits (see quota-codec.ts)
+ *   count    81, number of rows: a step of the count for a quota
  *   queues   from 16 on, see queue-codec.ts
  *
  * Lengths and numbers are LEB128. Every member must always read a command the same way, so these encodings never change their meaning. An
@@ -56,6 +59,8 @@ const STAMPED = 15
 const TICK = 65
 const PUT_EXPIRING = 66
 const REVOKE_NOTED = 47
+const QUOTA_SET = 80
+const QUOTA_COUNT = 81
 
 const NO_SECRET = new Uint8Array(0)
 
@@ -109,6 +114,8 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
       out.byte(IMPORT).list(command.pushes, push => { out.bytes(encodeKvCommand(push)) })
       return writeTxn(out, command.txn).finish()
     case 'line-join': case 'line-cancel': return writeLineCommand(out, command).finish()
+    case 'quota-set': return writeLimits(out.byte(QUOTA_SET), command.limits).finish()
+    case 'quota-count': return out.byte(QUOTA_COUNT).number(command.limit).finish()
     case 'owned': return out.byte(OWNED).text(command.owner).raw(command.command).finish()
     default: return writeQueueCommand(out, command).finish()
   }
@@ -169,6 +176,8 @@ function readCommand (input: Input, tag: number): KvCommand {
     case SESSION: return readSession(input)
     case IMPORT: return { type: 'import', pushes: input.list(LEAST_PUSH, () => readPush(input)), txn: readTxn(input) }
     case LINE: return readLineCommand(input)
+    case QUOTA_SET: return { type: 'quota-set', limits: readLimits(input) }
+    case QUOTA_COUNT: return { type: 'quota-count', limit: input.number() }
     case OWNED: return readOwned(input)
     case BUNDLE: throw malformed('a bundle is damaged, or within another command')
     default: throw new KvCommandError(`this version does not know command ${tag}`, Refused.unknownCommand)

@@ -1,6 +1,6 @@
 import { CodecError, Reader, writeU64 } from '../../../storage/index.js'
 import { Input, Output } from './kv-bytes.js'
-import type { KvResult, KvRow, QueueItem, RefusalReason, TxnOpResult } from './kv-types.js'
+import type { KvResult, KvRow, QueueItem, QuotaExcess, RefusalReason, TxnOpResult } from './kv-types.js'
 
 export type { KvResult } from './kv-types.js'
 
@@ -8,7 +8,7 @@ export type { KvResult } from './kv-types.js'
  * Encoded results:
  *
  *   written  0, revision (8 bytes, big-endian)
- *   refused  1, reason
+ *   refused  1, reason. For `quota-exceeded` also: 1 for keys or 0 for bytes, limit, used, needed
  *   counted  2, revision, count
  *   txn      3, revision, 1 if the comparisons held or else 0, number of results, results
  *   pushed   4, revision, sequence, 1 if fresh or else 0
@@ -30,7 +30,7 @@ const PURGED = 32
 const REASONS: readonly RefusalReason[] = [
   'unknown-command', 'malformed', 'no-such-lease', 'no-such-session', 'too-many-leases', 'lease-full', 'too-many-keys', 'session-full',
   'answer-forgotten', 'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases',
-  'not-a-number', 'overflow'
+  'not-a-number', 'overflow', 'quota-exceeded'
 ]
 
 const damaged = (what: string): CodecError => new CodecError(`a result is not valid: ${what}`)
@@ -44,8 +44,20 @@ export function encodeKvOk (revision: number): Uint8Array {
 
 export const encodeKvRefused = (reason: RefusalReason): Uint8Array => Uint8Array.of(REFUSED, REASONS.indexOf(reason) + 1)
 
+function encodeExcess ({ unit, limit, used, needed }: QuotaExcess): Uint8Array {
+  const out = new Output().raw(encodeKvRefused('quota-exceeded'))
+  return out.byte(unit === 'keys' ? 1 : 0).number(limit).number(used).number(needed).finish()
+}
+
+function readExcess (bytes: Uint8Array): QuotaExcess {
+  const input = new Input(bytes, damaged)
+  const excess = { unit: input.flag() ? 'keys' : 'bytes', limit: input.number(), used: input.number(), needed: input.number() } as const
+  input.end()
+  return excess
+}
+
 export function encodeKvResult (result: KvResult): Uint8Array {
-  if (!result.ok) return encodeKvRefused(result.reason)
+  if (!result.ok) return result.excess === undefined ? encodeKvRefused(result.reason) : encodeExcess(result.excess)
   if (result.type === 'written') return encodeKvOk(result.revision)
   const out = new Output()
   switch (result.type) {
@@ -81,6 +93,7 @@ function readShort (bytes: Uint8Array): KvResult {
     return { ok: true, type: 'written', revision }
   }
   const reason = REASONS[input.u8() - 1]
+  if (reason === 'quota-exceeded') return { ok: false, reason, excess: readExcess(input.raw(input.left)) }
   input.end()
   if (reason === undefined) throw new CodecError('a command was refused for a reason that this version does not know')
   return { ok: false, reason }

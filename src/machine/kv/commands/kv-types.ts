@@ -122,7 +122,36 @@ export type KvCommand = KvOp
    */
   | { readonly type: 'owned', readonly owner: string, readonly command: Uint8Array }
   | LineCommand
+  | QuotaCommand
   | QueueCommand
+
+/** The limits of a quota. One that is missing does not apply. */
+export interface QuotaLimits { readonly bytes?: number | undefined, readonly keys?: number | undefined }
+
+/** The quota of a namespace and its usage, as they are stored. */
+export interface QuotaRecord {
+  readonly limits: QuotaLimits
+  /** Size of the keys and values of the rows that are counted. */
+  readonly bytes: number
+  /** Number of these rows. */
+  readonly keys: number
+  /** Size of the results that sessions keep, for sessions that were opened after `since`. */
+  readonly results: number
+  /** The revision at which the quota was first set. Rows that were written later are counted at once. */
+  readonly since: number
+  /** Older rows from this key on are not counted yet. Undefined when all are. */
+  readonly cursor: Uint8Array | undefined
+}
+
+/** The limit that a command would have exceeded. `needed`: what it would have added to `used`. */
+export interface QuotaExcess { readonly unit: 'bytes' | 'keys', readonly limit: number, readonly used: number, readonly needed: number }
+
+/** A command of the quota. It takes no revision. See rules/quota.ts. */
+export type QuotaCommand =
+  /** Replaces the limits. Without any, it removes the quota. */
+  | { readonly type: 'quota-set', readonly limits: QuotaLimits }
+  /** Counts up to `limit` of the rows that are older than the quota. Only the leader creates this command. */
+  | { readonly type: 'quota-count', readonly limit: number }
 
 /** A command of a waiting line, the basis of locks. `claim`: 16 random bytes that name one ticket. See rules/line.ts. */
 export type LineCommand =
@@ -219,7 +248,7 @@ export type RefusalReason =
   | 'unknown-command' | 'malformed'
   | 'no-such-lease' | 'no-such-session' | 'too-many-leases' | 'lease-full' | 'too-many-keys' | 'session-full' | 'answer-forgotten'
   | 'future-revision' | 'queue-full' | 'not-held' | 'too-large' | 'too-many-ranges' | 'too-many-own-leases'
-  | 'not-a-number' | 'overflow'
+  | 'not-a-number' | 'overflow' | 'quota-exceeded'
 
 /** The result of a command. */
 export type KvResult =
@@ -239,7 +268,8 @@ export type KvResult =
   /** `count` items were deleted. The purge goes on at the sequence `next`. */
   | { readonly ok: true, readonly type: 'purged', readonly revision: number, readonly count: number, readonly next: number }
   | { readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[] }
-  | { readonly ok: false, readonly reason: RefusalReason }
+  /** `excess`: only for `quota-exceeded`. */
+  | { readonly ok: false, readonly reason: RefusalReason, readonly excess?: QuotaExcess }
 
 /** The result of a command that was not refused. */
 export type KvAnswer = Extract<KvResult, { readonly ok: true }>
@@ -276,7 +306,7 @@ export const MAX_KEY_TTL = 36_525 * 24 * 60 * 60 * 1_000
 
 /**
  * Tables other than the rows. Their keys are: the id of a lease; lease and key of an attached row; lease and sequence of a session's
- * result. They sort as bytes.
+ * result. They sort as bytes. The table `answer` also has the quota: see rules/quota-record.ts.
  */
 export type RecordTable = 'lease' | 'attached' | 'answer'
 
@@ -288,6 +318,8 @@ export interface View {
   row: (key: Uint8Array) => KvRow | undefined
   /** Like `row`, but the key and value may be missing. That often saves a read from the store. */
   rowMetadata: (key: Uint8Array) => KvRow | undefined
+  /** Returns the size of a row's value, without keeping the value in memory. Undefined if there is no such row. */
+  valueBytes: (key: Uint8Array) => number | undefined
   /**
    * Returns rows in key order, from `from` (inclusive) to `to` (exclusive; if missing, to the end). With `withoutValues`, the values may be
    * missing.
@@ -305,6 +337,8 @@ export interface View {
    * Runs a part of a command, and undoes its changes if it is refused. So that part need not check everything before it changes anything.
    */
   attempt: (run: () => KvResult) => KvResult
+  /** Whether the namespace had a quota before this command. It needs no read. */
+  readonly hasQuota: boolean
   /** Number of all leases. */
   readonly leases: number
   /** Returns the number of leases that `owner` had before this command. */

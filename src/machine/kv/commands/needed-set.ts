@@ -18,6 +18,7 @@ export function neededSet (command: KvCommand): number {
     case 'txn': return highest([...command.then, ...command.else], setOfOperation)
     case 'import': return highest([command.txn, ...command.pushes], neededSet)
     case 'revoke': return command.noted === true ? NEEDED_SETS.kvCommands : 1
+    case 'quota-set': case 'quota-count': return NEEDED_SETS.quotas
     case 'grant': case 'compact': case 'raise': case 'require':
     case 'queue-push': case 'queue-take': case 'queue-ack': case 'queue-release':
     case 'queue-redrive': case 'queue-discard': case 'queue-configure':

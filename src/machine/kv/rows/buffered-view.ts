@@ -41,6 +41,7 @@ function rangeName ({ table, from, to, withoutValues }: RangeRequest): string {
 
 /** The state before a command. */
 export interface BaseState {
+  readonly hasQuota: boolean
   readonly leaseCount: number
   leasesOf: (owner: string) => number
   leaseOfClaim: (claim: string) => number | undefined
@@ -82,6 +83,8 @@ export class BufferedView implements View {
     this.#leases = base.leaseCount
   }
 
+  get hasQuota (): boolean { return this.#base.hasQuota }
+
   get leases (): number { return this.#leases }
 
   leasesOf (owner: string): number { return this.#base.leasesOf(owner) }
@@ -97,6 +100,13 @@ export class BufferedView implements View {
     const row = this.#base.rowMetadata(name, key)
     this.#read.set(name, { table: 'row', key, row })
     return row
+  }
+
+  valueBytes (key: Uint8Array): number | undefined {
+    const name = cellName('row', key)
+    const own = this.#cells.get(name)
+    if (own !== undefined) return own.row?.value.length
+    return this.#read.get(name)?.valueBytes ?? this.#base.cell(name, 'row', key)?.row?.value.length
   }
 
   rows ({ from, to, limit, withoutValues }: Parameters<View['rows']>[0]): KvRow[] {

@@ -14,6 +14,8 @@ export interface Cell {
   readonly key: Uint8Array
   readonly row?: KvRow
   readonly value?: Uint8Array
+  /** Size of the value of a row that was read without it, if that is known. */
+  readonly valueBytes?: number
 }
 
 /**

@@ -42,6 +42,12 @@ export function setDueTime (view: View, key: Uint8Array, due: number | undefined
   if (before !== due) schedule(view, { due, kind: DueKind.key, subject: key }, context)
 }
 
+/** Removes the expiry of a key that was deleted or written again, without waiting until it is due. */
+export function dropStaleExpiry (view: View, key: Uint8Array, context: CommandContext): void {
+  const expiry = expiryOf(view, key)
+  if (expiry !== undefined && expiry.modRevision !== view.rowMetadata(key)?.modRevision) setDueTime(view, key, undefined, context)
+}
+
 /** Runs a program's put, which may have a ttl. Returns the reason if it is refused; nothing is changed then. */
 export function runPut (view: View, put: Extract<KvOp, { type: 'put' }>, context: CommandContext): RefusalReason | undefined {
   if (context.stamp === undefined) return put.ttl === undefined ? putKey(view, put, context) : 'malformed'

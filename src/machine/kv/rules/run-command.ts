@@ -6,6 +6,7 @@ import { runPut } from './expiry.js'
 import { grant } from './leases.js'
 import { runLineCommand } from './line.js'
 import { runQueueCommand } from './queue.js'
+import { runMetered, runQuotaCommand } from './quota.js'
 import { revoke } from './revoke.js'
 import { runSession } from './sessions.js'
 import { runTick } from './tick.js'
@@ -36,7 +37,9 @@ export function runAndEncode (view: View, command: KvCommand, context: CommandCo
     case 'stamped': return runStamped(view, command.stamp, context, timed => runEncoded(view, command.command, timed))
     default: {
       const before = view.writes
-      const result = runCommand(view, command, context)
+      const result = view.hasQuota
+        ? runMetered(view, command, context, metered => runCommand(metered, command, context))
+        : runCommand(view, command, context)
       return encodeKvResult(view.writes === before && result.ok ? { ...result, revision: view.revision } : result)
     }
   }
@@ -73,6 +76,7 @@ function runMany (view: View, command: Exclude<KvCommand, { type: Plain }>, cont
     case 'batch': return runBatch(view, command.ops, context)
     case 'txn': return runTxn(view, command, context)
     case 'line-join': case 'line-cancel': return runLineCommand(view, command, context)
+    case 'quota-set': case 'quota-count': return runQuotaCommand(view, command, context)
     case 'import': return runImport(view, command, context)
     default: return runQueueCommand(view, command, context)
   }

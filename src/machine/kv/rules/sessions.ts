@@ -1,5 +1,6 @@
 import { CodecError, concat, Reader, u64, Writer } from '../../../storage/index.js'
 import { KeptResults } from './kept-results.js'
+import { countResults, hasTooManyResults } from './quota-record.js'
 import { MAX_SESSION_ANSWERS, MAX_SESSION_BYTES } from '../commands/kv-types.js'
 import { encodeKvRefused } from '../commands/kv-result.js'
 import type { KvCommand, View } from '../commands/kv-types.js'
@@ -64,6 +65,9 @@ export function runSession (
   const known = before.kept.has(sequence) ? answerOf(view, lease, sequence) : undefined
   // The oldest unconfirmed command is always accepted. Only after its result can the later ones be confirmed and forgotten.
   if (known === undefined && sequence > after.floor && isFull(after)) return encodeKvRefused('session-full')
+  if (known === undefined && view.hasQuota && hasTooManyResults(view, before.kept.bytes - after.kept.bytes)) {
+    return encodeKvRefused('session-full')
+  }
   const answer = known ?? run(command)
   // The command may have ended its own session, and then nothing of the session may remain.
   if (!leaseExists(view, lease)) return answer
@@ -71,6 +75,7 @@ export function runSession (
   if (known === undefined) view.putRecord('answer', answerKey(lease, sequence), answer)
   const kept = known !== undefined ? after.kept : after.kept.with(sequence, answer.length)
   view.putRecord('answer', sessionKey(lease), encodeSession({ ...after, kept }))
+  if (view.hasQuota) countResults(view, lease, kept.bytes - before.kept.bytes)
   return answer
 }
 
@@ -84,7 +89,9 @@ export function answerCount (view: View, lease: number): number {
 export function forgetSession (view: View, lease: number): void {
   const stored = view.record('answer', sessionKey(lease))
   if (stored === undefined) return
-  for (const sequence of decodeSession(stored).kept.sequences()) view.deleteRecord('answer', answerKey(lease, sequence))
+  const { kept } = decodeSession(stored)
+  if (view.hasQuota) countResults(view, lease, -kept.bytes)
+  for (const sequence of kept.sequences()) view.deleteRecord('answer', answerKey(lease, sequence))
   view.deleteRecord('answer', sessionKey(lease))
 }
 

@@ -341,7 +341,7 @@ export function rowWithoutValue (row: KvRow): KvRow { return { ...row, key: row.
 function cellWithoutValue (cell: Cell): Cell {
   if (cell.row === undefined) return { ...cell, key: cell.key.slice() }
   const row = rowWithoutValue(cell.row)
-  return { ...cell, key: row.key, row }
+  return { ...cell, key: row.key, row, valueBytes: cell.row.value.length }
 }
 
 function addUnlessDeleted (cells: NamedCell[], named: NamedCell): void { if (!isDeleted(named.cell)) cells.push(named) }

@@ -40,6 +40,7 @@ export interface MembershipInit {
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log
+  readonly hasQuota: MergerInit['hasQuota']
   readonly ownRow: MergerInit['ownRow']
   readonly stamp: MergerInit['stamp']
   readonly onProgress: (progress: FormationProgress) => void
@@ -401,9 +402,9 @@ export class Membership {
   }
 
   #makeMerger (): Merger {
-    const { member, node: { clock, port, self }, options, log, ownRow, stamp } = this.init
+    const { member, node: { clock, port, self }, options, log, hasQuota, ownRow, stamp } = this.init
     return new Merger({
-      namespace: member.namespace, self: self.toString(), clock, port, options, log, ownRow, stamp,
+      namespace: member.namespace, self: self.toString(), clock, port, options, log, hasQuota, ownRow, stamp,
       access: this.access,
       group: () => member.group,
       groupId: () => member.groupId,

@@ -19,6 +19,7 @@ import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
 import { givenUpError } from '../../protocol/kv-results.js'
 import { mayRelay } from '../../protocol/leader-call.js'
 import { explainError, explainRefused, outdatedError } from '../../protocol/outdated.js'
+import { withQuotaErrors } from '../../protocol/quota-results.js'
 import { QUEUED_PART, requireField } from '../../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../protocol/retry.js'
 import { verificationOf } from '../../protocol/verification.js'
@@ -143,8 +144,10 @@ export class MemberOperations {
           if (!kv) return append(group, command, waitMs)
           const sets = membership.commandSets
           const entries = this.#entriesOf(group)
-          if (sets === undefined || sets.isComplete) return entries.append(command, options.leaseOwner, waitMs)
-          return proposeKnown(sets, command, async known => await entries.append(known, options.leaseOwner, waitMs))
+          const done = sets === undefined || sets.isComplete
+            ? entries.append(command, options.leaseOwner, waitMs)
+            : proposeKnown(sets, command, async known => await entries.append(known, options.leaseOwner, waitMs))
+          return done.then(proposed => withQuotaErrors(proposed, namespace))
         },
         action: { propose: { command, kv } },
         read: (response, peer) => {

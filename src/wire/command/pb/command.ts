@@ -533,6 +533,7 @@ export interface Request {
   destroy?: Destroy
   deleted?: Deleted
   readDeletion?: ReadDeletion
+  readQuota?: ReadQuota
 }
 
 export namespace Request {
@@ -753,6 +754,11 @@ export namespace Request {
         if (obj.readDeletion != null) {
           w.uint32(498)
           ReadDeletion.codec().encode(obj.readDeletion, w)
+        }
+
+        if (obj.readQuota != null) {
+          w.uint32(394)
+          ReadQuota.codec().encode(obj.readQuota, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1008,6 +1014,12 @@ export namespace Request {
               })
               break
             }
+            case 49: {
+              obj.readQuota = ReadQuota.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.readQuota
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1060,6 +1072,7 @@ export interface Response {
   stateDigest?: StateDigest
   verified?: Verified
   deleted?: Deleted
+  quotaState?: QuotaState
 }
 
 export namespace Response {
@@ -1210,6 +1223,11 @@ export namespace Response {
         if (obj.deleted != null) {
           w.uint32(490)
           Deleted.codec().encode(obj.deleted, w)
+        }
+
+        if (obj.quotaState != null) {
+          w.uint32(394)
+          QuotaState.codec().encode(obj.quotaState, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1387,6 +1405,12 @@ export namespace Response {
             case 61: {
               obj.deleted = Deleted.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.deleted
+              })
+              break
+            }
+            case 49: {
+              obj.quotaState = QuotaState.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.quotaState
               })
               break
             }
@@ -1745,6 +1769,240 @@ export namespace Refused {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Refused>): Refused {
     return decodeMessage(buf, Refused.codec(), opts)
+  }
+}
+
+export interface ReadQuota {
+  consistency: Consistency
+  maxAgeMs?: number
+}
+
+export namespace ReadQuota {
+  let _codec: Codec<ReadQuota>
+
+  export const codec = (): Codec<ReadQuota> => {
+    if (_codec == null) {
+      _codec = message<ReadQuota>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+          w.uint32(8)
+          Consistency.codec().encode(obj.consistency, w)
+        }
+
+        if (obj.maxAgeMs != null) {
+          w.uint32(16)
+          w.uint32(obj.maxAgeMs)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          consistency: Consistency.LINEARIZABLE
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.consistency = Consistency.codec().decode(reader)
+              break
+            }
+            case 2: {
+              obj.maxAgeMs = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ReadQuota>): Uint8Array {
+    return encodeMessage(obj, ReadQuota.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadQuota>): ReadQuota {
+    return decodeMessage(buf, ReadQuota.codec(), opts)
+  }
+}
+
+export interface QuotaAmounts {
+  bytes?: number
+  keys?: number
+}
+
+export namespace QuotaAmounts {
+  let _codec: Codec<QuotaAmounts>
+
+  export const codec = (): Codec<QuotaAmounts> => {
+    if (_codec == null) {
+      _codec = message<QuotaAmounts>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.bytes != null) {
+          w.uint32(8)
+          w.uint64Number(obj.bytes)
+        }
+
+        if (obj.keys != null) {
+          w.uint32(16)
+          w.uint64Number(obj.keys)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.bytes = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.keys = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<QuotaAmounts>): Uint8Array {
+    return encodeMessage(obj, QuotaAmounts.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<QuotaAmounts>): QuotaAmounts {
+    return decodeMessage(buf, QuotaAmounts.codec(), opts)
+  }
+}
+
+export interface QuotaState {
+  limits?: QuotaAmounts
+  usage?: QuotaAmounts
+  counting: boolean
+  freshness?: Freshness
+}
+
+export namespace QuotaState {
+  let _codec: Codec<QuotaState>
+
+  export const codec = (): Codec<QuotaState> => {
+    if (_codec == null) {
+      _codec = message<QuotaState>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.limits != null) {
+          w.uint32(10)
+          QuotaAmounts.codec().encode(obj.limits, w)
+        }
+
+        if (obj.usage != null) {
+          w.uint32(18)
+          QuotaAmounts.codec().encode(obj.usage, w)
+        }
+
+        if ((obj.counting != null && obj.counting !== false)) {
+          w.uint32(24)
+          w.bool(obj.counting)
+        }
+
+        if (obj.freshness != null) {
+          w.uint32(34)
+          Freshness.codec().encode(obj.freshness, w)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          counting: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.limits = QuotaAmounts.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.limits
+              })
+              break
+            }
+            case 2: {
+              obj.usage = QuotaAmounts.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.usage
+              })
+              break
+            }
+            case 3: {
+              obj.counting = reader.bool()
+              break
+            }
+            case 4: {
+              obj.freshness = Freshness.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.freshness
+              })
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<QuotaState>): Uint8Array {
+    return encodeMessage(obj, QuotaState.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<QuotaState>): QuotaState {
+    return decodeMessage(buf, QuotaState.codec(), opts)
   }
 }
 

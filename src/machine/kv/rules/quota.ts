@@ -1,0 +1,174 @@
+import { byteString, equalBytes, keyAfter } from '../../../base/bytes.js'
+import { CLOCK_ROWS } from './clock.js'
+import { dropStaleExpiry } from './expiry.js'
+import { queueKeys } from './queue-rows.js'
+import { QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
+import type { CommandContext, KvCommand, KvResult, KvRow, QuotaCommand, QuotaExcess, QuotaRecord, View } from '../commands/kv-types.js'
+
+/**
+ * The quota of a namespace. Usage is the number of rows, and the size of their keys and values. It does not depend on how a member stores
+ * them, so all members refuse the same commands.
+ *
+ * Rows that are older than the quota are counted in steps, in key order. A write meanwhile subtracts the old row only if that was counted,
+ * and always adds the new one. So the usage is never too high, and is exact when the count ends.
+ */
+
+/** Maximum number of rows that one step counts, and the number that the command which sets the quota counts itself. */
+export const MAX_COUNTED_ROWS = 1_000
+export const FIRST_COUNTED_ROWS = 64
+/** A step ends after values of this size. Its result then makes the leader ask for fewer rows, because the store reads all of them. */
+const MAX_COUNTED_BYTES = 4 * 1024 * 1024
+/** A command that changes more rows leaves stale expiries to the clock, because snapshots limit the changes of one revision. */
+const MAX_TIDIED_ROWS = 100_000
+
+const NOTHING = new Uint8Array(0)
+
+export function runQuotaCommand (view: View, command: QuotaCommand, { revision }: CommandContext): KvResult {
+  const quota = quotaAt(view)
+  if (command.type === 'quota-count') {
+    if (command.limit < 1 || command.limit > MAX_COUNTED_ROWS) return { ok: false, reason: 'malformed' }
+    return { ok: true, type: 'counted', revision, count: quota === undefined ? 0 : countRows(view, quota, command.limit) }
+  }
+  const { limits } = command
+  if (limits.bytes === undefined && limits.keys === undefined) {
+    if (quota !== undefined) view.deleteRecord('answer', QUOTA_KEY)
+  } else if (quota !== undefined) saveQuota(view, { ...quota, limits })
+  else countRows(view, { limits, bytes: 0, keys: 0, results: 0, since: view.revision, cursor: NOTHING }, FIRST_COUNTED_ROWS)
+  return { ok: true, type: 'written', revision }
+}
+
+/** Counts the next rows, and saves the quota. Returns the number of rows that the cursor has passed. */
+function countRows (view: View, quota: QuotaRecord, limit: number): number {
+  if (quota.cursor === undefined) return 0
+  const rows = view.rows({ from: quota.cursor, limit, withoutValues: true })
+  let { bytes, keys } = quota
+  let [passed, read] = [0, 0]
+  for (; passed < rows.length && read < MAX_COUNTED_BYTES; passed++) {
+    const { key, modRevision } = rows[passed]
+    const size = key.length + (view.valueBytes(key) ?? 0)
+    read += size
+    if (isOfClock(key) || modRevision > quota.since) continue
+    bytes += size
+    keys++
+  }
+  const isDone = passed === rows.length && rows.length < limit
+  saveQuota(view, { ...quota, bytes, keys, cursor: isDone ? undefined : keyAfter(rows[passed - 1].key) })
+  return passed
+}
+
+/** The rows of the clock do not count, because no program can delete them. A key or an item has at most two of them. */
+const isOfClock = (key: Uint8Array): boolean => key[0] === 0 && equalBytes(key.subarray(0, CLOCK_ROWS.length), CLOCK_ROWS)
+
+/** Runs a command in a namespace that has a quota, and updates the usage. Refuses the command if it makes the usage exceed a limit. */
+export function runMetered (view: View, command: KvCommand, context: CommandContext, run: (view: View) => KvResult): KvResult {
+  const isLimited = obeysQuota(view, command)
+  return view.attempt(() => {
+    const meter = new MeteredView(view)
+    const result = run(meter)
+    const quota = result.ok && meter.touched.size > 0 ? quotaAt(view) : undefined
+    if (quota === undefined) return result
+    const { grown, added } = measure(view, quota, meter.touched.values())
+    const excess = isLimited ? excessOf(quota, grown, added) : undefined
+    if (excess !== undefined) return { ok: false, reason: 'quota-exceeded', excess }
+    if (added.bytes !== 0 || added.keys !== 0) {
+      saveQuota(view, { ...quota, bytes: quota.bytes + added.bytes, keys: quota.keys + added.keys })
+    }
+    // Otherwise a program could fill the disk with the expiries of keys that it has deleted.
+    if (meter.touched.size <= MAX_TIDIED_ROWS) {
+      for (const { key, modRevision } of meter.touched.values()) if (modRevision !== 0) dropStaleExpiry(view, key, context)
+    }
+    return result
+  })
+}
+
+/**
+ * Returns whether a command is refused if it grows the state too much. The others must always work, so that a full namespace can be
+ * emptied. Each adds a bounded amount to a queue or an item that exists. An import must not lose the data of the other group.
+ */
+function obeysQuota (view: View, command: KvCommand): boolean {
+  switch (command.type) {
+    case 'put': case 'batch': case 'txn': case 'queue-push': case 'line-join': return true
+    case 'queue-configure': case 'queue-limit': return view.rowMetadata(queueKeys(command.queue).counters) === undefined
+    default: return false
+  }
+}
+
+interface Amount { bytes: number, keys: number }
+
+/** A row as it was before the command. `modRevision` is 0 if it did not exist. */
+interface Touched { readonly key: Uint8Array, readonly modRevision: number, readonly bytes: number }
+
+/** `grown`: the change of the state. `added`: the change of the usage, which is larger if rows were not counted yet. */
+function measure (view: View, { since, cursor }: QuotaRecord, touched: Iterable<Touched>): { grown: Amount, added: Amount } {
+  const [grown, added] = [{ bytes: 0, keys: 0 }, { bytes: 0, keys: 0 }]
+  const add = (amount: Amount, bytes: number, sign: number): void => {
+    amount.bytes += sign * bytes
+    amount.keys += sign
+  }
+  for (const { key, modRevision, bytes } of touched) {
+    const row = view.rowMetadata(key)
+    // A part of the command was undone.
+    if ((row?.modRevision ?? 0) === modRevision) continue
+    if (modRevision !== 0) {
+      add(grown, bytes, -1)
+      if (cursor === undefined || modRevision > since || Buffer.compare(key, cursor) < 0) add(added, bytes, -1)
+    }
+    if (row === undefined) continue
+    const size = key.length + (view.valueBytes(key) ?? 0)
+    add(grown, size, 1)
+    add(added, size, 1)
+  }
+  return { grown, added }
+}
+
+function excessOf (quota: QuotaRecord, grown: Amount, added: Amount): QuotaExcess | undefined {
+  for (const unit of ['bytes', 'keys'] as const) {
+    const limit = quota.limits[unit] ?? Infinity
+    if (grown[unit] > 0 && quota[unit] + added[unit] > limit) return { unit, limit, used: quota[unit], needed: added[unit] }
+  }
+  return undefined
+}
+
+/** A view that notes the state of each row before the command first changes it. */
+class MeteredView implements View {
+  readonly touched = new Map<string, Touched>()
+
+  constructor (private readonly view: View) {}
+
+  get hasQuota (): boolean { return this.view.hasQuota }
+  get leases (): number { return this.view.leases }
+  get writes (): number { return this.view.writes }
+  get compacted (): number { return this.view.compacted }
+  set compacted (revision: number) { this.view.compacted = revision }
+  get revision (): number { return this.view.revision }
+  set revision (revision: number) { this.view.revision = revision }
+
+  putRow (row: KvRow): void {
+    this.#touch(row.key)
+    this.view.putRow(row)
+  }
+
+  deleteRow (key: Uint8Array): void {
+    this.#touch(key)
+    this.view.deleteRow(key)
+  }
+
+  row (key: Uint8Array): KvRow | undefined { return this.view.row(key) }
+  rowMetadata (key: Uint8Array): KvRow | undefined { return this.view.rowMetadata(key) }
+  valueBytes (key: Uint8Array): number | undefined { return this.view.valueBytes(key) }
+  rows (...range: Parameters<View['rows']>): KvRow[] { return this.view.rows(...range) }
+  record (...at: Parameters<View['record']>): Uint8Array | undefined { return this.view.record(...at) }
+  records (...range: Parameters<View['records']>): ReturnType<View['records']> { return this.view.records(...range) }
+  putRecord (...record: Parameters<View['putRecord']>): void { this.view.putRecord(...record) }
+  deleteRecord (...at: Parameters<View['deleteRecord']>): void { this.view.deleteRecord(...at) }
+  attempt (run: () => KvResult): KvResult { return this.view.attempt(run) }
+  leasesOf (owner: string): number { return this.view.leasesOf(owner) }
+  leaseOfClaim (claim: string): number | undefined { return this.view.leaseOfClaim(claim) }
+
+  #touch (key: Uint8Array): void {
+    const name = byteString(key)
+    if (this.touched.has(name) || isOfClock(key)) return
+    const modRevision = this.view.rowMetadata(key)?.modRevision ?? 0
+    this.touched.set(name, { key, modRevision, bytes: modRevision === 0 ? 0 : key.length + (this.view.valueBytes(key) ?? 0) })
+  }
+}
