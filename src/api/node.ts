@@ -288,6 +288,8 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
    * namespace on all members, call `destroy`.
    */
   dropData: (namespace: string) => Promise<void>
+  /** Returns whether the last `join` of a namespace since this node's start has ended because the namespace is deleted. */
+  isDeleted: (namespace: string) => boolean
   /** Returns the namespaces that this node has joined, sorted. */
   namespaces: () => string[]
   /** Returns the handle of a namespace that this node has joined, or undefined. It is the one that `join` returned. */

@@ -11,6 +11,7 @@ import { importCommands } from './commands/import.js'
 import { keygenCommands } from './commands/keygen.js'
 import { kvCommands } from './commands/kv.js'
 import { lockCommands } from './commands/lock.js'
+import { destroyCommands } from './commands/destroy.js'
 import { membershipCommands } from './commands/membership.js'
 import { migrateCommands } from './commands/migrate.js'
 import { offlineCommands } from './commands/offline.js'
@@ -39,6 +40,7 @@ export const commands = {
   ...watchCommands,
   ...memberListCommands,
   ...membershipCommands,
+  ...destroyCommands,
   ...keygenCommands,
   ...backupCommands,
   ...importCommands,

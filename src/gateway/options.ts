@@ -31,7 +31,7 @@ export interface GatewayOptions {
   /** Namespaces to serve. Default: all that the node has joined, except those with an `encryptionKey`. */
   namespaces?: readonly string[] | undefined
   /**
-   * Also offer changes of members, leadership and access tokens. Default: true if there is a `secret`, otherwise false.
+   * Also offer changes of members, leadership and access tokens, and the deletion of namespaces. Default: true if there is a `secret`.
    */
   admin?: boolean | undefined
   /**

@@ -37,7 +37,7 @@ export class ServedNamespaces {
 
   /** @param wanted - names of the namespaces to serve. Default: all without an encryption key */
   constructor (
-    private readonly raft: Pick<Raft, 'joined' | 'namespaces'>, private readonly wanted: readonly string[] | undefined,
+    private readonly raft: Pick<Raft, 'isDeleted' | 'joined' | 'namespaces'>, private readonly wanted: readonly string[] | undefined,
     private readonly clock: Clock
   ) {}
 
@@ -56,7 +56,7 @@ export class ServedNamespaces {
    */
   ofNode (): Array<{ readonly name?: string, readonly cluster: Cluster | undefined }> {
     const { raft, wanted = [] } = this
-    return [...new Set([...wanted, ...raft.namespaces()])].map(name => {
+    return [...new Set([...wanted.filter(name => !raft.isDeleted(name)), ...raft.namespaces()])].map(name => {
       return { ...(wanted.includes(name) || this.find(name) !== undefined ? { name } : {}), cluster: raft.joined(name) }
     })
   }
@@ -73,8 +73,9 @@ export class ServedNamespaces {
    */
   isStarting (namespace?: string): boolean {
     const { raft, wanted } = this
+    if (namespace !== undefined && raft.isDeleted(namespace)) return false
     if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0
-    return wanted.some(name => (namespace === undefined || name === namespace) && raft.joined(name) === undefined)
+    return wanted.some(name => (namespace === undefined || name === namespace) && raft.joined(name) === undefined && !raft.isDeleted(name))
   }
 
   /** Returns whether a caller has any right in a namespace: operators always, and tokens if it gives them a role. */

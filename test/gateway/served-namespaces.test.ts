@@ -10,7 +10,7 @@ function fakeCluster (namespace: string): Cluster {
 
 it('a closed namespace is no longer served, even right after the last look for new ones', () => {
   const clusters = new Map(['/raft/a', '/raft/b'].map(name => [name, fakeCluster(name)]))
-  const served = new ServedNamespaces({ joined: name => clusters.get(name), namespaces: () => [...clusters.keys()] }, undefined, new ManualClock())
+  const served = new ServedNamespaces({ isDeleted: () => false, joined: name => clusters.get(name), namespaces: () => [...clusters.keys()] }, undefined, new ManualClock())
   const names = (): string[] => served.all().map(({ namespace }) => namespace)
   expect(names()).toEqual(['/raft/a', '/raft/b'])
   const closed = clusters.get('/raft/b')

@@ -93,5 +93,5 @@ export const httpOptions = {
     type: 'string', multiple: true, value: 'NS',
     help: 'with --key-file: serve this namespace to HTTP clients, which do not need the key (repeatable)'
   },
-  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens even without a secret' }
+  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' }
 } as const satisfies Record<string, OptionSpec>

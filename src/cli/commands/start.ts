@@ -1,5 +1,6 @@
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
+import { NamespaceDeletedError } from '../../errors.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
 import { httpOptions, httpServerOptions } from './http.js'
@@ -76,13 +77,24 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   })
   // At the same time, because a new node may wait some seconds for the peers of each.
   await Promise.all(namespaces.map(async namespace => {
-    const cluster = await node.join(namespace, namespaces.length > 1 ? { ...options, [KEEP_FAILED as symbol]: true } : options)
+    const onDeleted = (): void => { tell('deleted', { namespace }, () => [`${namespace}: deleted`]) }
+    const own = namespaces.length > 1 ? { ...options, [KEEP_FAILED as symbol]: true } : options
+    const cluster = await node.join(namespace, own).catch((error: unknown) => {
+      if (!(error instanceof NamespaceDeletedError)) throw error
+      onDeleted()
+    })
+    if (cluster === undefined) return
+    cluster.addEventListener('deleted', onDeleted)
     report(cluster, tell, names)
     onClusterFailure(cluster, error => {
       failed = true
       tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
     })
   }))
+  if (namespaces.every(namespace => node.raft.isDeleted(namespace))) {
+    throw new NamespaceDeletedError(`${namespaces.join(', ')} ${namespaces.length === 1 ? 'was' : 'were'} deleted. To use a name again, ` +
+      'run "raftmesh drop-data" on each of its nodes, or start one with --bootstrap-mode force and the others with --cluster')
+  }
   const failure = await Promise.race([whenNodeFails(node.raft), stopped])
   if (failure !== undefined) {
     // Also with --leave, the node stays a member: it continues with its data after a restart.

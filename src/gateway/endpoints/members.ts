@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { InvalidArgumentError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { queryFlag } from '../schemas.js'
 import { json, noContent } from '../reply.js'
@@ -88,6 +89,20 @@ export const memberEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'Another voter leads' }, 409: refused },
     handle: async ({ client, body, signal }) => {
       await client.transferLeadership(body.peer, { signal })
+      return noContent()
+    }
+  }),
+  namespaceEndpoint({
+    method: 'DELETE',
+    path: '/v1/namespace',
+    tag,
+    summary: 'Delete the namespace with all its data, on all members. This cannot be undone',
+    admin: true,
+    query: z.strictObject({ confirm: z.string().describe('The name of the namespace, as a confirmation') }),
+    answers: { 204: { description: 'The deletion is committed. Later requests for the namespace get 404' }, 409: refused },
+    handle: async ({ client, namespace, query: { confirm }, signal }) => {
+      if (confirm !== namespace) throw new InvalidArgumentError(`${namespace} was not deleted: confirm must be its name`)
+      await client.destroy({ signal })
       return noContent()
     }
   })

@@ -1,7 +1,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
-import { InvalidArgumentError, MembershipError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
 import { KvBudgets } from '../../machine/index.js'
 import { Deletions, openNodeStore } from '../../storage/index.js'
@@ -89,6 +89,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
+  readonly #deleted = new Set<string>()
   readonly #clients = new Set<Client>()
   /** Not `#running`: tests use its command port to send requests that no client sends. */
   running: Running | undefined
@@ -316,19 +317,22 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
         'use the Cluster of the first join, or close it before joining again')
     }
-    const host = new NamespaceHost(namespace, resolved, node, () => {
+    const host: NamespaceHost = new NamespaceHost(namespace, resolved, node, () => {
       this.#hosts.delete(namespace)
+      if (host.member.isDeleted) this.#deleted.add(namespace)
       // Another namespace may get the place of this one among the protocols. libp2p stores that on disk, which fails if the disk is full.
       advertised.remove(namespace).catch((error: Error) => {
         this.#log.error('%s is closed, but the list of protocols could not be updated: %e', namespace, error)
       })
     })
     this.#hosts.set(namespace, host)
+    this.#deleted.delete(namespace)
     this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
     try {
       await host.open({ signal: options?.signal })
       if (resolved.advertise) await advertised.add(namespace)
     } catch (error) {
+      if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       await host.close()
       throw error
     }
@@ -352,8 +356,11 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     checkNamespace(namespace)
     this.#open()
     for (let host = this.#hosts.get(namespace); host !== undefined; host = this.#hosts.get(namespace)) await host.close()
+    this.#deleted.delete(namespace)
     await this.#open().node.deletions?.drop(namespace)
   }
+
+  isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }
 
   client (namespace: string, options?: ClientOptions): ClientApi {
     checkNamespace(namespace)
