@@ -1,6 +1,8 @@
+import { ClosedError } from '../../errors.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { neverFree, onAnswered, RequestLostError } from '../../wire/index.js'
 import { peerTimeout, QUEUED_PART } from '../protocol/requests.js'
+import { HandleClosedError } from '../protocol/retry.js'
 import { WriteWindows } from './write-windows.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
@@ -36,17 +38,24 @@ export class CommandStreams implements CommandPort {
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
-    if (peer.equals(this.self)) {
-      if (body.propose !== undefined) neverFree(body.propose.command)
-      // Without encryption, because the request does not leave the process.
-      return { id: 0, ...await this.serve(body) }
-    }
+    if (peer.equals(this.self)) return await this.#serveSelf(body)
     const key = peer.toString()
     // Hot path: with an open stream, there is no need for a signal.
     const sent = this.connections.opened(key)?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
     const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }))
     if (body.propose !== undefined) onAnswered(body.propose.command, response)
     return response
+  }
+
+  /** Without encryption, because the request does not leave the process. */
+  async #serveSelf (body: RequestBody): Promise<Response> {
+    if (body.propose !== undefined) neverFree(body.propose.command)
+    try {
+      return { id: 0, ...await this.serve(body) }
+    } catch (error) {
+      // The member's handle is closed, not the caller's. As with any other peer, the caller may try another one.
+      throw error instanceof HandleClosedError ? new ClosedError(error.message, { cause: error }) : error
+    }
   }
 
   async #connectAndSend (peer: string, body: RequestBody, options: SendOptions & { connectMs: number }): Promise<Response> {

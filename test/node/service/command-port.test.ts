@@ -2,7 +2,8 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
-import { UnavailableError } from '../../../src/errors.js'
+import { ClosedError, UnavailableError } from '../../../src/errors.js'
+import { HandleClosedError } from '../../../src/node/protocol/retry.js'
 import { CommandStreams } from '../../../src/node/service/command-port.js'
 import { CommandConnection } from '../../../src/wire/command/command-connection.js'
 import { freeWhenWritten, RequestLostError } from '../../../src/wire/index.js'
@@ -36,6 +37,13 @@ const write = (bytes: number, namespace = body.namespace): RequestBody =>
   ({ namespace, forwarded: false, timeoutMs: 900, propose: { command: new Uint8Array(bytes), kv: true } })
 
 describe('CommandStreams', () => {
+  it("reports a namespace that closes on this node like one on a peer, so that the caller's handle stays open", async () => {
+    const { streams, serve } = setup()
+    serve.mockRejectedValue(new HandleClosedError('closed here'))
+    const error = await streams.request(self, body, { timeoutMs: 100 }).catch((thrown: unknown) => thrown)
+    expect((error as Error).constructor).toBe(ClosedError)
+  })
+
   it.each([
     { what: 'frees a bundle that a peer has written', peers: [other], refused: [], left: 0 },
     { what: 'keeps a bundle of which a peer has refused a part', peers: [other], refused: [{ position: 0 }], left: 100_000 },
