@@ -1,13 +1,14 @@
 import type { Client } from './client.js'
 import type { JoinOptions, Preset } from './join-options.js'
+import type { QuotaOptions } from './quota.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { Duration, Size } from '../base/values.js'
+import type { Duration } from '../base/values.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** Settings that a namespace of a pool gets when it is created. They are stored in the directory. */
 export interface PoolNamespaceSettings {
   /** Its first quota. Change it later with `setQuota` of its handle. Default: none. */
-  quota?: { bytes?: Size | undefined, keys?: number | undefined } | undefined
+  quota?: QuotaOptions | undefined
   /** Set of timeouts, by the distance between the nodes. Default `regional`. */
   preset?: Preset | undefined
 }

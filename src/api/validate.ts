@@ -1,5 +1,7 @@
 import { InvalidArgumentError, InvalidNamespaceError } from '../errors.js'
-import { checkBoolean, checkOptions, describe } from '../base/arguments.js'
+import { checkBoolean, checkInteger, checkOptions, checkSize, describe } from '../base/arguments.js'
+import type { QuotaOptions } from './quota.js'
+import type { QuotaLimits } from '../machine/index.js'
 
 const NAMESPACE = /^\/raft(\/[A-Za-z0-9._-]+)+$/
 export const MAX_NAMESPACE_BYTES = 255
@@ -33,6 +35,20 @@ export function checkMemberChange (options: MemberChange | undefined): MemberCha
   checkOptions(options, ['signal', 'expectedIndex', 'force'], 'the options of a change')
   const { force, expectedIndex } = options ?? {}
   return { expectedIndex: checkExpectedIndex({ expectedIndex }), force: checkBoolean(force, false, 'force') }
+}
+
+/** @throws InvalidArgumentError */
+export function checkQuota (quota: QuotaOptions): QuotaLimits {
+  // An undefined variable must not remove the quota.
+  if (typeof quota !== 'object' || quota === null) {
+    throw new InvalidArgumentError(`The quota must be an object such as { bytes: '100MiB' }, or {} for none, got ${describe(quota)}`)
+  }
+  checkOptions(quota, ['bytes', 'keys'], 'the quota')
+  const [{ bytes, keys }, max] = [quota, Number.MAX_SAFE_INTEGER]
+  return {
+    ...bytes === undefined ? {} : { bytes: checkSize(bytes, 0, 'quota.bytes', { min: 0, max, integer: true }) },
+    ...keys === undefined ? {} : { keys: checkInteger(keys, 0, max, 'quota.keys') }
+  }
 }
 
 /** Maximum bytes of a key in an error message. */

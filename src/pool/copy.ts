@@ -98,6 +98,8 @@ export class Copy {
     const { value: placement } = assigned
     const cluster = await this.#join(placement, signal)
     await cluster.waitForLeader({ signal })
+    const quota = placement.settings?.quota ?? this.init.options.optionsOf(this.name).quota
+    if (quota !== undefined) await cluster.setQuota(quota, { signal })
     const arriving = without(placement.arriving, [this.init.ports.self])
     return await this.#change(assigned, { ...placement, id: cluster.clusterId, arriving }, signal)
   }

@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkDuration, checkOptions, describe } from '../base/arguments.js'
 import { resolveJoinOptions, resolveKeyRing } from '../api/options.js'
+import { checkQuota } from '../api/validate.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
 
 export const DEFAULT_REPLICAS = 3
@@ -57,6 +58,6 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
 /** Checks settings before they enter the directory, where a wrong one would stop the founder. */
 export function checkSettings ({ quota, preset }: PoolNamespaceSettings): PoolNamespaceSettings {
   resolveJoinOptions({ preset })
-  if (quota !== undefined) throw new InvalidArgumentError('A pool cannot set quotas')
+  if (quota !== undefined) checkQuota(quota)
   return { quota, preset }
 }
