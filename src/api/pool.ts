@@ -17,6 +17,12 @@ export interface PoolNamespaceSettings {
 export interface PoolNamespaceOptions extends PoolNamespaceSettings,
   Pick<JoinOptions, 'timeouts' | 'snapshots' | 'limits' | 'history' | 'leaseReads' | 'encryptionKey' | 'encryptAtRest'> {}
 
+/** Options of `join` for the directory of a pool. */
+export interface PoolDirectoryOptions extends Pick<JoinOptions, 'bootstrap' | 'preset' | 'timeouts'> {
+  /** With `allow-list`, only nodes that the directory has authorized can host or create namespaces. Default: as for `join`. */
+  admission?: 'open' | 'key' | 'allow-list' | undefined
+}
+
 /** Options of `pool`. The signal aborts only the call itself. */
 export interface PoolOptions extends AbortOptions {
   /** Number of copies of each namespace: 1, 3, 5, 7 or 9. The value of the first node is stored, and applies to all. Default 3. */
@@ -30,7 +36,7 @@ export interface PoolOptions extends AbortOptions {
   /** Secret of the directory and of all namespaces: see `encryptionKey` of `join`. Only nodes that have it can take part. Default: none. */
   encryptionKey?: JoinOptions['encryptionKey']
   /** Options of `join` for the directory, which is the namespace with the pool's name. */
-  directory?: Pick<JoinOptions, 'bootstrap' | 'admission' | 'preset' | 'timeouts'> | undefined
+  directory?: PoolDirectoryOptions | undefined
   /** Options of all namespaces, or a function that returns those of a name. */
   namespaces?: PoolNamespaceOptions | ((name: string) => PoolNamespaceOptions) | undefined
 }

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '../errors.js'
-import { checkBoolean, checkDuration, checkOptions, describe } from '../base/arguments.js'
+import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe } from '../base/arguments.js'
 import { resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { checkQuota } from '../api/validate.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
@@ -29,6 +29,8 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'signal']
   checkOptions(options, known, 'the options of pool')
   checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts'], 'the option directory')
+  // A function would only keep a node from being a member. As a client of the directory, it could still host and create.
+  checkOneOf(options.directory?.admission, ['open', 'key', 'allow-list'], 'open', 'directory.admission')
   const { replicas, zone, namespaces = {} } = options
   if (replicas !== undefined && ![1, 3, 5, 7, 9].includes(replicas)) {
     throw new InvalidArgumentError(`replicas must be 1, 3, 5, 7 or 9, got ${describe(replicas)}`)

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { generateEncryptionKey } from '../../../src/index.js'
+import { generateEncryptionKey, NotAuthorizedError } from '../../../src/index.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
 
 const TIMEOUT = 180_000
@@ -55,4 +55,27 @@ it('serves opened namespaces without its directory, also after a restart', async
   await node.raft.joined(`${POOL}/anna`)?.barrier()
   expect(node.raft.namespaces()).toEqual([POOL, `${POOL}/anna`])
   await expect(pool.open('new', { signal: AbortSignal.timeout(500) })).rejects.toThrow()
+}, TIMEOUT)
+
+it('lets only the nodes on the allow-list of its directory create and host', async () => {
+  const directory = { admission: 'allow-list', preset: 'local', bootstrap: { mode: 'expect', expect: 3, waitForAddresses: false } } as const
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { directory, encryptionKey: generateEncryptionKey() })
+  const stranger = await nodes.add('d')
+  await expect(stranger.pool.open('anna')).rejects.toThrow(NotAuthorizedError)
+  expect(await nodes.get('a').pool.status()).toMatchObject({ namespaces: 0, nodes: { length: 3 } })
+
+  await nodes.get('a').node.raft.joined(POOL)?.authorize(stranger.peer)
+  await nodes.until(status => status.nodes.length === 4)
+  await (await stranger.pool.open('anna')).set('plan', 'pro')
+}, TIMEOUT)
+
+it('works on a single node with one replica, also after it is closed and opened again', async () => {
+  await using nodes = await PoolNodes.start(['a'], { replicas: 1, directory: {} })
+  const { node, pool } = nodes.get('a')
+  await (await pool.open('anna')).set('plan', 'pro')
+  await pool.close()
+  expect(node.raft.namespaces()).toEqual([])
+  const again = await node.pool(POOL)
+  expect(await (await again.open('anna')).getText('plan')).toBe('pro')
+  expect(await again.delete('anna')).toBe(true)
 }, TIMEOUT)
