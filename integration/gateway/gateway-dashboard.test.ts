@@ -60,6 +60,15 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByRole('cell', { name: 'up to date' }).first().waitFor()
   })
 
+  it('shows the usage of a quota', async () => {
+    await cluster.setQuota({ keys: 4 })
+    await cluster.set('counted', 'v')
+    await page.getByRole('row', { name: 'Keys 1 4 25 %' }).waitFor()
+    await cluster.delete('counted')
+    await cluster.setQuota({})
+    await page.getByRole('heading', { name: 'Quota' }).waitFor({ state: 'detached' })
+  })
+
   it('shows stored values as text, whatever they contain', async () => {
     const evil = '<img src=x onerror="document.title=1"><script>document.title=2</script>'
     await cluster.set(`evil/${evil}`, evil)

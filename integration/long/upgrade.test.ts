@@ -8,12 +8,14 @@ import { Mesh } from '../../test/support/mesh.js'
 import { NodeProcess } from '../../test/support/node.js'
 import { programPath } from '../../test/support/program.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { BASELINE, buildCommit, hasCommit } from '../../test/compatibility/old-version.js'
+import { BASELINE, buildCommit, hasCommit, importBuilt } from '../../test/compatibility/old-version.js'
+import { LocalNodes } from '../support/local-nodes.js'
 import { KV, LEDGER } from './ledger-member.js'
 import { Writer } from './writer.js'
 import type { LedgerMethods, NewMemberMethods, OldMemberMethods } from './ledger-member.js'
 import type { Observations, OldClientMethods } from './old-client-process.js'
 import type { RemoteJoinOptions } from '../../test/support/node-api.js'
+import type { Raftmesh } from '../../test/compatibility/old-version.js'
 import type { Verification } from '../../src/index.js'
 
 const NAMES = ['a', 'b', 'c']
@@ -181,6 +183,27 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
       expect(entries).toEqual(ledgers[0])
     }
   }
+
+  it('gets no quota, and an old client of a group with a quota gets a refusal that it knows', async () => {
+    await using nodes = await LocalNodes.start(['new'])
+    const [node] = nodes.all
+    const { createNode } = await importBuilt<Raftmesh>(checkout, 'index.js')
+    const old = await createNode({ dataDir: join(nodes.directory, 'old'), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: node.addresses().map(String) })
+    nodes.all.push(old)
+    const [mixed] = await Promise.all([node, old].map(async each => await each.join('/raft/mixed', { bootstrap: { mode: 'expect', expect: 2 } })))
+    await expect(mixed.setQuota({ keys: 1 })).rejects.toMatchObject({ name: 'MembershipError', message: expect.stringContaining(old.peerId.toString()) })
+
+    const cluster = await node.join(KV, { bootstrap: { mode: 'force' } })
+    await cluster.setQuota({ bytes: 10 })
+    await cluster.setRole(old.peerId.toString(), 'write')
+    await using client = old.client(KV, { peers: node.addresses() })
+    await using session = await client.session()
+    const reason = { name: 'TooLargeError', outcome: 'refused', message: expect.stringContaining('of its 10 bytes') }
+    for (const handle of [client, session]) {
+      await expect(handle.set('a', 'far too large')).rejects.toMatchObject(reason)
+      expect(await Promise.allSettled([handle.set('a', 'far too large'), handle.set('b', '1')])).toMatchObject([{ reason }, { status: 'fulfilled' }])
+    }
+  })
 
   it('is upgraded node by node without a loss, and old clients keep working, whichever version leads', async () => {
     await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
