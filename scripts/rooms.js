@@ -53,7 +53,7 @@ export const layers = {
   'node-cron': { uses: ['recipes'] },
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {
-    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'node', 'offline', 'gateway'],
+    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'node', 'offline', 'gateway'],
     rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']
   }
 }

@@ -71,6 +71,23 @@ groups:
           summary: '{{ $labels.namespace }} has used {{ $value | humanizePercentage }} of its quota'
           description: At the quota, writes that add data are refused. Delete data, or raise it with "raftmesh quota".
 
+      - alert: RaftPoolLacksCopies
+        expr: max by (pool) (raft_pool_lacking) > 0
+        # Longer than the pool's repairAfter, because a repair begins only then.
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} namespaces of {{ $labels.pool }} lack a copy'
+          description: '"raftmesh pool status" lists them with the alarms. Start the missing nodes again, or add new ones.'
+
+      - alert: RaftPoolNoDirectory
+        expr: max by (pool) (raft_pool_up) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No node can read the directory of {{ $labels.pool }}
+          description: Nothing is created, moved or repaired. Start the missing members of the directory again.
+
       - alert: RaftNodeDown
         expr: up{job="raftmesh"} == 0
         for: 1m

@@ -46,6 +46,11 @@ export interface ClientOptions {
    * and have its rights. Default: none. The client then has the rights of its own peer id.
    */
   operatorToken?: string | undefined
+  /**
+   * An access token of the HTTP API. Requests then have the rights of that token, and not those of this node. The members accept it only if
+   * this node may write all keys itself. Default: none.
+   */
+  accessToken?: string | undefined
 }
 
 /**

@@ -71,6 +71,7 @@ export interface ResolvedClientOptions {
   readonly attemptMs: number
   readonly keys?: KeyRing
   readonly operatorToken?: string
+  readonly accessToken?: string
 }
 
 export const defaultLimits: InNumbers<LimitOptions> = {
@@ -170,7 +171,8 @@ function resolveAdmission (
  * @throws InvalidArgumentError, EncryptionKeyError
  */
 export function resolveClientOptions (options: ClientOptions = {}): ResolvedClientOptions {
-  checkOptions(options, ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken', 'findPeers', 'clusterId'], 'the options of client')
+  const known = ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken', 'accessToken', 'findPeers', 'clusterId']
+  checkOptions(options, known, 'the options of client')
   checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
   const peers = checkClientPeers(options.peers ?? [])
   const { findPeers } = options
@@ -187,6 +189,10 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
   if (operatorToken !== undefined && peers.length === 0) {
     throw new InvalidArgumentError('operatorToken needs peers: name the node that the token belongs to as the first one')
   }
+  const { accessToken } = options
+  if (accessToken !== undefined && (typeof accessToken !== 'string' || operatorToken !== undefined)) {
+    throw new InvalidArgumentError('accessToken must be the text of an access token, and cannot be used together with operatorToken')
+  }
   // If a peer is cut off but its connection is still open, an attempt gets no response. It must leave time for another peer.
   const attempt = Math.max(1, Math.min(requestMs, Math.floor(requestMs / 3)))
   return {
@@ -196,6 +202,7 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
     trust,
     requestMs,
     operatorToken,
+    accessToken,
     keys: resolveKeyRing(options.encryptionKey),
     attemptMs: checkDuration(options.timeouts?.attempt, attempt, 'timeouts.attempt', { min: 1, max: DAY })
   }

@@ -1,4 +1,4 @@
-import type { Client } from './client.js'
+import type { Client, ClientOptions } from './client.js'
 import type { JoinOptions, Preset } from './join-options.js'
 import type { QuotaOptions } from './quota.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -45,6 +45,8 @@ export interface PoolOpenOptions extends PoolNamespaceSettings, AbortOptions {
   /** Whether a new name is created. If this is false, it throws UnknownNamespaceError. Default true. */
   create?: boolean | undefined
 }
+
+export interface PoolClientOptions extends Pick<ClientOptions, 'timeouts' | 'accessToken'>, AbortOptions {}
 
 export interface PoolListOptions extends AbortOptions {
   /** Lists only the names after this one. */
@@ -141,6 +143,14 @@ export interface Pool extends AsyncDisposable {
    * ```
    */
   open: (name: string, options?: PoolOpenOptions) => Promise<Client>
+  /**
+   * Returns a new handle on a namespace that exists. Unlike that of `open`, it is yours alone, so close it to end its watches and leases.
+   *
+   * @throws UnknownNamespaceError if there is no such name
+   */
+  client: (name: string, options?: PoolClientOptions) => Promise<Client>
+  /** Returns whether a name has an `encryptionKey` on this node. Without a name: whether the directory has one. */
+  isEncrypted: (name?: string) => boolean
   /** Returns where a namespace lives, or undefined if there is none of this name. */
   find: (name: string, options?: AbortOptions) => Promise<PoolPlacement | undefined>
   /** Lists namespaces in the order of their names. */

@@ -6,6 +6,8 @@ import type { QuotaLimits } from '../machine/index.js'
 const NAMESPACE = /^\/raft(\/[A-Za-z0-9._-]+)+$/
 export const MAX_NAMESPACE_BYTES = 255
 
+export const isNamespace = (text: string): boolean => text.length <= MAX_NAMESPACE_BYTES && NAMESPACE.test(text)
+
 /** @throws InvalidNamespaceError unless `namespace` is `/raft/<segment>[/<segment>…]` with at most 255 bytes */
 export function checkNamespace (namespace: unknown): asserts namespace is string {
   const form = 'a namespace is /raft/<segment>[/<segment>…], with letters, digits, ".", "_" and "-" in each segment'

@@ -14,7 +14,7 @@ import type { Configuration } from '../raft/types.js'
 export const COMMAND_SET = 5
 
 /** The first command set that has each of these features. */
-export const NEEDED_SETS = { marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5 } as const
+export const NEEDED_SETS = { marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
 export function commandSetOf ({ commandSet }: Pick<Configuration, 'commandSet'>): number { return commandSet ?? 1 }

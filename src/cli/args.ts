@@ -16,6 +16,7 @@ import { membershipCommands } from './commands/membership.js'
 import { migrateCommands } from './commands/migrate.js'
 import { offlineCommands } from './commands/offline.js'
 import { policyCommands } from './commands/policy.js'
+import { poolCommands } from './commands/pool.js'
 import { queueCommands } from './commands/queue.js'
 import { quotaCommands } from './commands/quota.js'
 import { startCommands } from './commands/start.js'
@@ -41,6 +42,7 @@ export const commands = {
   ...memberListCommands,
   ...membershipCommands,
   ...destroyCommands,
+  ...poolCommands,
   ...keygenCommands,
   ...backupCommands,
   ...importCommands,

@@ -11,9 +11,11 @@ import { controlPath } from '../node/service/control-address.js'
 import { storeDirectory } from '../storage/directory/store-directory.js'
 import { SocketStream } from '../wire/index.js'
 import { requestConnection } from '../node/client/request-connection.js'
+import { commandLogger } from './logger.js'
 import { NotRunningError } from './reach.js'
 import { silentLog } from '../base/log.js'
-import type { ReachedNode } from './reach.js'
+import type { RaftNode } from '../api/api.js'
+import type { ClientInit, ReachedNode } from './reach.js'
 import type { PeerFinder } from '../node/client/client-requests.js'
 import type { ControlGreeting } from '../node/service/control-address.js'
 import type { CommandPort, SendOptions } from '../node/protocol/requests.js'
@@ -23,6 +25,8 @@ import type { PeerId } from '@libp2p/interface'
 import type { Socket } from 'node:net'
 
 const CONNECT_MS = 5_000
+/** Maximum number of namespaces in a message. */
+const MAX_NAMED = 10
 /** Maximum length of the greeting. It has a line for each namespace of the node. */
 const MAX_GREETING = 16 * 1024 * 1024
 
@@ -34,6 +38,7 @@ export class LocalNode implements ReachedNode, CommandPort {
   readonly peerId: PeerId
   readonly #deadlines = new Deadlines(systemClock)
   #connection: Promise<CommandConnection>
+  #guest: RaftNode | undefined
 
   private constructor (private readonly dataDir: string, readonly greeting: ControlGreeting, socket: Socket) {
     this.peerId = peerIdFromString(greeting.peer)
@@ -48,7 +53,7 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   get namespaces (): readonly string[] { return this.greeting.namespaces }
 
-  async client (namespace: string, { encryptionKey, timeoutMs }: Parameters<ReachedNode['client']>[1]): Promise<Client> {
+  async client (namespace: string, { encryptionKey, timeoutMs }: ClientInit): Promise<Client> {
     const { namespaces } = this
     if (!namespaces.includes(namespace)) throw new UnknownNamespaceError(notHosted(`The node on ${this.dataDir}`, namespace, namespaces))
     return new Client({
@@ -64,6 +69,20 @@ export class LocalNode implements ReachedNode, CommandPort {
     })
   }
 
+  async guest ({ timeoutMs, signal }: ClientInit): Promise<RaftNode> {
+    if (this.#guest !== undefined) return this.#guest
+    const [{ createNode }, { multiaddr }] = await Promise.all([import('../node/service/create-node.js'), import('@multiformats/multiaddr')])
+    const guest = this.#guest = await createNode({ signal, logger: commandLogger() })
+    const { addresses } = this.greeting
+    try {
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+      await guest.libp2p.dial(addresses.map(address => multiaddr(address)), { signal: limit })
+    } catch (cause) {
+      throw new UnavailableError(`the node does not respond at its addresses (${addresses.join(', ')}): use --peer`, { cause })
+    }
+    return guest
+  }
+
   async request (_peer: PeerId, body: RequestBody, { timeoutMs, signal, keys }: SendOptions): Promise<Response> {
     using both = new LinkedSignal([this.#deadlines.signal(timeoutMs), signal])
     const connection = await this.#open(both.signal)
@@ -72,6 +91,7 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   async [Symbol.asyncDispose] (): Promise<void> {
     this.#deadlines.close()
+    await this.#guest?.stop()
     await this.#connection.then(async connection => { await connection.close() }, () => { /* there is none to close */ })
   }
 
@@ -104,7 +124,8 @@ export class LocalNode implements ReachedNode, CommandPort {
 
 /** Returns the message for a namespace that a node does not host, with the names of those that it does. */
 export function notHosted (node: string, namespace: string, namespaces: readonly string[]): string {
-  const others = namespaces.length === 0 ? 'It has joined no namespace yet' : `It hosts ${namespaces.join(', ')}`
+  const more = namespaces.length > MAX_NAMED ? ` and ${namespaces.length - MAX_NAMED} more` : ''
+  const others = namespaces.length === 0 ? 'It has joined no namespace yet' : `It hosts ${namespaces.slice(0, MAX_NAMED).join(', ')}${more}`
   return `${node} does not host ${namespace}. ${others}`
 }
 

@@ -2,11 +2,13 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../base/async/clock.js'
 import { UnavailableError } from '../errors.js'
 import { dataDirOf } from './data-dir.js'
-import type { Client } from '../api/api.js'
+import type { Client, RaftNode } from '../api/api.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Parsed } from './command.js'
 import type { Output } from './output.js'
 import type { PeerId } from '@libp2p/interface'
+
+export interface ClientInit { readonly encryptionKey: KeyRing | undefined, readonly timeoutMs: number, readonly signal: AbortSignal }
 
 /** A running node that serves the commands. */
 export interface ReachedNode extends AsyncDisposable {
@@ -14,7 +16,9 @@ export interface ReachedNode extends AsyncDisposable {
   /** Namespaces that the node has joined. Only known for a node on this machine. */
   readonly namespaces?: readonly string[]
   /** @throws UnknownNamespaceError if the node does not host the namespace */
-  client: (namespace: string, options: { encryptionKey: KeyRing | undefined, timeoutMs: number, signal: AbortSignal }) => Promise<Client>
+  client: (namespace: string, init: ClientInit) => Promise<Client>
+  /** Returns a node of this process that is connected to the running one, to reach others in its mesh. It stops when this is disposed. */
+  guest: (init: ClientInit) => Promise<RaftNode>
 }
 
 /** No node runs on the data directory now. */

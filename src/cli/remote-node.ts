@@ -13,12 +13,10 @@ import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
 import type { Client, RaftNode } from '../api/api.js'
 import type { Parsed } from './command.js'
-import type { ReachedNode } from './reach.js'
+import type { ClientInit, ReachedNode } from './reach.js'
 import type { Identify } from '@libp2p/identify'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-
-type ClientInit = Parameters<ReachedNode['client']>[1]
 
 /** Longest wait for the connection to a node, in ms, and for its first response. */
 const CONNECT_MS = 10_000
@@ -57,6 +55,9 @@ export class RemoteNode implements ReachedNode {
       peers: [...this.peers], timeouts: { request: timeoutMs }, encryptionKey, ...(operatorToken === undefined ? {} : { operatorToken })
     })
   }
+
+  /** It is connected since the first call of {@link client}. */
+  async guest (): Promise<RaftNode> { return this.node }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.node.stop() }
 

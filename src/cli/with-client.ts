@@ -1,5 +1,5 @@
 import { systemClock } from '../base/async/clock.js'
-import { NotAuthorizedError } from '../errors.js'
+import { NotAuthorizedError, UnknownNamespaceError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
 import { keyRing } from './key-file.js'
 import { reachNode, reachStartingNode, READY_MS } from './reach.js'
@@ -10,10 +10,13 @@ interface ClientUse {
   readonly isPatient?: boolean
   /** The command also waits for the node to start. */
   readonly waitsForStart?: boolean
+  /** The command is about the member on that node, so the other nodes of a pool cannot serve it. */
+  readonly needsMember?: boolean
 }
 
 /** Makes a command that connects to a running node, and gives `handler` a client for the namespace in its first argument. */
-export function withClient (handler: Handler, { isPatient = false, waitsForStart = false }: ClientUse = {}): Command['run'] {
+export function withClient (handler: Handler, use: ClientUse = {}): Command['run'] {
+  const { isPatient = false, waitsForStart = false, needsMember = false } = use
   return async (parsed, { signal, output }) => {
     const startedAt = systemClock.now()
     const [namespace] = parsed.positionals
@@ -23,11 +26,22 @@ export function withClient (handler: Handler, { isPatient = false, waitsForStart
     await using node = waitsForStart
       ? await reachStartingNode(parsed, { ms: parsed.number('timeout') ?? READY_MS, signal, output })
       : await reachNode(parsed, { signal })
-    await using client = await node.client(namespace, { encryptionKey, timeoutMs, signal })
+    const init = { encryptionKey, timeoutMs, signal }
+    let isHosted = true
+    await using client = await node.client(namespace, init).catch(async (error: unknown) => {
+      const mayBeInPool = namespace.lastIndexOf('/') > '/raft'.length
+      if (!(error instanceof UnknownNamespaceError) || needsMember || !mayBeInPool) throw error
+      isHosted = false
+      return await (await import('./reach-pool.js')).clientInPool(node, namespace, init, error)
+    })
     const context = { signal, output, node: node.peerId.toString(), json: parsed.flag('json'), startedAt }
     try {
       return await handler(client, parsed, context)
     } catch (error) {
+      if (error instanceof NotAuthorizedError && !isHosted) {
+        throw new NotAuthorizedError(`${error.message}. This node has no copy of ${namespace}, and so has no rights in it: ` +
+          'run this on one of the nodes that "raftmesh pool ls" shows for it', { cause: error })
+      }
       if (!(error instanceof NotAuthorizedError) || parsed.list('peer').length === 0 || parsed.text('token-file') !== undefined) throw error
       throw new NotAuthorizedError(`${error.message}. To act with the rights of a node, run this on its machine with --data DIR, ` +
         'or pass its operator token with --token-file', { cause: error })

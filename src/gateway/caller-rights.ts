@@ -14,7 +14,8 @@ import type { NamespaceCall } from './endpoint.js'
 export function checkMayWrite (
   { caller, cluster }: Pick<NamespaceCall, 'caller' | 'cluster'>, key: string | Uint8Array, what: string
 ): void {
-  if (caller.isOperator) return
+  // Only members have the policy.
+  if (caller.isOperator || cluster === undefined) return
   const roles = cluster.policy().roles
     .filter(({ peer }) => peer === caller.principal)
     .map(rule => ({ ...rule, prefix: Buffer.from(rule.prefix).toString('hex') }))

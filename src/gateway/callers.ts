@@ -1,7 +1,8 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
-import { expiryOf, isTokenPrincipal, principalOf, publicPartOf } from './tokens.js'
+import { isTokenPrincipal } from './tokens.js'
+import { expiryOf, principalOf, publicPartOf } from '../node/access/tokens.js'
 import type { Connection } from './connection.js'
 import type { ResolvedGatewayOptions } from './options.js'
 import type { Clock } from '../base/async/clock.js'
@@ -69,7 +70,7 @@ export class Callers {
     if (!connection.isPrivate) {
       throw new HttpError(403, 'InsecureError', 'This request came over the network without TLS: use HTTPS, or name the proxy')
     }
-    const credential = /^bearer +(.*)$/i.exec(request.headers.get('authorization') ?? '')?.[1]
+    const credential = bearerOf(request)
     if (credential !== undefined) return this.#check(credential, connection)
     // From here on, a browser adds the credentials by itself, whichever page makes it send the request.
     const session = this.#sessionOf(request)
@@ -85,6 +86,11 @@ export class Callers {
       return this.#operator
     }
     throw unauthorized(this.needsLogin ? 'Send the secret or an access token as a bearer token' : NO_SECRET)
+  }
+
+  /** Returns whether a credential is the secret, or a guess at it that has the form of a token. It must not leave this node. */
+  mayBeSecret (credential: string): boolean {
+    return this.#secretPublicPart !== undefined && publicPartOf(credential) === this.#secretPublicPart
   }
 
   /** Begins a session for a browser. Returns the value of `Set-Cookie`. */
@@ -164,6 +170,11 @@ export class Callers {
   #cookieWith (id: string, seconds: number, { isHttps }: Connection): string {
     return `${this.#cookie}=${id}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${isHttps ? '; Secure' : ''}`
   }
+}
+
+/** Returns the secret or the access token in the header of a request. */
+export function bearerOf ({ headers }: RequestHead): string | undefined {
+  return /^bearer +(.*)$/i.exec(headers.get('authorization') ?? '')?.[1]
 }
 
 const WRONG = 'The secret or access token is wrong, has expired or was revoked'

@@ -39,10 +39,15 @@ export interface Call<Q = unknown, B = unknown> {
 /** A call for one namespace. */
 export interface NamespaceCall<Q = unknown, B = unknown> extends Call<Q, B> {
   readonly namespace: string
-  /** The member on this node. Use it only to look at the group: it has the rights of the node. */
-  readonly cluster: Cluster
+  /**
+   * The member on this node. Use it only to look at the group: it has the rights of the node. Undefined for a namespace of a pool that this
+   * node does not serve itself.
+   */
+  readonly cluster: Cluster | undefined
   /** Has the rights of the caller. Other requests use it too, unless the endpoint has `ownClient`. */
   readonly client: Client
+  /** Returns one more client with the rights of the caller. The handler must close it. */
+  readonly connect: () => Promise<Client>
 }
 
 interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undefined> {
@@ -61,7 +66,7 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
   /** Refuse an empty body, although an empty object would be valid. */
   readonly needsBody?: boolean | undefined
   /** Returns the limits for a JSON body in a namespace. Default: `BODY_SHAPE`. */
-  readonly shapeOf?: ((cluster: Cluster) => JsonShape) | undefined
+  readonly shapeOf?: ((cluster: Pick<Cluster, 'limits'>) => JsonShape) | undefined
   readonly answers: Readonly<Record<number, Answer>>
   /** Only for the operator, and only if the gateway's option `admin` is set. */
   readonly admin?: boolean | undefined

@@ -15,10 +15,12 @@ import { nodeListener } from './node-listener.js'
 import { describeApi } from './openapi.js'
 import { resolveGatewayOptions } from './options.js'
 import { packageVersion } from './package-files.js'
+import { PoolTokens } from './pool-tokens.js'
 import { json, toResponse } from './reply.js'
 import { RequestServer } from './request-server.js'
 import { Routes } from './routes.js'
 import { ServedNamespaces } from './served-namespaces.js'
+import { ServedPools } from './served-pools.js'
 import { SharedClients } from './shared-clients.js'
 import { SharedWatches } from './shared-watches.js'
 import { WebExchange } from './web-exchange.js'
@@ -93,7 +95,7 @@ function addHealthChecks (routes: Routes, context: GatewayContext): void {
     })
   }
   add('/health', () => checkAlive(context.node.raft))
-  add('/ready', () => checkReady(context.node.raft, context.served))
+  add('/ready', () => checkReady(context.node.raft, context.served, context.pools))
   add('/safe-to-stop', () => checkSafeToStop(context.served))
 }
 
@@ -101,10 +103,11 @@ function addHealthChecks (routes: Routes, context: GatewayContext): void {
 const REFRESH_MS = 1_000
 
 /** Returns the function that closes the gateway. */
-function startRefresh ({ served, clients, streams, watches, mesh, clock }: GatewayContext): () => void {
+function startRefresh ({ served, clients, poolTokens, streams, watches, mesh, clock }: GatewayContext): () => void {
   const refreshing = new Repeater(clock, async () => {
     served.refresh()
     clients.sweep()
+    poolTokens.sweep()
     watches.reportProgress()
     return REFRESH_MS
   }, report)
@@ -115,6 +118,7 @@ function startRefresh ({ served, clients, streams, watches, mesh, clock }: Gatew
     watches.close()
     mesh.close()
     clients.close()
+    poolTokens.close()
     served.close()
   }
 }
@@ -122,18 +126,21 @@ function startRefresh ({ served, clients, streams, watches, mesh, clock }: Gatew
 function makeContext (node: GatewayNode, given: GatewayOptions | undefined): GatewayContext {
   const options = resolveGatewayOptions(given)
   const clock = systemClock
-  const served = new ServedNamespaces(node.raft, options.namespaces, clock)
+  const pools = new ServedPools(node, options, clock)
+  const served = new ServedNamespaces(node.raft, options.namespaces, clock, pools)
   return {
     node,
     options,
     clock,
     served,
+    pools,
+    poolTokens: new PoolTokens(clock),
     clients: new SharedClients(node.raft),
     callers: new Callers({
       options, clock, self: node.peerId.toString(), isGranted: token => served.isGranted(token), isStarting: () => served.isStarting()
     }),
     streams: new EventStreams(clock, options.limits.streams, report),
-    watches: new SharedWatches(clock, (principal, namespace) => node.raft.clientFor(principal, namespace), toChangeEvent),
+    watches: new SharedWatches(clock, toChangeEvent),
     mesh: new MeshView(node, served, clock),
     metrics: prometheusMetrics(node.raft, served),
     openapi: describeApi(endpoints, packageVersion())

@@ -1,5 +1,6 @@
 import { nodeFailure } from '../node/service/node-failure.js'
 import type { ServedNamespaces } from './served-namespaces.js'
+import type { ServedPools } from './served-pools.js'
 import type { Cluster, ClusterStats, Raft } from '../api/api.js'
 
 /** The result of a health check: 200 or 503, with a reason for each namespace that fails it, or for the whole `node`. */
@@ -37,10 +38,13 @@ export function checkAlive (raft: Raft): Health {
   return reason === undefined ? { ok: true, reasons: {} } : { ok: false, reasons: { node: reason } }
 }
 
-export function checkReady (raft: Raft, served: ServedNamespaces): Health {
-  const { ok, reasons } = check(served, whyNotServing, 'this node has not joined it yet')
-  const alive = checkAlive(raft)
-  return { ok: ok && alive.ok, reasons: { ...alive.reasons, ...reasons } }
+/** The namespaces of a pool do not count: copies come and go all the time, and the node also answers without a copy of its own. */
+export function checkReady (raft: Raft, served: ServedNamespaces, pools: ServedPools): Health {
+  const look: Check = cluster => pools.contains(cluster.namespace) ? undefined : whyNotServing(cluster)
+  const own = check(served, look, 'this node has not joined it yet')
+  const missing = Object.fromEntries(pools.missing().map(pool => [pool, 'this node has not opened the pool yet']))
+  const reasons = { ...checkAlive(raft).reasons, ...own.reasons, ...missing }
+  return { ok: Object.keys(reasons).length === 0, reasons }
 }
 
 export const checkSafeToStop = (served: ServedNamespaces): Health => check(served, canSpareThisNode)

@@ -2,6 +2,8 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import { LATENCY_BOUNDS } from '../engine/loop/apply-latency.js'
 import { quotaShare, raftMetrics } from '../node/service/metrics.js'
 import { whyNotServing } from './health.js'
+import { addPoolMetrics } from './pool-metrics.js'
+import type { PoolReading } from './pool-metrics.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { ClusterStats, Raft } from '../api/api.js'
 import type { Metric } from 'prom-client'
@@ -20,8 +22,8 @@ const NEAR_QUOTA = 0.8
  */
 export function prometheusMetrics (
   raft: Pick<Raft, 'stats'>, served: ServedNamespaces
-): (isOpen: (namespace: string) => boolean) => Promise<string> {
-  return async isOpen => {
+): (isOpen: (namespace: string) => boolean, pools?: readonly PoolReading[]) => Promise<string> {
+  return async (isOpen, pools = []) => {
     // A registry for each request: its readers may see different namespaces, and it keeps no time series of namespaces that are gone.
     const registry = new Registry()
     const open = served.all().filter(({ namespace }) => isOpen(namespace))
@@ -37,6 +39,7 @@ export function prometheusMetrics (
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency', 1))
     const help = `Number of namespaces on this node. The first ${MOST} have metrics of their own, and more that need attention`
     new Gauge({ name: 'raft_namespaces', help, registers: [registry] }).set(open.length)
+    addPoolMetrics(registry, pools)
     return await registry.metrics()
   }
 }

@@ -7,7 +7,7 @@ import type { InNumbers, Size } from '../base/values.js'
 import type { RaftNode } from '../api/api.js'
 
 /** The part of a node that a gateway uses. A libp2p node of your own can provide it, too. */
-export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'>
+export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'> & Partial<Pick<RaftNode, 'pools'>>
 
 /** Limits on what HTTP clients can make the gateway do. */
 export interface GatewayLimits {
@@ -31,7 +31,12 @@ export interface GatewayOptions {
   /** Namespaces to serve. Default: all that the node has joined, except those with an `encryptionKey`. */
   namespaces?: readonly string[] | undefined
   /**
-   * Also offer changes of members, leadership and access tokens, and the deletion of namespaces. Default: true if there is a `secret`.
+   * Pools to serve, with all their namespaces. Default: none if `namespaces` is given. Otherwise all that the node has opened, except those
+   * with an `encryptionKey`.
+   */
+  pools?: readonly string[] | undefined
+  /**
+   * Also offer changes of members, leadership, access tokens and pools, and the deletion of namespaces. Default: true with a `secret`.
    */
   admin?: boolean | undefined
   /**
@@ -48,6 +53,7 @@ export interface GatewayOptions {
 export interface ResolvedGatewayOptions {
   readonly secret: string | undefined
   readonly namespaces: readonly string[] | undefined
+  readonly pools: readonly string[] | undefined
   readonly admin: boolean
   readonly proxies: BlockList
   readonly dashboard: boolean
@@ -58,17 +64,15 @@ const MIN_SECRET = 32
 
 /** @throws InvalidArgumentError */
 export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGatewayOptions {
-  checkOptions(options, ['secret', 'namespaces', 'admin', 'proxies', 'dashboard', 'limits'], 'the options of gateway')
-  const { secret, namespaces, limits } = options
+  checkOptions(options, ['secret', 'namespaces', 'pools', 'admin', 'proxies', 'dashboard', 'limits'], 'the options of gateway')
+  const { secret, namespaces, pools, limits } = options
   if (secret !== undefined && (typeof secret !== 'string' || secret.length < MIN_SECRET)) {
     throw new InvalidArgumentError(`The secret of the gateway must have at least ${MIN_SECRET} characters: ` +
       'create one with "raftmesh keygen" or "openssl rand -base64 32"')
   }
   warnIfBlank(secret, 'The secret of the gateway')
-  if (namespaces !== undefined && !Array.isArray(namespaces)) {
-    throw new InvalidArgumentError(`namespaces must be an array of names, got ${describe(namespaces)}`)
-  }
-  for (const namespace of namespaces ?? []) checkNamespace(namespace)
+  checkNames(namespaces, 'namespaces')
+  checkNames(pools, 'pools')
   checkOptions(limits, ['body', 'requests', 'streams', 'failedLogins'], 'the limits of gateway')
   const limit = (name: keyof GatewayLimits, fallback: number, max: number): number => {
     return checkNumber(limits?.[name], fallback, `limits.${name}`, { min: 1, max, integer: true })
@@ -76,6 +80,7 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
   return {
     secret,
     namespaces,
+    pools: pools ?? (namespaces === undefined ? undefined : []),
     admin: checkBoolean(options.admin, secret !== undefined, 'admin'),
     proxies: parseProxies(options.proxies ?? []),
     dashboard: checkBoolean(options.dashboard, true, 'dashboard'),
@@ -86,6 +91,13 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
       failedLogins: limit('failedLogins', 20, 1_000_000)
     }
   }
+}
+
+function checkNames (names: readonly string[] | undefined, option: string): void {
+  if (names !== undefined && !Array.isArray(names)) {
+    throw new InvalidArgumentError(`${option} must be an array of names, got ${describe(names)}`)
+  }
+  for (const name of names ?? []) checkNamespace(name)
 }
 
 function parseProxies (proxies: readonly string[]): BlockList {

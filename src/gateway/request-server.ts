@@ -1,9 +1,13 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
+import { defaultLimits } from '../api/options.js'
+import { expiryOf, principalOf } from '../node/access/tokens.js'
 import { accepts } from './accepts.js'
 import { parseJsonBody, readBody } from './body.js'
+import { bearerOf } from './callers.js'
 import { retryLater } from './event-stream.js'
-import { describeTemporary, HttpError, stillStarting, unknownNamespace } from './http-errors.js'
+import { describeTemporary, HttpError } from './http-errors.js'
+import { accessOf, servingMember, tokenAccess } from './namespace-access.js'
 import { json, Reply } from './reply.js'
 import { SharedLimit } from './shared-limit.js'
 import { UrlParser } from './url-parser.js'
@@ -12,6 +16,7 @@ import type { Endpoint } from './endpoint.js'
 import type { EventSource } from './event-stream.js'
 import type { Exchange, Responder } from './exchange.js'
 import type { GatewayContext } from './gateway-context.js'
+import type { NamespaceAccess } from './namespace-access.js'
 import type { JsonShape } from '../base/json-limits.js'
 import type { Client } from '../api/api.js'
 
@@ -24,9 +29,14 @@ const MAX_LARGE_BODIES = 32
 interface Running {
   readonly exchange: Exchange
   readonly caller: Caller
+  /** Set if other nodes of a pool have accepted the caller's token for the namespace of the request. */
+  readonly access: NamespaceAccess | undefined
   /** Bytes of the body that have been read. */
   bodyBytes: number
 }
+
+/** A caller whose token other nodes of a pool have accepted. */
+interface Accepted { readonly caller: Caller, readonly access: NamespaceAccess, readonly release: () => void }
 
 /**
  * Carries out requests: finds out who the caller is, checks the parameters, and only then reads the body. So nobody without credentials can
@@ -49,10 +59,13 @@ export class RequestServer {
     return async exchange => {
       const { request, connection } = exchange
       let running: Running | undefined
+      let accepted: Accepted | undefined
       try {
-        const caller = this.context.callers.identify(request, connection)
+        const accepting = endpoint.scope === 'namespace' ? this.#askPool(exchange) : undefined
+        if (accepting !== undefined) accepted = await accepting
+        const caller = accepted?.caller ?? this.context.callers.identify(request, connection)
         this.#running.take(caller)
-        running = { exchange, caller, bodyBytes: 0 }
+        running = { exchange, caller, access: accepted?.access, bodyBytes: 0 }
         const result = await this.#carryOut(endpoint, urls, running)
         const reply = result instanceof Reply ? result : json(result)
         if (contents.length > 1) reply.headers['vary'] = 'Accept'
@@ -62,6 +75,7 @@ export class RequestServer {
         if (temporary === undefined) throw error
         return retryLater(temporary)
       } finally {
+        accepted?.release()
         if (running !== undefined) {
           this.#running.release(running.caller)
           this.#bodyBytes.release(running.caller, running.bodyBytes)
@@ -75,22 +89,40 @@ export class RequestServer {
     return login.parse(parseJsonBody(await readBody(exchange, MAX_LOGIN_BYTES))).secret
   }
 
+  /** Lets the members check an access token for a namespace of a pool, unless this node can serve it. Undefined if there is no need. */
+  #askPool ({ request, connection }: Exchange): Promise<Accepted | undefined> | undefined {
+    const { context } = this
+    const { pools, poolTokens, callers, served, clock } = context
+    if (pools.all().length === 0 || !connection.isPrivate) return undefined
+    const token = bearerOf(request) ?? ''
+    const principal = principalOf(token)
+    if (principal === undefined || callers.mayBeSecret(token)) return undefined
+    const caller = { principal, isOperator: false, isValid: () => expiryOf(principal) > clock.wall() }
+    const namespace = new URL(request.url).searchParams.get('ns') ?? ''
+    const pooled = pools.locate(namespace)
+    if (pooled === undefined || !caller.isValid()) return undefined
+    if (servingMember(context, namespace) !== undefined && served.isOpenTo(caller, namespace)) return undefined
+    return poolTokens.take(token, pooled).then(shared => {
+      return shared && { caller, access: tokenAccess(namespace, pooled, token, shared.client), release: shared.release }
+    })
+  }
+
   async #carryOut (endpoint: Endpoint, urls: UrlParser, running: Running): Promise<Reply | object> {
     const { context } = this
     const { exchange, caller } = running
     const { request } = exchange
     const { ns, params, query } = urls.parse(request.url)
     if (endpoint.scope === 'node') {
+      if (endpoint.admin === true) await this.#checkAdmin(() => caller.isOperator)
       const stream = (source: EventSource): Reply => this.#stream(caller, source)
       const body = await this.#bodyOf(endpoint, running)
       return await endpoint.handle({ caller, request, context, body, signal: exchange.signal(), params, query, stream })
     }
-    const namespace = this.#namespaceOf(ns, caller)
-    const cluster = context.served.find(namespace)
-    if (cluster === undefined) throw unknownNamespace(namespace)
-    if (endpoint.admin === true) this.#checkAdmin(caller, namespace)
-    const shared = endpoint.ownClient === true ? undefined : context.clients.take(caller.principal, cluster)
-    const client = shared?.client ?? context.node.raft.clientFor(caller.principal, namespace)
+    const { namespace, cluster, share, connect, isAdmin } = running.access ?? accessOf(context, caller, ns)
+    if (endpoint.admin === true) await this.#checkAdmin(isAdmin)
+    const sharing = endpoint.ownClient === true ? undefined : share()
+    const shared = sharing instanceof Promise ? await sharing : sharing
+    const client = shared?.client ?? await connect()
     let own = shared === undefined ? client : undefined
     try {
       const stream = (source: EventSource): Reply => {
@@ -98,9 +130,10 @@ export class RequestServer {
         own = undefined
         return reply
       }
-      const body = endpoint.body === undefined ? undefined : await this.#bodyOf(endpoint, running, endpoint.shapeOf?.(cluster))
+      const shape = endpoint.shapeOf?.(cluster ?? { limits: defaultLimits })
+      const body = endpoint.body === undefined ? undefined : await this.#bodyOf(endpoint, running, shape)
       const signal = exchange.signal()
-      return await endpoint.handle({ caller, request, context, body, signal, params, query, stream, namespace, cluster, client })
+      return await endpoint.handle({ caller, request, context, body, signal, params, query, stream, namespace, cluster, client, connect })
     } finally {
       shared?.release()
       if (own !== undefined) await own.close()
@@ -119,13 +152,13 @@ export class RequestServer {
     return body === 'bytes' ? bytes : body.parse(parseJsonBody(bytes, shape))
   }
 
-  /** @throws HttpError if the caller may not change members, leadership and access tokens */
-  #checkAdmin (caller: Caller, namespace: string): void {
-    const { options, served } = this.context
-    if (options.admin && served.isAdmin(caller, namespace)) return
+  /** @throws HttpError if the caller may not change members, leadership, access tokens and pools */
+  async #checkAdmin (isAdmin: NamespaceAccess['isAdmin']): Promise<void> {
+    const { options } = this.context
+    if (options.admin && await isAdmin()) return
     throw new HttpError(403, 'NotAuthorizedError', options.admin
       ? 'Only administrators may do this: use the secret of the gateway, or an access token with the role admin'
-      : 'This gateway does not offer changes of members, leadership and tokens: see its option admin')
+      : 'This gateway does not offer changes of members, leadership, tokens and pools: give it a secret, or see its option admin')
   }
 
   /** `client`: closed at the end of the stream. */
@@ -134,19 +167,5 @@ export class RequestServer {
       signal.addEventListener('abort', () => { void client?.close() }, { once: true })
       return source(signal)
     })
-  }
-
-  /** Returns the namespace of a request. Without the parameter `ns`, it is the only one that the caller may use. */
-  #namespaceOf (ns: string | undefined, caller: Caller): string {
-    const { served } = this.context
-    if (ns !== undefined) {
-      if (served.find(ns) !== undefined && served.isOpenTo(caller, ns)) return ns
-      // Tokens get this for every name, because they must not learn which namespaces exist.
-      throw served.isStarting(caller.isOperator ? ns : undefined) ? stillStarting() : unknownNamespace(ns)
-    }
-    const open = served.openTo(caller)
-    if (open.length === 1) return open[0]
-    if (open.length === 0 && served.isStarting()) throw stillStarting()
-    throw new InvalidArgumentError(`The parameter ns is missing: name a namespace, such as ?ns=${open.sort()[0] ?? '/raft/demo'}`)
   }
 }

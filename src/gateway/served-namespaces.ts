@@ -1,4 +1,5 @@
 import { isTokenPrincipal } from './tokens.js'
+import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Cluster, Raft } from '../api/api.js'
 
@@ -35,10 +36,10 @@ export class ServedNamespaces {
   #sequence = 0
   #refreshedAt = -Infinity
 
-  /** @param wanted - names of the namespaces to serve. Default: all without an encryption key */
+  /** @param wanted - names of the namespaces to serve. Default: all without an encryption key. Those of `pools` are served, too */
   constructor (
     private readonly raft: Pick<Raft, 'isDeleted' | 'joined' | 'namespaces'>, private readonly wanted: readonly string[] | undefined,
-    private readonly clock: Clock
+    private readonly clock: Clock, private readonly pools: Pick<ServedPools, 'all' | 'missing' | 'locate'>
   ) {}
 
   /** Recent events of all namespaces, oldest first. */
@@ -63,7 +64,7 @@ export class ServedNamespaces {
 
   find (namespace: string): Cluster | undefined {
     this.refresh()
-    if (!this.#served.has(namespace)) this.#look()
+    if (!this.#served.has(namespace) && this.raft.joined(namespace) !== undefined) this.#look()
     return this.#served.get(namespace)?.cluster
   }
 
@@ -72,9 +73,10 @@ export class ServedNamespaces {
    * namespaces, the node counts as starting until it has joined one.
    */
   isStarting (namespace?: string): boolean {
-    const { raft, wanted } = this
+    const { raft, wanted, pools } = this
+    if (pools.missing().some(pool => namespace === undefined || `${namespace}/`.startsWith(`${pool}/`))) return true
     if (namespace !== undefined && raft.isDeleted(namespace)) return false
-    if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0
+    if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0 && pools.all().length === 0
     return wanted.some(name => (namespace === undefined || name === namespace) && raft.joined(name) === undefined && !raft.isDeleted(name))
   }
 
@@ -114,14 +116,17 @@ export class ServedNamespaces {
 
   #look (): void {
     this.#refreshedAt = this.clock.now()
-    const { raft, wanted } = this
+    const { raft, wanted, pools } = this
     for (const [namespace, { cluster }] of this.#served) {
       if (raft.joined(namespace) !== cluster) this.#remove(cluster)
     }
-    for (const namespace of wanted ?? raft.namespaces()) {
-      if (this.#served.has(namespace)) continue
-      const cluster = raft.joined(namespace)
-      if (cluster !== undefined && (wanted !== undefined || !cluster.isEncrypted)) this.#served.set(namespace, this.#serve(cluster))
+    const directories = pools.all().map(({ name }) => name)
+    const named = new Set([...wanted ?? [], ...directories])
+    for (const namespace of wanted === undefined || directories.length > 0 ? raft.namespaces() : wanted) {
+      const cluster = this.#served.has(namespace) ? undefined : raft.joined(namespace)
+      if (cluster === undefined) continue
+      const isServed = named.has(namespace) || (wanted === undefined && !cluster.isEncrypted) || pools.locate(namespace) !== undefined
+      if (isServed) this.#served.set(namespace, this.#serve(cluster))
     }
   }
 

@@ -11,6 +11,8 @@ export interface WatchScope {
   /** Peer id or token whose rights decide. */
   readonly principal: string
   readonly range: KeyRange
+  /** Returns a new client with these rights. */
+  readonly connect: () => Promise<Client>
 }
 
 /** The changes of one revision as an encoded event. */
@@ -32,10 +34,7 @@ export class SharedWatches {
   readonly #catchingUp = new Set<() => void>()
 
   /** @param toEvent - returns the event for the changes of one revision */
-  constructor (
-    private readonly clock: Clock, private readonly clientFor: (principal: string, namespace: string) => Client,
-    private readonly toEvent: (changes: readonly WatchEvent[]) => ServerEvent
-  ) {}
+  constructor (private readonly clock: Clock, private readonly toEvent: (changes: readonly WatchEvent[]) => ServerEvent) {}
 
   /**
    * Yields the events of a watch, from `revision` on. A client that is too far behind for the shared watch reads from its own, until it
@@ -106,8 +105,8 @@ export class SharedWatches {
     return shared
   }
 
-  #start (name: string, { namespace, principal, range }: WatchScope, position: number): SharedWatch {
-    const shared = new SharedWatch(this.clock, this.clientFor(principal, namespace), range, position, this.toEvent, () => {
+  #start (name: string, { range, connect }: WatchScope, position: number): SharedWatch {
+    const shared = new SharedWatch(this.clock, connect(), range, position, this.toEvent, () => {
       if (this.#shared.get(name) === shared) this.#shared.delete(name)
     })
     this.#shared.set(name, shared)
@@ -130,7 +129,7 @@ class SharedWatch {
   #isOver = false
 
   constructor (
-    private readonly clock: Clock, private readonly client: Client, range: KeyRange, revision: number,
+    private readonly clock: Clock, private readonly client: Promise<Client>, range: KeyRange, revision: number,
     private readonly toEvent: (changes: readonly WatchEvent[]) => ServerEvent, private readonly onEnd: () => void
   ) {
     this.#start = revision
@@ -174,7 +173,7 @@ class SharedWatch {
     if (this.#isOver) return
     this.#isOver = true
     this.onEnd()
-    void this.client.close()
+    void this.client.then(async client => { await client.close() }, () => { /* there is none to close */ })
     for (const wake of [...this.#waiting]) wake()
   }
 
@@ -187,7 +186,7 @@ class SharedWatch {
 
   async #run (range: KeyRange, revision: number): Promise<void> {
     try {
-      const watch = this.#watch = await this.client.watch({ ...range, revision })
+      const watch = this.#watch = await (await this.client).watch({ ...range, revision })
       while (!this.#isOver) {
         for (const changes of byRevision(await watch.nextBatch())) this.#add(changes)
         this.#end = watch.revision

@@ -7,7 +7,7 @@ import type { PoolAdmin } from './admin.js'
 import type { Directory, NodeRecord, Placement } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
-import type { Client, PoolNamespaceSettings } from '../api/api.js'
+import type { Client, PoolClientOptions, PoolNamespaceSettings } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
 /** Prefix of the placements that a node remembers for the names that it has opened. */
@@ -61,6 +61,14 @@ export class Handles {
     return await this.#handleAt(name, location)
   }
 
+  /** Returns a handle that the pool does not keep. */
+  async client (name: string, { signal, ...own }: PoolClientOptions): Promise<Client> {
+    await this.open(name, undefined, { signal })
+    const location = this.#opened.get(name)?.location
+    if (location === undefined) throw new UnknownNamespaceError(`${this.init.directory.namespaceOf(name)} has just been deleted or closed`)
+    return this.#newClient(name, location, own)
+  }
+
   /** Forgets a group that was deleted, and closes its handle. Without `id`: whichever group the name had. */
   async forget (name: string, id?: string): Promise<void> {
     const opened = this.#opened.get(name)
@@ -92,22 +100,28 @@ export class Handles {
   }
 
   async #handleAt (name: string, location: Location): Promise<Client> {
-    const { ports: { raft, clock }, directory, options } = this.init
+    const { clock } = this.init.ports
     const before = this.#opened.get(name)
     if (before?.client.closed === false && before.location.id === location.id) {
       before.location = location
       before.checkedAt = clock.now()
       return before.client
     }
-    const client = raft.client(directory.namespaceOf(name), {
+    const client = this.#newClient(name, location)
+    this.#opened.set(name, { client, location, checkedAt: clock.now() })
+    await before?.client.close()
+    return client
+  }
+
+  #newClient (name: string, location: Location, own?: Omit<PoolClientOptions, 'signal'>): Client {
+    const { ports: { raft }, directory, options } = this.init
+    return raft.client(directory.namespaceOf(name), {
+      ...own,
       peers: [...location.nodes],
       clusterId: location.id,
       encryptionKey: options.optionsOf(name).join.encryptionKey,
       findPeers: async limit => await this.#findPeers(name, location.id, limit)
     })
-    this.#opened.set(name, { client, location, checkedAt: clock.now() })
-    await before?.client.close()
-    return client
   }
 
   /** Returns the nodes that a group is on now, with their addresses. */

@@ -10,7 +10,8 @@ import { DirectorySeat } from './seat.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
 import type {
-  Client, Pool as PoolApi, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions, PoolPlacement, PoolStatus
+  Client, Pool as PoolApi, PoolClientOptions, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions,
+  PoolPlacement, PoolStatus
 } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
@@ -72,6 +73,17 @@ export class Pool implements PoolApi {
     const { quota, preset } = checkSettings(options)
     const common = this.options.optionsOf(name)
     return await this.#handles.open(name, { quota: quota ?? common.quota, preset: preset ?? common.join.preset }, options)
+  }
+
+  async client (name: string, options: PoolClientOptions = {}): Promise<Client> {
+    checkOptions(options, ['timeouts', 'accessToken', 'signal'], 'the options of client')
+    this.#checkOpen()
+    this.#directory.namespaceOf(name)
+    return await this.#handles.client(name, options)
+  }
+
+  isEncrypted (name?: string): boolean {
+    return (name === undefined ? this.options.directory : this.options.optionsOf(name).join).encryptionKey !== undefined
   }
 
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
+import { poolReading } from '../gateway/pool-reading.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
 import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
@@ -11,11 +12,19 @@ const text = page('reference/metrics.md')
 const series = JSON.parse(readFileSync(`${root}api/metrics.json`, 'utf8')) as string[]
 const metrics = rowsOf(text, 'metric', 'type').map(([name, type, label]) => ({ name: namesIn(name)[0], type, labels: namesIn(label) }))
 
+const ofPools = rowsOf(text, 'metric of a pool', 'type').map(([name, , label]) => [namesIn(name)[0], ...namesIn(label)])
+
 describe('the reference of the metrics', () => {
   it('has the metrics that the gateway writes, with their types', async () => {
     const write = prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
     const written = [...(await write(() => true)).matchAll(/^# TYPE (.*)$/mg)].map(([, nameAndType]) => nameAndType)
     expect(metrics.map(({ name, type }) => `${name} ${type}`).sort()).toEqual(written.sort())
+  })
+
+  it('has the metrics of pools, with their labels', async () => {
+    const write = prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
+    const written = [...(await write(() => true, [poolReading])).matchAll(/^raft_pool_.*\}/mg)].map(([series]) => series.match(/\w+(?=[{=])/g)?.join(' '))
+    expect(ofPools.map(words => words.join(' '))).toEqual([...new Set(written)])
   })
 
   it('has their labels', () => {
@@ -32,6 +41,6 @@ describe('the reference of the metrics', () => {
 
   it('has every metric that another page names', () => {
     const named = ['operations.md', 'troubleshooting.md', 'guide/membership.md', 'guide/two-groups.md'].flatMap(path => page(path).match(/\braft_\w+/g) ?? [])
-    expect(metrics.map(({ name }) => name)).toEqual(expect.arrayContaining(named))
+    expect([...metrics.map(({ name }) => name), ...ofPools.map(([name]) => name)]).toEqual(expect.arrayContaining(named))
   })
 })

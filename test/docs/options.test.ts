@@ -5,7 +5,7 @@ import { program, root } from './program.js'
 const page = readFileSync(`${root}docs/reference/options.md`, 'utf8')
 
 /** The options types, with the title of their section on the page. */
-const sections = { CreateNodeOptions: 'createNode(options)', JoinOptions: 'node.join(namespace, options)', ClientOptions: 'node.client(namespace, options)' }
+const sections = { CreateNodeOptions: 'createNode(options)', JoinOptions: 'node.join(namespace, options)', ClientOptions: 'node.client(namespace, options)', PoolOptions: 'node.pool(name, options)' }
 
 describe('the reference of options', () => {
   const whole = program({})

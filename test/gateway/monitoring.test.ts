@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
 import { emptyStats } from '../../src/node/protocol/group-view.js'
 import { root } from '../docs/program.js'
+import { poolReading } from './pool-reading.js'
 import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import type { Cluster, ClusterStats, NodeStats } from '../../src/index.js'
 
@@ -15,7 +16,7 @@ async function metrics (namespaces: readonly string[], isOpen: (namespace: strin
     const stats: ClusterStats = { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1, quota }
     return { namespace, stats: () => stats, localQuota: () => quota, state: () => stats.state, leader: () => stats.leader } as unknown as Cluster
   })
-  return await prometheusMetrics({ stats: () => node }, { all: () => all } as unknown as ServedNamespaces)(isOpen)
+  return await prometheusMetrics({ stats: () => node }, { all: () => all } as unknown as ServedNamespaces)(isOpen, [poolReading, { pool: '/raft/silent', status: undefined }])
 }
 
 /** Returns the series of the text format: each name with its labels. */
@@ -40,7 +41,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([10, 13])
+    expect([alerts.length, panels.length]).toEqual([12, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -58,6 +59,13 @@ describe('the metrics', () => {
     expect(text).toContain('# TYPE raft_leadership_changes counter\n')
     expect(text).toContain('raft_commands{what="inflight"} 2\n')
     expect(text).not.toContain('/raft/b')
+  })
+
+  it('have the numbers of each pool, and none for a pool whose directory is silent', async () => {
+    const text = await metrics([])
+    expect(text).toContain('raft_pool_lacking{pool="/raft/tenants"} 2\n')
+    expect(text).toContain('raft_pool_nodes{pool="/raft/tenants",state="lost"} 1\n')
+    expect(text.match(/^.*silent.*$/mg)).toEqual(['raft_pool_up{pool="/raft/silent"} 0'])
   })
 
   it('have a limited number of time series', async () => {

@@ -3,6 +3,8 @@ import { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { Cluster } from '../../src/api/api.js'
 
+const noPools = { all: () => [], missing: () => [], locate: () => undefined }
+
 function fakeCluster (namespace: string): Cluster {
   const cluster = { namespace, isEncrypted: false, leader: () => undefined, members: () => [], stats: () => ({ term: 1 }), policy: () => ({ roles: [] }) }
   return Object.assign(new EventTarget(), cluster) as unknown as Cluster
@@ -10,7 +12,7 @@ function fakeCluster (namespace: string): Cluster {
 
 it('a closed namespace is no longer served, even right after the last look for new ones', () => {
   const clusters = new Map(['/raft/a', '/raft/b'].map(name => [name, fakeCluster(name)]))
-  const served = new ServedNamespaces({ isDeleted: () => false, joined: name => clusters.get(name), namespaces: () => [...clusters.keys()] }, undefined, new ManualClock())
+  const served = new ServedNamespaces({ isDeleted: () => false, joined: name => clusters.get(name), namespaces: () => [...clusters.keys()] }, undefined, new ManualClock(), noPools)
   const names = (): string[] => served.all().map(({ namespace }) => namespace)
   expect(names()).toEqual(['/raft/a', '/raft/b'])
   const closed = clusters.get('/raft/b')

@@ -7,7 +7,7 @@ import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { evaluate, parseMetrics } from '../../support/promql.js'
 import type { HttpServer } from '../../../src/gateway/index.js'
-import type { Cluster, JoinOptions, RaftNode, StateMachine } from '../../../src/index.js'
+import type { Cluster, JoinOptions, Pool, RaftNode, StateMachine } from '../../../src/index.js'
 import type { Scrape } from '../../support/promql.js'
 
 const wait = { timeout: 60_000, interval: 100 }
@@ -45,7 +45,7 @@ async function alerts (): Promise<string[]> {
     return parseMetrics(text, { job: 'raftmesh', instance })
   }))).flat())
   return rules.flatMap(({ name, expression }) => evaluate(expression, scrapes).map(({ labels }) => {
-    return [name, labels['namespace'], labels['instance']].filter(Boolean).join(' ')
+    return [name, labels['namespace'], labels['pool'], labels['instance']].filter(Boolean).join(' ')
   }))
 }
 
@@ -60,6 +60,16 @@ async function form (namespace: string, optionsOf: (instance: string) => JoinOpt
   scrapes = []
   await expect.poll(alerts, wait).toEqual([])
   return clusters
+}
+
+/** Opens a pool on all three nodes. No alert fires for it. */
+async function openPools (name: string): Promise<Pool[]> {
+  const pools = await Promise.all(targets.map(async ({ node }) => {
+    return await node.pool(name, { directory: { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } })
+  }))
+  await expect.poll(async () => (await pools[0].status()).nodes.length, wait).toBe(3)
+  await expect.poll(alerts, wait).toEqual([])
+  return pools
 }
 
 /** A state machine without state. The one on node c calls `onApply` first. */
@@ -158,6 +168,20 @@ const situations: Record<string, () => Promise<void>> = {
     expect(alone.stats().faultTolerance).toBe(-1)
   },
 
+  RaftPoolLacksCopies: async () => {
+    const pools = await openPools('/raft/short')
+    await pools[0].open('anna')
+    await expect.poll(alerts, wait).toEqual([])
+    await pools[2].close()
+    await expect.poll(alerts, wait).toContain('RaftPoolLacksCopies /raft/short')
+  },
+
+  RaftPoolNoDirectory: async () => {
+    const [, ...others] = await openPools('/raft/headless')
+    await Promise.all(others.map(async pool => { await pool.close() }))
+    await expect.poll(alerts, wait).toContain('RaftPoolNoDirectory /raft/headless')
+  },
+
   RaftNoFaultTolerance: async () => {
     await form('/raft/pair')
     await targets[2].node.stop()
@@ -172,6 +196,7 @@ const situations: Record<string, () => Promise<void>> = {
 
 describe('the shipped alert rules', () => {
   afterEach(async () => {
+    await Promise.all(targets.flatMap(({ node }) => node.pools().map(async pool => { await pool.close() })))
     await Promise.all(targets.flatMap(({ node: { raft } }) => raft.namespaces().map(async namespace => { await raft.joined(namespace)?.close() })))
     scrapes = []
   })

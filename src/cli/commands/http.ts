@@ -11,12 +11,15 @@ import type { HttpServerOptions } from '../../gateway/index.js'
 export async function httpServerOptions (parsed: Parsed, namespaces: readonly string[]): Promise<HttpServerOptions | undefined> {
   const at = parsed.text('http')
   if (at === undefined) return undefined
+  const pool = parsed.text('pool')
+  const served = servedOf(parsed, pool === undefined ? namespaces : [...namespaces, pool])
   return {
     ...parseAddress(at),
     secret: await secretOf(parsed),
     tls: await tlsOf(parsed),
     proxies: parsed.list('http-proxy'),
-    namespaces: servedOf(parsed, namespaces),
+    namespaces: served.filter(name => name !== pool),
+    pools: served.filter(name => name === pool),
     ...(parsed.flag('http-admin') ? { admin: true } : {})
   }
 }
@@ -91,7 +94,7 @@ export const httpOptions = {
   },
   'http-namespace': {
     type: 'string', multiple: true, value: 'NS',
-    help: 'with --key-file: serve this namespace to HTTP clients, which do not need the key (repeatable)'
+    help: 'with --key-file: serve this namespace or pool to HTTP clients, which do not need the key (repeatable)'
   },
   'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' }
 } as const satisfies Record<string, OptionSpec>

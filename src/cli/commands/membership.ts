@@ -134,7 +134,7 @@ export const membershipCommands = {
       force: { type: 'boolean', help: 'leave even if the group refuses or cannot be reached' },
       timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000)' }
     },
-    run: withClient(leaveGroup, { isPatient: true })
+    run: withClient(leaveGroup, { isPatient: true, needsMember: true })
   },
   transfer: {
     positionals: ['NS'],
@@ -148,7 +148,7 @@ export const membershipCommands = {
     positionals: ['NS'],
     summary: 'wait until the node of --data has caught up and the group can lose a voter, so that the next node may be redeployed',
     options: { ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000)' } },
-    run: withClient(waitUntilReady, { isPatient: true, waitsForStart: true })
+    run: withClient(waitUntilReady, { isPatient: true, waitsForStart: true, needsMember: true })
   },
   verify: {
     positionals: ['NS'],

@@ -4,6 +4,7 @@ import { NamespaceDeletedError } from '../../errors.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
 import { httpOptions, httpServerOptions } from './http.js'
+import { poolOptionsOf, startPoolOptions } from './start-pool.js'
 import { commandLogger } from '../logger.js'
 import { keyRing } from '../key-file.js'
 import { dataDirOf } from '../data-dir.js'
@@ -23,12 +24,16 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   if (namespaces.length > 1 && parsed.text('cluster') !== undefined) {
     throw new UsageError('--cluster needs exactly one --namespace', 'start')
   }
-  if (namespaces.length === 0) throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo', 'start')
+  const poolName = parsed.text('pool')
+  if (namespaces.length === 0 && poolName === undefined) {
+    throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo, or a --pool', 'start')
+  }
   const options = { ...joinOptions(parsed), encryptionKey: await keyRing(parsed) }
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
   // Check all options before the node starts.
   for (const namespace of namespaces) checkNamespace(namespace)
   resolveJoinOptions(options)
+  const poolOptions = await poolOptionsOf(parsed, options)
   const http = await httpServerOptions(parsed, namespaces)
 
   const dataDir = await dataDirOf(parsed)
@@ -75,10 +80,10 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     if (signal.aborted) resolve()
     else signal.addEventListener('abort', () => { resolve() }, { once: true })
   })
-  // At the same time, because a new node may wait some seconds for the peers of each.
-  await Promise.all(namespaces.map(async namespace => {
+  const isShared = namespaces.length > 1 || poolName !== undefined
+  const joinNamespace = async (namespace: string): Promise<void> => {
     const onDeleted = (): void => { tell('deleted', { namespace }, () => [`${namespace}: deleted`]) }
-    const own = namespaces.length > 1 ? { ...options, [KEEP_FAILED as symbol]: true } : options
+    const own = isShared ? { ...options, [KEEP_FAILED as symbol]: true } : options
     const cluster = await node.join(namespace, own).catch((error: unknown) => {
       if (!(error instanceof NamespaceDeletedError)) throw error
       onDeleted()
@@ -90,8 +95,16 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
       failed = true
       tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
     })
-  }))
-  if (namespaces.every(namespace => node.raft.isDeleted(namespace))) {
+  }
+  const openPool = async (pool: string): Promise<void> => {
+    await node.pool(pool, poolOptions)
+    const directory = node.raft.joined(pool)
+    if (directory !== undefined) report(directory, tell, names)
+    tell('pool', { pool, zone: poolOptions.zone }, () => [`${pool}: this node is in the pool; "raftmesh pool status ${pool}" shows it`])
+  }
+  // At the same time, because a new node may wait some seconds for the peers of each.
+  await Promise.all([...namespaces.map(joinNamespace), ...poolName === undefined ? [] : [openPool(poolName)]])
+  if (poolName === undefined && namespaces.every(namespace => node.raft.isDeleted(namespace))) {
     throw new NamespaceDeletedError(`${namespaces.join(', ')} ${namespaces.length === 1 ? 'was' : 'were'} deleted. To use a name again, ` +
       'run "raftmesh drop-data" on each of its nodes, or start one with --bootstrap-mode force and the others with --cluster')
   }
@@ -191,6 +204,7 @@ function report (cluster: Cluster, tell: Tell, { describeNode, mainAddress }: ty
 /** Options of `raftmesh start`. Each can also be set by an environment variable: `--listen` by `RAFTMESH_LISTEN`. */
 const startOptions = withEnvironment({
   namespace: { type: 'string', multiple: true, short: 'n', value: 'NS', help: 'join this namespace, such as /raft/demo (repeatable)' },
+  ...startPoolOptions,
   listen: {
     type: 'string', multiple: true, short: 'l', value: 'MULTIADDR',
     help: 'listen on this address, such as 0.0.0.0:4001 (repeatable; default 127.0.0.1:0, this machine only)'
@@ -262,7 +276,7 @@ function withEnvironment<T extends Record<string, OptionSpec>> (options: T): T {
 export const startCommands = {
   start: {
     positionals: [],
-    summary: 'run a node that is a member of one or more namespaces',
+    summary: 'run a node that is a member of one or more namespaces, or of a pool',
     options: startOptions,
     run: async (parsed, context) => {
       tuneHeap()

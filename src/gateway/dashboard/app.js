@@ -5,6 +5,7 @@ import { plural, setNames } from './format.js'
 import { keys } from './keys.js'
 import { locks } from './locks.js'
 import { overview, problemOf } from './overview.js'
+import { pool } from './pool.js'
 import { queues } from './queues.js'
 
 const pages = {
@@ -12,7 +13,8 @@ const pages = {
   keys: { title: 'Keys', ...keys },
   queues: { title: 'Queues', ...queues },
   locks: { title: 'Locks', ...locks },
-  cron: { title: 'Cron', ...cron }
+  cron: { title: 'Cron', ...cron },
+  pool: { title: 'Pool', ...pool }
 }
 const byId = id => document.getElementById(id)
 
@@ -28,6 +30,8 @@ const app = {
   group: undefined,
   /** Peer ids of all nodes, sorted, so that each keeps its place and colour. */
   peers: [],
+  /** Names of the pools that the user may see. */
+  pools: [],
   events: [],
   /** Commit indexes of the last seconds, by namespace. */
   samples: new Map(),
@@ -48,7 +52,7 @@ const app = {
 
 function draw () {
   if (app.mesh === undefined || app.page === undefined) return
-  if (app.group === undefined) {
+  if (app.group === undefined && !app.page.isForNode) {
     render(byId('main'), el('section', { class: 'card empty' }, el('p', null, 'This node serves no namespace yet')))
     return
   }
@@ -74,7 +78,7 @@ function drawHeader () {
   const select = byId('namespace')
   select.parentElement.hidden = namespaces.length < 2
   render(select, namespaces.map(({ namespace }) => el('option', { value: namespace }, namespace)))
-  if (select.value !== group.namespace) select.value = group.namespace
+  if (group !== undefined && select.value !== group.namespace) select.value = group.namespace
 }
 
 function onMesh (mesh) {
@@ -85,24 +89,27 @@ function onMesh (mesh) {
   for (const { namespace, commitIndex } of mesh.namespaces) {
     app.samples.set(namespace, [...app.samples.get(namespace) ?? [], { at: mesh.at, commitIndex }].slice(-MAX_SAMPLES))
   }
-  const isFirst = app.group === undefined
+  const hadGroup = app.group !== undefined
   app.group = mesh.namespaces.find(({ namespace }) => namespace === app.group?.namespace) ?? mesh.namespaces[0]
-  if (isFirst) openPage()
+  if (app.page === undefined || (!hadGroup && app.group !== undefined)) openPage()
   else draw()
 }
 
 /** Shows the page that the address names after its `#`. */
 function openPage () {
-  const name = Object.hasOwn(pages, location.hash.slice(1)) ? location.hash.slice(1) : 'overview'
-  render(byId('pages'), Object.entries(pages).map(([id, { title }]) => el('a', { href: `#${id}`, 'aria-current': id === name ? 'page' : undefined }, title)))
+  const offered = Object.entries(pages).filter(([id]) => id !== 'pool' || app.pools.length > 0)
+  const name = offered.find(([id]) => id === location.hash.slice(1))?.[0] ?? (app.pools.length > 0 ? 'pool' : 'overview')
+  render(byId('pages'), offered.map(([id, { title }]) => el('a', { href: `#${id}`, 'aria-current': id === name ? 'page' : undefined }, title)))
   app.page?.leave?.()
   app.page = pages[name]
   document.title = `${app.page.title} · raftmesh`
-  if (app.group !== undefined) app.page.enter?.(app)
+  if (app.group !== undefined || app.page.isForNode) app.page.enter?.(app)
   draw()
 }
 
 function showLogin () {
+  app.page?.leave?.()
+  app.page = undefined
   byId('pages').replaceChildren()
   for (const id of ['logout', 'changes']) byId(id).hidden = true
   render(byId('main'), el('form', {
@@ -132,6 +139,7 @@ async function begin () {
     return
   }
   app.isAdmin = status.admin
+  app.pools = status.pools
   byId('changes').hidden = false
   byId('logout').hidden = !status.needsLogin
   const source = new EventSource('v1/mesh')

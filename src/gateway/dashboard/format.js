@@ -2,21 +2,24 @@
 
 const COLOURS = 8
 
-/** The labels of the nodes that have a name, by peer id. */
-let labels = new Map()
-
-/** Takes the names of the members of all namespaces. Nodes on one host have the same name by default, so those get the end of their id. */
-export function setNames (members) {
-  const names = new Map(members.filter(({ name }) => name !== undefined).map(({ peer, name }) => [peer, name]))
+/** Returns a function that labels these nodes. Nodes on one host have the same name by default, so those get the end of their id. */
+export function labelsOf (nodes) {
+  const names = new Map(nodes.filter(({ name }) => name !== undefined).map(({ peer, name }) => [peer, name]))
   const isShared = name => [...names.values()].filter(other => other === name).length > 1
-  labels = new Map([...names].map(([peer, name]) => [peer, isShared(name) ? `${name} ${endOf(peer)}` : name]))
+  const labels = new Map([...names].map(([peer, name]) => [peer, isShared(name) ? `${name} ${endOf(peer)}` : name]))
+  return peer => labels.get(peer) ?? endOf(peer)
 }
+
+let labelOf = labelsOf([])
+
+/** Takes the names of the members of all namespaces. */
+export function setNames (members) { labelOf = labelsOf(members) }
 
 /** Peer ids all begin alike, so their ends tell them apart. */
 const endOf = peer => peer.slice(-6)
 
 /** Returns the name of a node, or the end of its peer id. */
-export const shortPeer = peer => peer === undefined ? '–' : labels.get(peer) ?? endOf(peer)
+export const shortPeer = peer => peer === undefined ? '–' : labelOf(peer)
 
 /** Returns the label of a node in at most `most` characters. It keeps the end, where names such as `orders-web-2` differ. */
 export function fittedPeer (peer, most) {

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { nodeEndpoint } from '../endpoint.js'
 import { unknownNamespace } from '../http-errors.js'
+import { readPools } from '../pool-metrics.js'
 import { Reply } from '../reply.js'
 import { quotaSchema } from './quota.js'
 import type { Call, Endpoint } from '../endpoint.js'
@@ -55,23 +56,26 @@ export const statusEndpoints: readonly Endpoint[] = [
           addresses: z.array(z.string()),
           admin: z.boolean().describe('Whether you may change members, leadership and access tokens of any of these namespaces'),
           needsLogin: z.boolean(),
-          namespaces: z.array(stats)
+          namespaces: z.array(stats),
+          pools: z.array(z.string()).describe('Names of the pools that you may use')
         })
       }
     },
     handle: async call => {
-      const { context: { node, served, options, callers }, caller, query: { ns } } = call
+      const { context: { node, served, options, callers, pools }, caller, query: { ns } } = call
       const open = served.all().filter(({ namespace }) => isOpenTo(call)(namespace) && (ns === undefined || namespace === ns))
       if (ns !== undefined && open.length === 0) throw unknownNamespace(ns)
+      const poolNames = caller.isOperator ? pools.all().map(({ name }) => name) : []
       return {
         peer: node.peerId.toString(),
         addresses: node.addresses().map(String),
-        admin: options.admin && open.some(({ namespace }) => served.isAdmin(caller, namespace)),
+        admin: options.admin && (poolNames.length > 0 || open.some(({ namespace }) => served.isAdmin(caller, namespace))),
         needsLogin: callers.needsLogin,
         namespaces: open.map(cluster => ({
           ...cluster.stats(),
           members: cluster.members().map(({ peer, voter, leader }) => ({ peer: peer.toString(), voter, leader }))
-        }))
+        })),
+        pools: poolNames
       }
     }
   }),
@@ -90,7 +94,8 @@ export const statusEndpoints: readonly Endpoint[] = [
     summary: 'Metrics in the text format of Prometheus',
     answers: { 200: { description: 'The metrics', body: 'text' } },
     handle: async call => {
-      const text = await call.context.metrics(isOpenTo(call))
+      const { caller, context: { metrics, pools, clock } } = call
+      const text = await metrics(isOpenTo(call), caller.isOperator ? await readPools(pools, clock) : [])
       return new Reply(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, text)
     }
   })

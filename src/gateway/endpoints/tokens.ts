@@ -7,8 +7,8 @@ import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { checkName, ownPrefix } from '../../recipes/shared/names.js'
 import { roleEdit } from '../../node/access/policy-edits.js'
 import { json, noContent } from '../reply.js'
-import type { Endpoint } from '../endpoint.js'
-import type { Cluster } from '../../api/api.js'
+import type { Endpoint, NamespaceCall } from '../endpoint.js'
+import type { GroupPolicy } from '../../api/api.js'
 
 const tag = 'Access tokens'
 const DAY_MS = 24 * 60 * 60_000
@@ -36,7 +36,11 @@ function prefixOf ({ prefix = '', queue, lock, log, config, cron }: z.output<typ
   return cron === true ? '\0cron/' : prefix
 }
 
-const tokensOf = (cluster: Cluster): string[] => [...new Set(cluster.policy().roles.map(({ peer }) => peer).filter(isTokenPrincipal))]
+const tokensOf = ({ roles }: GroupPolicy): string[] => [...new Set(roles.map(({ peer }) => peer).filter(isTokenPrincipal))]
+
+async function policyOf ({ cluster, client, signal }: NamespaceCall): Promise<GroupPolicy> {
+  return cluster?.policy() ?? await client.policy({ signal })
+}
 
 export const tokenEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
@@ -51,17 +55,20 @@ export const tokenEndpoints: readonly Endpoint[] = [
       roles: z.array(grant).min(1).max(20).default([{ role: 'write' }]).describe('What it may do. Default: read and write everything')
     }),
     answers: { 201: { description: 'The token', body: info.extend({ token: z.string() }) } },
-    handle: async ({ client, cluster, context, body: { label, days, roles }, signal }) => {
+    handle: async call => {
+      const { client, cluster, context, body: { label, days, roles }, signal } = call
       const now = context.clock.wall()
       // The number of roles in a group is limited, so expired tokens make room.
-      for (const old of tokensOf(cluster)) if (describeToken(old).expiresAt.getTime() < now) await client.deauthorize(old, { signal })
+      for (const old of tokensOf(await policyOf(call))) {
+        if (describeToken(old).expiresAt.getTime() < now) await client.deauthorize(old, { signal })
+      }
       const { principal, token, ...created } = createToken(label, new Date(now + days * DAY_MS))
       const rules = roles.map(given => ({ role: given.role, prefix: prefixOf(given) }))
       // All are checked first, so that a wrong role leaves no part of the token in the policy.
       for (const { role, prefix } of rules) roleEdit(principal, role, { prefix })
       for (const { role, prefix } of rules) await client.setRole(principal, role, { prefix, signal })
       // This node may be behind the leader, and would refuse the new token.
-      await cluster.barrier({ signal })
+      await cluster?.barrier({ signal })
       return json({ ...created, token }, 201)
     }
   }),
@@ -77,12 +84,13 @@ export const tokenEndpoints: readonly Endpoint[] = [
         body: z.object({ tokens: z.array(info.extend({ roles: z.array(z.object({ role: z.string(), prefix: z.string().optional() })) })) })
       }
     },
-    handle: async ({ cluster }) => {
-      const { roles } = cluster.policy()
+    handle: async call => {
+      const policy = await policyOf(call)
+      const { roles } = policy
       const rolesOf = (principal: string): object[] => {
         return roles.filter(({ peer }) => peer === principal).map(({ role, prefix }) => ({ role, ...toBytesFields('prefix', prefix) }))
       }
-      return { tokens: tokensOf(cluster).map(principal => ({ ...describeToken(principal), roles: rolesOf(principal) })) }
+      return { tokens: tokensOf(policy).map(principal => ({ ...describeToken(principal), roles: rolesOf(principal) })) }
     }
   }),
   namespaceEndpoint({
@@ -92,11 +100,12 @@ export const tokenEndpoints: readonly Endpoint[] = [
     summary: 'Revoke an access token. Its open streams end within a second',
     admin: true,
     answers: { 204: { description: 'The token is not valid any more' }, 404: { description: 'There is no such token' } },
-    handle: async ({ client, cluster, params, signal }) => {
+    handle: async call => {
+      const { client, cluster, params, signal } = call
       const id = params.text('id')
-      if (!tokensOf(cluster).includes(principalOfId(id))) throw new NotFoundError(`There is no access token ${id}`)
+      if (!tokensOf(await policyOf(call)).includes(principalOfId(id))) throw new NotFoundError(`There is no access token ${id}`)
       await client.deauthorize(principalOfId(id), { signal })
-      await cluster.barrier({ signal })
+      await cluster?.barrier({ signal })
       return noContent()
     }
   })

@@ -73,7 +73,8 @@ export const watchEndpoints: readonly Endpoint[] = [
       ...overAnswer
     },
     ownClient: true,
-    handle: async ({ query, client, request, signal, stream, namespace, caller: { principal, isOperator }, context: { watches } }) => {
+    handle: async call => {
+      const { query, client, connect, request, signal, stream, namespace, caller: { principal, isOperator }, context: { watches } } = call
       if (isOver(request)) return noContent()
       const [key, prefix] = [optionalBytes(query, 'key'), optionalBytes(query, 'prefix')]
       checkOpenKey(key)
@@ -85,7 +86,7 @@ export const watchEndpoints: readonly Endpoint[] = [
       const begin = async (revision: number | undefined): Promise<Watch> => await client.watch({ ...range, revision })
       await using watch = await begin(revision)
       const first = watch.revision
-      return stream(signal => changesOf(first, () => watches.follow({ namespace, principal, range }, first, begin, signal)))
+      return stream(signal => changesOf(first, () => watches.follow({ namespace, principal, range, connect }, first, begin, signal)))
     }
   })
 ]

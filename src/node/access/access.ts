@@ -3,6 +3,7 @@ import { NotAuthorizedError } from '../../errors.js'
 import { LogLimit } from '../../wire/index.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
+import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../../api/validate.js'
 import type { AdmissionFunction } from '../../api/api.js'
 import type { RequiredRight } from './kv-rights.js'
@@ -156,6 +157,19 @@ export class Access {
 
   checkAdmin (peer: string, what: string): void {
     if (!this.isMember(peer)) this.#need(peer, 'admin', this.#at(peer, ALL), what, ALL)
+  }
+
+  /**
+   * Returns the name of an access token that a peer shows. The peer must be able to write all keys itself, so a token does not open a
+   * namespace to peers that are shut out.
+   *
+   * @throws NotAuthorizedError
+   */
+  checkToken (peer: string, token: string): string {
+    this.check(peer, [{ role: 'write', span: { from: ALL } }])
+    const principal = principalOf(token)
+    if (principal !== undefined && expiryOf(principal) > this.ports.clock.wall()) return principal
+    throw this.#refusal(peer, 'token', `The access token for ${this.ports.namespace} is wrong or has expired: use a valid one`)
   }
 
   /**

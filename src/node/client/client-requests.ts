@@ -7,10 +7,11 @@ import {
 import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
 import { limited, pause } from '../../base/async/signals.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
-import { peerTimeout } from '../protocol/requests.js'
+import { peerTimeout, requireField } from '../protocol/requests.js'
 import { HandleClosedError, NoPeerError, retryRequest } from '../protocol/retry.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
@@ -73,6 +74,7 @@ const NEWER_GROUP_MS = 1_000
 
 /** The part of a request that says what to do. */
 export type Action = Partial<Omit<RequestBody, 'namespace' | 'forwarded' | 'timeoutMs'>>
+const STATE: Action = { stats: {} }
 export type Read<T> = (response: Response, peer: PeerId) => T
 
 export interface ClientRequestOptions extends AbortOptions {
@@ -105,8 +107,10 @@ export class ClientRequests {
   #lookups: SearchSteps | undefined
   /** The leader that the client is connecting to. It tries no more often than every {@link FOLLOW_AGAIN_MS}. */
   #following: { name: string, until: number } | undefined
+  #mustCheckMembers: boolean
 
   constructor (private readonly init: ClientInit) {
+    this.#mustCheckMembers = init.options.accessToken !== undefined
     const { namespace, port, clock, random, options, trusts = trustedPeers(options) } = init
     const clusterId = init.clusterId ?? (options.clusterId === undefined ? undefined : fromString(options.clusterId, 'base16'))
     // Each watch and lease of the program adds a listener.
@@ -141,6 +145,7 @@ export class ClientRequests {
       await this.#whenFormed(what, formingNotice, options)
     }
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
+    if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
     const attempt = async (remainingMs: number): Promise<T> => {
       try {
         return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at, explain })
@@ -150,6 +155,15 @@ export class ClientRequests {
       }
     }
     return await this.#retry(what, attempt, { signal, write, timeoutMs, at })
+  }
+
+  /** An older member would ignore the access token, and carry out requests with the rights of this node. */
+  async #checkMembersKnowTokens (what: string, options: ClientRequestOptions): Promise<void> {
+    const { json } = await this.request(what, STATE, (response, peer) => requireField(response.stats, 'its state', peer), options)
+    if (commandSetOf(JSON.parse(json) as { commandSet?: number }) < NEEDED_SETS.shownTokens) {
+      throw new UnavailableError(`Some members of ${this.init.namespace} are too old for the option accessToken: upgrade them`)
+    }
+    this.#mustCheckMembers = false
   }
 
   async #retry<T> (
@@ -197,14 +211,15 @@ export class ClientRequests {
       await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), signal)
       return await this.#attempt(action, read, startedAt + remainingMs - this.init.clock.now(), options)
     }
-    const { attemptMs, keys } = this.init.options
+    const { attemptMs, keys, accessToken } = this.init.options
     // A read that gets no response is sent to another peer. A write that has been sent must not be sent again, so it waits until the
     // timeout.
     const timeoutMs = write ? remainingMs : Math.min(remainingMs, attemptMs + waitMs)
     try {
-      const body = {
+      const body: RequestBody = {
         namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action
       }
+      if (accessToken !== undefined) body.accessToken = accessToken
       const response = await this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
       const answer = read(response, peer)
       this.routing.served(peer, anyone)

@@ -152,10 +152,13 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
 
 /**
  * Finds out whose rights decide. A request that a member has forwarded needs the rights of its caller. They are checked again here,
- * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller.
+ * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller,
+ * except by showing its access token.
  */
-function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken }: Omit<Request, 'id'>, sender: RequestSender): Caller {
+function resolveCaller (host: RequestHost, request: Omit<Request, 'id'>, sender: RequestSender): Caller {
+  const { forwarded, origin, operatorToken, accessToken } = request
   const { peer } = sender
+  if (accessToken !== undefined) return { by: host.membership.access.checkToken(peer, accessToken), peer, sender }
   if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { by: host.node.self.toString(), peer, sender }
   const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(peer)
   return { by: isForOther ? origin : peer, peer, sender }

@@ -522,6 +522,7 @@ export interface Request {
   leave?: Leave
   groupHealth?: GroupHealth
   operatorToken?: string
+  accessToken?: string
   meet?: Meet
   readGroupFacts?: ReadGroupFacts
   leaderLoad?: LeaderLoad
@@ -699,6 +700,11 @@ export namespace Request {
         if (obj.operatorToken != null) {
           w.uint32(266)
           w.string(obj.operatorToken)
+        }
+
+        if (obj.accessToken != null) {
+          w.uint32(66)
+          w.string(obj.accessToken)
         }
 
         if (obj.meet != null) {
@@ -946,6 +952,10 @@ export namespace Request {
             }
             case 33: {
               obj.operatorToken = reader.string()
+              break
+            }
+            case 8: {
+              obj.accessToken = reader.string()
               break
             }
             case 35: {

@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest'
+import { CLI, directory, run, start, useGatewayProcesses } from '../../gateway/gateway-processes.js'
+import type { PoolPlacement, PoolStatus } from '../../../src/index.js'
+
+const POOL = '/raft/tenants'
+const wait = { timeout: 60_000, interval: 1_000 }
+
+useGatewayProcesses()
+
+async function cli (...args: string[]): Promise<{ code?: number, stdout: string, stderr: string }> {
+  return await run(process.execPath, [CLI, ...args], { cwd: directory }).catch((error: unknown) => error as never)
+}
+
+async function json<T> (...args: string[]): Promise<T> {
+  const { stdout, stderr } = await cli(...args, '--json')
+  if (stdout === '') throw new Error(stderr)
+  return JSON.parse(stdout) as T
+}
+
+/** Starts a node, and returns its address. */
+async function startNode (name: string, ...args: string[]): Promise<string> {
+  return (await start(['start', '--name', name, '--data', name, '--json', ...args], /"addresses":\["([^"]+)"/)).found
+}
+
+it('the commands create, use, drain and delete through any node of a pool', async () => {
+  const inPool = ['--pool', POOL, '--replicas', '1']
+  const first = await startNode('a', ...inPool, '--zone', 'north', '--bootstrap-mode', 'force', '--namespace', '/raft/plain')
+  // It stands for a node of a large pool, which hosts neither the directory nor the namespace.
+  const outside = await startNode('outside', '--namespace', '/raft/own', '--bootstrap-mode', 'force', '--join', first)
+  const status = async (): Promise<PoolStatus> => await json('pool', 'status', POOL, '--data', 'a')
+  await expect.poll(async () => (await status()).nodes, wait).toMatchObject([{ name: 'a', zone: 'north', state: 'up' }])
+
+  expect(await cli('pool', 'create', POOL, 'anna', '--data', 'outside')).toMatchObject({ stdout: `${POOL}/anna is ready\n` })
+  expect((await cli('set', `${POOL}/anna`, 'plan', 'pro', '--peer', outside)).code).toBeUndefined()
+  expect(await cli('get', `${POOL}/typo`, 'plan', '--data', 'outside')).toMatchObject({ code: 1, stderr: expect.stringContaining('has no namespace "typo"') as string })
+  expect(await cli('pool', 'create', '/raft/plain', 'x', '--data', 'a')).toMatchObject({ code: 1, stderr: expect.stringContaining('but no pool') as string })
+  expect((await cli('pool', 'ls', POOL, '--peer', outside)).stdout).toMatch(/^anna +ready +a$/m)
+
+  await startNode('b', ...inPool, '--join', first)
+  await expect.poll(async () => (await status()).nodes.length, wait).toBe(2)
+  expect(await cli('pool', 'drain', POOL, 'a', '--peer', first)).toMatchObject({ stdout: 'a is empty, and may be stopped\n' })
+  expect((await cli('pool', 'status', POOL, '--data', 'b')).stdout).toMatch(/^a +north +up, draining +0 /m)
+  expect((await cli('get', `${POOL}/anna`, 'plan', '--data', 'a')).stdout).toBe('pro\n')
+
+  expect(await cli('pool', 'rm', POOL, 'anna', '--data', 'b')).toMatchObject({ code: 2, stderr: expect.stringContaining('--yes') as string })
+  expect(await json('pool', 'rm', POOL, 'anna', '--yes', '--data', 'b')).toEqual({ deleted: `${POOL}/anna` })
+  expect(await json<PoolPlacement[]>('pool', 'ls', POOL, '--data', 'b')).toEqual([])
+})

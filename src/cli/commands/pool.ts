@@ -1,0 +1,179 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { checkNamespace } from '../../api/validate.js'
+import { ConflictError, UnknownNamespaceError } from '../../errors.js'
+import { isTransient } from '../../recipes/shared/waiting.js'
+import { keyRing } from '../key-file.js'
+import { printLines, table, toJson } from '../output.js'
+import { reachNode } from '../reach.js'
+import { reach } from '../shared-options.js'
+import { UsageError } from '../usage-error.js'
+import type { PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
+import type { PoolAdmin } from '../../pool/admin.js'
+import type { Command, Parsed, RunContext } from '../command.js'
+
+type PoolHandler = (admin: PoolAdmin, parsed: Parsed, context: RunContext & { readonly json: boolean }) => Promise<number>
+
+/** Time between two looks at a node that is being drained, in ms. */
+const DRAIN_POLL_MS = 1_000
+const PAGE = 1_000
+
+/** Makes a command that gives `handler` the pool in its first argument. */
+function withPool (handler: PoolHandler): Command['run'] {
+  return async (parsed, context) => {
+    const [pool] = parsed.positionals
+    const { signal } = context
+    checkNamespace(pool)
+    const init = { encryptionKey: await keyRing(parsed), timeoutMs: parsed.number('timeout') ?? 10_000, signal }
+    const { withPoolAdmin } = await import('../reach-pool.js')
+    await using node = await reachNode(parsed, { signal })
+    return await withPoolAdmin(node, pool, init, async admin => await handler(admin, parsed, { ...context, json: parsed.flag('json') }))
+  }
+}
+
+/** Returns a function that names nodes: by their name if no other node has it, and otherwise by their peer id. */
+function namer (nodes: readonly PoolNode[]): (peers: readonly string[]) => string {
+  const byName = new Map<string | undefined, number>()
+  for (const { name } of nodes) byName.set(name, (byName.get(name) ?? 0) + 1)
+  const names = new Map(nodes.map(({ peer, name }) => [peer, byName.get(name) === 1 ? name : undefined]))
+  return peers => peers.map(peer => names.get(peer) ?? peer).sort().join(' ') || '-'
+}
+
+const listNames: PoolHandler = async (admin, _parsed, { signal, output, json }) => {
+  const all: PoolPlacement[] = []
+  for (let isLast = false; !isLast;) {
+    const page = await admin.list({ after: all.at(-1)?.name, limit: PAGE, signal })
+    all.push(...page)
+    isLast = page.length < PAGE
+  }
+  if (json) {
+    output.out(toJson(all))
+    return 0
+  }
+  const nameOf = namer((await admin.status({ signal })).nodes)
+  const rows = all.map(({ name, state, moving, nodes }) => [name, state === 'ready' && moving ? 'moving' : state, nameOf(nodes)])
+  printLines(output, table([['NAME', 'STATE', 'NODES'], ...rows]))
+  return 0
+}
+
+function poolStatusLines (status: PoolStatus): string[] {
+  const { name, replicas, planner, nodes, namespaces, lacking, lackingCount, moves, moveCount, alarms } = status
+  const nameOf = namer(nodes)
+  const section = (heading: string[], rows: string[][], count = rows.length): string[] => {
+    return count === 0 ? [] : ['', ...table([heading, ...rows]), ...count > rows.length ? [`and ${count - rows.length} more`] : []]
+  }
+  const nodeRows = nodes.map(node => {
+    return [node.name ?? '-', node.zone ?? '-', `${node.state}${node.draining ? ', draining' : ''}`, String(node.copies), node.peer]
+  }).sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
+  const lackingRows = lacking.map(one => [one.name, `${one.copies} of ${replicas}`, one.hasMajority ? 'yes' : 'LOST'])
+  return [
+    `${name}   namespaces: ${namespaces}   replicas: ${replicas}   planner: ${planner === undefined ? 'none' : nameOf([planner])}`,
+    ...section(['NODE', 'ZONE', 'STATE', 'COPIES', 'PEER'], nodeRows),
+    ...section(['LACKS A COPY', 'COPIES', 'MAJORITY'], lackingRows, lackingCount),
+    ...section(['MOVING', 'FROM', 'TO'], moves.map(move => [move.name, nameOf(move.from), nameOf(move.to)]), moveCount),
+    ...alarms.flatMap(alarm => ['', `ALARM: ${alarm}`])
+  ]
+}
+
+const showStatus: PoolHandler = async (admin, _parsed, { signal, output, json }) => {
+  const status = await admin.status({ signal })
+  printLines(output, json ? [toJson(status)] : poolStatusLines(status))
+  return 0
+}
+
+const createName: PoolHandler = async (admin, parsed, { signal, output, json }) => {
+  const [bytes, keys] = [parsed.text('quota-bytes'), parsed.number('quota-keys')]
+  const quota = bytes === undefined && keys === undefined ? undefined : { bytes: bytes as Size | undefined, keys }
+  const placement = await admin.create(parsed.positionals[1], { quota, preset: parsed.text('preset') as Preset | undefined, signal })
+  output.out(json ? toJson(placement) : `${placement.namespace} is ready`)
+  return 0
+}
+
+const removeName: PoolHandler = async (admin, parsed, { signal, output, json }) => {
+  const [pool, name] = parsed.positionals
+  if (!await admin.delete(name, { force: parsed.flag('force'), signal })) {
+    throw new UnknownNamespaceError(`The pool ${pool} has no namespace "${name}": "raftmesh pool ls ${pool}" lists the names`)
+  }
+  output.out(json ? toJson({ deleted: `${pool}/${name}` }) : `${pool}/${name} is deleted`)
+  return 0
+}
+
+const drainNode: PoolHandler = async (admin, parsed, context) => {
+  const { signal, output, json } = context
+  const [, node] = parsed.positionals
+  const [cancel, waits] = [parsed.flag('cancel'), !parsed.flag('no-wait')]
+  await admin.drain(node, { cancel, signal })
+  if (cancel || !waits) {
+    output.out(json ? toJson({ node, draining: !cancel }) : `${node} ${cancel ? 'takes copies again' : 'is draining'}`)
+    return 0
+  }
+  await untilEmpty(admin, node, context)
+  output.out(json ? toJson({ node, draining: true, copies: 0 }) : `${node} is empty, and may be stopped`)
+  return 0
+}
+
+/** Prints the progress of a drain until the node has no copies. A lost node is forgotten then. */
+async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, json }: Parameters<PoolHandler>[2]): Promise<void> {
+  let shown = ''
+  const show = (fields: object, text: string): void => {
+    if (text !== shown) output.err(json ? toJson({ level: 'info', node: given, ...fields }) : `raftmesh: ${text}`)
+    shown = text
+  }
+  for (;; await pause(DRAIN_POLL_MS, undefined, { signal })) {
+    try {
+      const { nodes, alarms } = await admin.status({ signal })
+      const node = nodes.find(({ peer }) => peer === given) ?? nodes.find(({ name }) => name === given)
+      if (node?.draining === false) throw new ConflictError(`Somebody has cancelled the drain of ${given}: do not stop that node`)
+      if (node === undefined || node.copies === 0) return
+      show({ copies: node.copies, alarms }, [`copies left on ${given}: ${node.copies}`, ...alarms].join('. '))
+    } catch (error) {
+      // The directory itself may move off the node.
+      if (signal.aborted || !isTransient(error)) throw error
+      show({ error: error.message }, `the status is not known now: ${error.message}`)
+    }
+  }
+}
+
+export const poolCommands = {
+  'pool ls': { positionals: ['POOL'], summary: 'list the namespaces of a pool with their nodes', options: reach, run: withPool(listNames) },
+  'pool status': {
+    positionals: ['POOL'],
+    summary: 'show the nodes of a pool with their load, namespaces that lack a copy, moves and alarms',
+    options: reach,
+    run: withPool(showStatus)
+  },
+  'pool create': {
+    positionals: ['POOL', 'NAME'],
+    summary: 'create the namespace POOL/NAME, unless it exists',
+    options: {
+      'quota-bytes': { type: 'string', value: 'SIZE', help: 'first quota of a new namespace, such as 100MB (default: none)' },
+      'quota-keys': { type: 'string', value: 'N', least: 0, help: 'maximum number of keys of a new namespace (default: none)' },
+      preset: { type: 'string', value: 'NAME', help: 'timeouts of a new namespace: local, regional or global (default: as its nodes)' },
+      ...reach
+    },
+    run: withPool(createName)
+  },
+  'pool rm': {
+    positionals: ['POOL', 'NAME'],
+    summary: 'delete the namespace POOL/NAME with all its data; needs --yes',
+    options: {
+      yes: { type: 'boolean', help: 'confirm that the data is deleted for good' },
+      force: { type: 'boolean', help: 'let the nodes drop their copies without the group: for one that has lost its majority' },
+      ...reach
+    },
+    run: async (parsed, context) => {
+      if (parsed.flag('yes')) return await withPool(removeName)(parsed, context)
+      throw new UsageError(`This deletes ${parsed.positionals.join('/')} with all its data, for good: add --yes to confirm`, 'pool rm')
+    }
+  },
+  'pool drain': {
+    positionals: ['POOL', 'NODE'],
+    summary: 'move all copies off a node, given by its name or peer id, and wait until it is empty',
+    options: {
+      'no-wait': { type: 'boolean', help: 'only begin the drain; "pool status" shows its progress' },
+      cancel: { type: 'boolean', help: 'end the drain, so that the node takes copies again' },
+      ...reach,
+      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up a single request after this many ms (default 10000)' }
+    },
+    run: withPool(drainNode)
+  }
+} as const satisfies Record<string, Command>

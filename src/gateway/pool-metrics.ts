@@ -1,0 +1,47 @@
+import { Gauge } from 'prom-client'
+import { raceSignal } from 'race-signal'
+import { timeLimit } from '../base/async/signals.js'
+import type { ServedPools } from './served-pools.js'
+import type { Clock } from '../base/async/clock.js'
+import type { PoolStatus } from '../api/api.js'
+import type { Registry } from 'prom-client'
+
+/** The status of a pool. It is undefined if the directory has not answered. */
+export interface PoolReading { readonly pool: string, readonly status: PoolStatus | undefined }
+
+/** Longest wait for a directory, in ms. Prometheus gives up after 10 s, and would lose the other metrics of the node. */
+const WAIT_MS = 3_000
+
+const gauges: ReadonlyArray<readonly [name: string, help: string, read: (status: PoolStatus) => number]> = [
+  ['raft_pool_namespaces', 'Number of namespaces in the pool', status => status.namespaces],
+  ['raft_pool_lacking', 'Number of namespaces that lack a copy', status => status.lackingCount],
+  ['raft_pool_moves', 'Number of namespaces that are moving', status => status.moveCount],
+  ['raft_pool_alarms', 'Number of alarms of the pool', status => status.alarms.length]
+]
+
+export async function readPools (pools: ServedPools, clock: Clock): Promise<PoolReading[]> {
+  return await Promise.all(pools.all().map(async pool => {
+    // The metric raft_pool_up reports the failure.
+    const status = await raceSignal(pools.status(pool), timeLimit(clock, WAIT_MS)).catch(() => undefined)
+    return { pool: pool.name, status }
+  }))
+}
+
+/** Adds the metrics of pools to a registry. A node without pools has none of them. */
+export function addPoolMetrics (registry: Registry, readings: readonly PoolReading[]): void {
+  if (readings.length === 0) return
+  const gauge = (name: string, help: string, ...labels: string[]): Gauge => {
+    return new Gauge({ name, help, labelNames: ['pool', ...labels], registers: [registry] })
+  }
+  const up = gauge('raft_pool_up', '1 if this node can read the directory of the pool')
+  for (const { pool, status } of readings) up.set({ pool }, status === undefined ? 0 : 1)
+  const known = readings.flatMap(({ pool, status }) => status === undefined ? [] : [{ pool, status }])
+  for (const [name, help, read] of gauges) {
+    const metric = gauge(name, help)
+    for (const { pool, status } of known) metric.set({ pool }, read(status))
+  }
+  const nodes = gauge('raft_pool_nodes', 'Number of nodes of the pool in each state', 'state')
+  for (const { pool, status } of known) {
+    for (const state of ['up', 'down', 'lost']) nodes.set({ pool, state }, status.nodes.filter(node => node.state === state).length)
+  }
+}
