@@ -39,7 +39,7 @@ afterAll(async () => {
 /** The things that a role can name. `others` are their neighbours, such as the queue `mail/private`, and the lists of all names. */
 const THINGS = ['keys', 'queue', 'lock', 'log', 'config', 'cron', 'others'] as const
 type Thing = typeof THINGS[number]
-type Need = `${'read' | 'write'} ${Thing}` | 'any role' | 'any write' | 'admin'
+type Need = `${'read' | 'write'} ${Thing}` | 'any role' | 'any write' | 'admin' | 'secret'
 
 const reads = (...things: Thing[]): Need[] => ['any role', ...things.map(thing => `read ${thing}` as const)]
 const writes = (...things: Thing[]): Need[] => [...reads(...things), 'any write', ...things.map(thing => `write ${thing}` as const)]
@@ -233,9 +233,18 @@ const cases: Record<string, Case[]> = {
   // The group has one member, so it refuses these two changes for a reason of its own.
   'DELETE /v1/members/{peer}': [['admin', 409, [`/v1/members/${STRANGER}`]]],
   'POST /v1/leader': [['admin', 409, ['/v1/leader', { body: { peer: STRANGER } }]]],
+  'DELETE /v1/namespace': [['admin', 400, ['/v1/namespace?confirm=/raft/other']]],
   'GET /v1/quota': [['any role', 200, ['/v1/quota']]],
   'PUT /v1/quota': [['admin', 204, ['/v1/quota', { body: { bytes: '1GiB' } }]]],
   'DELETE /v1/quota': [['admin', 204, ['/v1/quota']]],
+  // This node has no pool.
+  'GET /v1/pool': [['secret', 404, ['/v1/pool']]],
+  'GET /v1/pool/namespaces': [['secret', 404, ['/v1/pool/namespaces']]],
+  'GET /v1/pool/namespaces/{name}': [['secret', 404, ['/v1/pool/namespaces/anna']]],
+  'PUT /v1/pool/namespaces/{name}': [['secret', 404, ['/v1/pool/namespaces/anna']]],
+  'DELETE /v1/pool/namespaces/{name}': [['secret', 404, ['/v1/pool/namespaces/anna']]],
+  'PUT /v1/pool/nodes/{node}/drain': [['secret', 404, ['/v1/pool/nodes/a/drain']]],
+  'DELETE /v1/pool/nodes/{node}/drain': [['secret', 404, ['/v1/pool/nodes/a/drain']]],
   'POST /v1/tokens': [['admin', 201, ['/v1/tokens', { body: { label: 'made' } }]]],
   'GET /v1/tokens': [['admin', 200, ['/v1/tokens']]],
   'DELETE /v1/tokens/{id}': [['admin', 204, async () => {
@@ -262,7 +271,7 @@ const scopes: Array<[Thing, object]> = [
 const notKeys = THINGS.filter(thing => thing !== 'keys')
 
 const callers: Array<[name: string, create: () => Promise<string>, has: Need[]]> = [
-  ['the secret', async () => SECRET, [...writes(...THINGS), 'admin']],
+  ['the secret', async () => SECRET, [...writes(...THINGS), 'admin', 'secret']],
   ['admin', issued({ role: 'admin' }), [...writes(...THINGS), 'admin']],
   ['write', issued({ role: 'write' }), writes(...THINGS)],
   ['read', issued({ role: 'read' }), reads(...THINGS)],

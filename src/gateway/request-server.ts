@@ -113,7 +113,7 @@ export class RequestServer {
     const { request } = exchange
     const { ns, params, query } = urls.parse(request.url)
     if (endpoint.scope === 'node') {
-      if (endpoint.admin === true) await this.#checkAdmin(() => caller.isOperator)
+      if (endpoint.admin === true) await this.#checkAdmin(() => caller.isOperator, 'use the secret of the gateway')
       const stream = (source: EventSource): Reply => this.#stream(caller, source)
       const body = await this.#bodyOf(endpoint, running)
       return await endpoint.handle({ caller, request, context, body, signal: exchange.signal(), params, query, stream })
@@ -153,11 +153,13 @@ export class RequestServer {
   }
 
   /** @throws HttpError if the caller may not change members, leadership, access tokens and pools */
-  async #checkAdmin (isAdmin: NamespaceAccess['isAdmin']): Promise<void> {
+  async #checkAdmin (
+    isAdmin: NamespaceAccess['isAdmin'], advice = 'use the secret of the gateway, or an access token with the role admin'
+  ): Promise<void> {
     const { options } = this.context
     if (options.admin && await isAdmin()) return
     throw new HttpError(403, 'NotAuthorizedError', options.admin
-      ? 'Only administrators may do this: use the secret of the gateway, or an access token with the role admin'
+      ? `Only administrators may do this: ${advice}`
       : 'This gateway does not offer changes of members, leadership, tokens and pools: give it a secret, or see its option admin')
   }
 
