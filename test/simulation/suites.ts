@@ -82,6 +82,27 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'pool',
+    // `npm test` runs a few in nodes/pool/pool.test.ts.
+    seeds: 0,
+    longSeeds: 300,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runPool }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
+      return await inMacrotask(() => runPool(seed))
+    }
+  },
+  {
+    name: 'pool-steps',
+    seeds: 0,
+    longSeeds: 900,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runPoolStep }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
+      return await inMacrotask(() => runPoolStep(seed))
+    }
+  },
+  {
     name: 'merge',
     seeds: 2,
     longSeeds: 1_000,

@@ -72,7 +72,7 @@ export class Image {
     let started = false
     for (const op of ops) {
       const key = byteString(op.key)
-      if (key === this.currentSlot && op.type === 'put') this.use(decodeCurrent(op.key, op.value).slot)
+      if (key === this.currentSlot) this.use(op.type === 'put' ? decodeCurrent(op.key, op.value).slot : 0)
       if (!key.startsWith(this.places.all)) continue
       if (key.startsWith(this.places.log)) {
         const first = readU64(op.key, this.places.log.length)

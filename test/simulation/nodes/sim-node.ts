@@ -72,7 +72,7 @@ export class SimNode {
     this.peer = this.identity.peerId.toString()
     this.machine = index
     const remembers = (['lostBlock', 'stoppedRow', 'runningRow'] as const).some(kind => world.plan.every[kind] !== Infinity)
-    this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan.disk, remembers, { landed: batch => { world.watch.landed(this, batch) } })
+    this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan.disk, remembers, { landed: batch => { world.landed(this, batch) } })
     this.network = new SimNetwork(world, this)
     this.components = new SimComponents(world, this, this.identity)
   }
@@ -81,6 +81,9 @@ export class SimNode {
 
   /** The services for requests without a namespace. */
   get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> { return this.context as NodeContext }
+
+  /** The parts of the current process that all namespaces share. */
+  get shared (): NodeContext { return this.context as NodeContext }
 
   /** The current process. Throws if there is none. */
   get alive (): Life {

@@ -14,6 +14,8 @@ export interface WatchOptions {
   readonly oracles?: (world: OracleWorld) => NodeOracle[]
   /** If true, the plan has no names for groups, so their cluster ids are used. */
   readonly freeGroups?: boolean
+  /** If true, programs write the same value more than once, so a value does not identify its write. */
+  readonly repeatsValues?: boolean
 }
 
 /** Notifies the oracles of all events, separately for each group. */
@@ -30,7 +32,7 @@ export class Watch implements OracleWorld {
     readonly nodes: readonly SimNode[], readonly namespaces: readonly string[], readonly fail: (oracle: string, detail: string) => void,
     private readonly now: () => number, private readonly options: WatchOptions = {}
   ) {
-    this.oracles = [...nodeOracles(this), ...options.freeGroups === true ? [] : plannedGroupOracles(this), ...options.oracles?.(this) ?? []]
+    this.oracles = [...nodeOracles(this, options.repeatsValues), ...options.freeGroups === true ? [] : plannedGroupOracles(this), ...options.oracles?.(this) ?? []]
   }
 
   imageOf (node: SimNode, namespace: string): Image {

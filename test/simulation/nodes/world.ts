@@ -14,6 +14,7 @@ import { Scheduler } from '../scheduler.js'
 import type { NodeOracle, OracleWorld } from './oracle.js'
 import type { Handle, Program } from './programs/program.js'
 import type { NamespacePlan, Plan } from './plan.js'
+import type { RecordedBatch } from '../../../src/storage/index.js'
 
 export interface RunOptions {
   readonly plan?: Partial<Plan>
@@ -24,6 +25,8 @@ export interface RunOptions {
   readonly oracles?: (world: OracleWorld) => NodeOracle[]
   /** If true, nodes decide during the run which groups exist and who their members are. By default, the plan decides. */
   readonly freeGroups?: boolean
+  /** If true, programs write the same value more than once, so a value does not identify its write. */
+  readonly repeatsValues?: boolean
 }
 
 export interface RunResult {
@@ -129,6 +132,9 @@ export class World {
 
   /** Calls `found` for each member's node that starts and that `client` can reach, until the returned function is called. */
   onServer (_client: SimNode, _found: (server: SimNode) => void): () => void { return () => {} }
+
+  /** Called when a write to the disk of a node has returned. */
+  landed (node: SimNode, batch: RecordedBatch): void { this.watch.landed(node, batch) }
 
   /** Handles a permanent failure of a group on this node. */
   failed (node: SimNode, error: Error): void { this.nemesis.failed(node, error) }

@@ -16,8 +16,9 @@ import { QUEUE } from '../programs/handlers.js'
 import type { NodeOracle, OracleWorld } from '../oracle.js'
 
 /** Returns the oracles of a run. The histories of clients are checked at its end, in ../verdict.ts. */
-export const nodeOracles = (world: OracleWorld): NodeOracle[] => [
-  new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new AppliedOnce(world), new Remembers(world),
+export const nodeOracles = (world: OracleWorld, repeatsValues = false): NodeOracle[] => [
+  new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new Remembers(world),
+  ...repeatsValues ? [] : [new AppliedOnce(world)],
   new CommitOrder(world), new ConfigurationSafety(world), new KnownCommands(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS)
 ]
 

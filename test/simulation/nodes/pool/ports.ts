@@ -1,0 +1,75 @@
+import { resolveClientOptions, resolveJoinOptions } from '../../../../src/api/options.js'
+import { InvalidArgumentError } from '../../../../src/errors.js'
+import { Client } from '../../../../src/node/client/client.js'
+import { ClientFinder } from '../../../../src/node/client/client-finder.js'
+import { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import { signOwnJoin } from '../../../../src/node/peers/own-join.js'
+import { poolMemory } from '../../../../src/node/service/pool-ports.js'
+import type { SimNode } from '../sim-node.js'
+import type { World } from '../world.js'
+import type { ClientOptions } from '../../../../src/api/api.js'
+import type { ClientInit } from '../../../../src/node/client/client-requests.js'
+import type { NodeContext } from '../../../../src/node/peers/node-context.js'
+import type { PoolPorts } from '../../../../src/pool/ports.js'
+
+/** Returns the ports of a pool for the current process of a node. They do what the raft service does. */
+export function simulatedPorts (world: World, node: SimNode, pool: string, onHost: (host: NamespaceHost) => void): PoolPorts {
+  const { hosts, alive: life } = node
+  const context: NodeContext = { ...node.shared, makeGuest: (namespace, clusterId, options, trusts) => client(namespace, options, { clusterId, trusts }) }
+  const { clock, random, newId, port, logger, store, deletions } = context
+  const log = logger.forComponent('pool')
+
+  function client (namespace: string, given?: ClientOptions, guest?: Pick<ClientInit, 'clusterId' | 'trusts'>): Client {
+    const options = resolveClientOptions(given)
+    return new Client({
+      namespace, ...guest, options, port, clock, random, newId, log,
+      self: node.peer,
+      finder: (routing, group) => new ClientFinder(namespace, options.peers, context, routing, group, () => undefined, () => guest === undefined && hosts.has(namespace)),
+      signJoin: async (group, incarnation) => await signOwnJoin(context, namespace, group, incarnation)
+    })
+  }
+
+  /** The promises of a crashed process may still settle. They must not touch the hosts of the next one. */
+  const whileAlive = async (): Promise<void> => { if (!life.alive) await new Promise(() => {}) }
+
+  const join: PoolPorts['raft']['join'] = async (namespace, options) => {
+    await whileAlive()
+    if (hosts.has(namespace)) {
+      world.fail('a pool joins a namespace once', `${node.name} hosts ${namespace} already`)
+      throw new InvalidArgumentError(`This node hosts ${namespace} already`)
+    }
+    const host: NamespaceHost = new NamespaceHost(namespace, resolveJoinOptions(options), context, () => { if (hosts.get(namespace) === host) hosts.delete(namespace) })
+    hosts.set(namespace, host)
+    world.watch.hosted(node, host)
+    onHost(host)
+    try {
+      await host.open({ signal: options?.signal })
+    } catch (error) {
+      await host.close()
+      throw error
+    }
+    host.formationEvents.open()
+    return host.cluster
+  }
+
+  const dropData = async (namespace: string): Promise<void> => {
+    await whileAlive()
+    world.trace(`${node.name} drops ${namespace}`)
+    await hosts.get(namespace)?.close()
+    await deletions?.drop(namespace)
+  }
+
+  return {
+    raft: { join, client, dropData },
+    self: node.peer,
+    nodeName: node.name,
+    clock, random, log,
+    memory: store === undefined ? undefined : poolMemory(store, pool),
+    addresses: () => [],
+    reach: async peer => {
+      await life.sleep(1)
+      const other = world.nodeOf(peer)
+      return other !== undefined && (other === node || world.mesh.reachable(node, other))
+    }
+  }
+}

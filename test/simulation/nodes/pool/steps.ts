@@ -1,0 +1,54 @@
+import { PoolWorld } from './pool-world.js'
+import type { SimNode } from '../sim-node.js'
+import type { RunOptions } from '../world.js'
+import type { SeedResult } from '../../suites.js'
+
+export const OPERATIONS = ['creation', 'move', 'deletion'] as const
+/** The node that has just written restarts, or all nodes do, or that node never returns. */
+export const CRASHES = ['restart', 'restart of all', 'loss'] as const
+/** No operation has more synced writes, on all nodes together. */
+export const MAX_STEPS = 100
+
+export interface Step {
+  readonly operation: typeof OPERATIONS[number]
+  readonly crash: typeof CRASHES[number]
+  /** Number of the synced write after which the crash comes, from 1. */
+  readonly step: number
+}
+
+const OUTAGE_MS = 300
+const CALL_MS = 60_000
+
+/**
+ * Carries out one operation, with a crash after one of its synced writes. Runs with the same seed are equal up to the crash, so the steps
+ * from 1 on try every point. `steps` in the result is the number of synced writes, if there was no crash.
+ */
+export function crashAtStep (seed: number, { operation, crash, step }: Step, options: RunOptions): SeedResult & { steps?: number } {
+  const world = new PoolWorld(seed, { nodes: 5 }, options)
+  const { nodes, scheduler } = world
+  const [user] = nodes
+  world.begin(nodes)
+  if (operation !== 'creation') world.await('the name is created', CALL_MS, async () => await world.write(user, 'a'))
+  const [placement] = world.whenWhole()
+
+  let steps = 0
+  const stop = (node: SimNode): void => {
+    if (crash === 'loss') world.lost.add(node)
+    for (const victim of crash === 'restart of all' ? nodes : [node]) {
+      world.crash(victim)
+      scheduler.after(OUTAGE_MS, () => { world.start(victim) })
+    }
+  }
+  world.onSync = node => { if (++steps === step) scheduler.after(0, () => { stop(node) }) }
+  world.await(`the ${operation} ends`, CALL_MS, async () => {
+    if (operation === 'creation') await world.write(user, 'a')
+    else if (operation === 'deletion') await world.delete(user, 'a')
+    else await world.call(user, 'drain', async pool => { await pool.drain(placement.nodes[seed % placement.nodes.length]) })
+  })
+  world.whenWhole()
+  const taken = steps
+  if (taken < step && taken > MAX_STEPS) throw new Error(`a ${operation} has ${taken} synced writes: raise MAX_STEPS`)
+  world.onSync = () => {}
+  world.pass(2 * OUTAGE_MS)
+  return { ...world.finish(), steps: taken < step ? taken : undefined }
+}
