@@ -62,6 +62,10 @@ export class Deletions {
       for await (const page of this.store.range({ ...prefixRange(prefix), keysOnly: true })) {
         for (const [key] of page) ops.push({ type: 'del', key }, { type: 'del', key: byId(key.subarray(prefix.length)) })
       }
+      if (await this.#hasNothing(namespace)) {
+        if (ops.length > 0) await this.store.batch(ops, { sync: true })
+        return
+      }
       await this.#abandon(namespace, ops)
       await this.#erase(namespace)
     })
@@ -78,6 +82,11 @@ export class Deletions {
     for await (const page of this.store.range({ ...prefixRange(prefix), keysOnly: true })) {
       for (const [key] of page) this.#eraseLater(new TextDecoder().decode(key.subarray(prefix.length)))
     }
+  }
+
+  async #hasNothing (namespace: string): Promise<boolean> {
+    const { slot, rejoin } = await new Slots(this.store, namespace).current()
+    return slot === 0 && rejoin === undefined && await firstKey(this.store, new KeyLayout(namespace).all) === undefined
   }
 
   async #abandon (namespace: string, ops: readonly StoreOp[]): Promise<void> {

@@ -10,6 +10,7 @@ export { Violation } from '../oracle.js'
 /** The parts of the world that an oracle can see. */
 export interface OracleWorld {
   readonly nodes: readonly SimNode[]
+  readonly namespaces: readonly string[]
   readonly fail: (oracle: string, detail: string) => void
   readonly imageOf: (node: SimNode, namespace: string) => Image
   readonly committed: CommittedLog

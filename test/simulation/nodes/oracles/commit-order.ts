@@ -17,7 +17,7 @@ export class CommitOrder extends NodeOracle {
   private readonly hints = new Map<string, { readonly incarnation: string, readonly commit: number }>()
 
   override started (node: SimNode): void {
-    for (const namespace of node.wanted.keys()) this.note(`${node.name} ${namespace}`, this.world.imageOf(node, namespace))
+    for (const namespace of this.world.namespaces) this.note(`${node.name} ${namespace}`, this.world.imageOf(node, namespace))
   }
 
   override opened (node: SimNode, { group, namespace }: NamespaceHost): void {
