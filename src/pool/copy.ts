@@ -15,6 +15,8 @@ export const HOSTED = 'hosted/'
 const WAIT_MS = 1_000
 /** Pause until a change of members is committed, in ms. No event says so on every member. */
 const COMMIT_MS = 20
+/** How long a new group waits for the votes of all its nodes before a majority makes it ready, in ms. */
+const ALL_VOTES_MS = 3_000
 
 export interface CopyInit {
   readonly ports: PoolPorts
@@ -37,6 +39,7 @@ export class Copy {
   #assigned: Versioned<Placement> | undefined
   #remembered: string | undefined
   #cluster: Cluster | undefined
+  #joinedAt = 0
 
   constructor (private readonly init: CopyInit, readonly name: string) {
     this.#namespace = init.directory.namespaceOf(name)
@@ -123,6 +126,7 @@ export class Copy {
       admission: async ({ peer }, limit) => await this.#admits(peer, limit.signal),
       signal
     })
+    this.#joinedAt = this.init.ports.clock.now()
     const kick = (): void => { this.#steps.kick() }
     for (const event of ['leader', 'members'] as const) cluster.addEventListener(event, kick)
     cluster.addEventListener('state', ({ detail: { state } }) => { if (state === 'failed' || state === 'closed') kick() })
@@ -156,7 +160,7 @@ export class Copy {
     if (configurationIndex > commitIndex || configuration.outgoing.length > 0) return COMMIT_MS
     const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
     const members = { leader: this.init.ports.self, voters: peers(true), learners: peers(false), removed: cluster.policy().removed ?? [] }
-    const step = nextStep(assigned.value, members, this.init.replicas())
+    const step = nextStep(assigned.value, members, this.init.replicas(), this.init.ports.clock.now() - this.#joinedAt >= ALL_VOTES_MS)
     if (step.type === 'done') return Infinity
     if (step.type === 'wait') return WAIT_MS
     if (step.type !== 'confirm') {

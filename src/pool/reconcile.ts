@@ -16,13 +16,20 @@ export type Step =
   | { readonly type: 'confirm', readonly placement: Placement }
   | { readonly type: 'hand-over' | 'wait' | 'done' }
 
-/** Returns what the leader of a group does next, so that its members become those that the directory wishes. It adds before it removes. */
-export function nextStep (placement: Placement, { leader, voters, learners, removed }: GroupMembers, replicas: number): Step {
+/**
+ * Returns what the leader of a group does next, so that its members become those that the directory wishes. It adds before it removes.
+ *
+ * `isLate`: a new group has waited long enough for all its nodes, so a majority makes it ready. Until then it takes no writes, because two
+ * voters do not survive the loss of one.
+ */
+export function nextStep (
+  placement: Placement, { leader, voters, learners, removed }: GroupMembers, replicas: number, isLate = false
+): Step {
   const { state, nodes, arriving } = placement
   const voting = nodes.filter(peer => voters.includes(peer))
   const waiting = without(nodes, voters)
   const others = without([...voters, ...learners], nodes)
-  if (state === 'creating' && voting.length >= majorityOf(replicas)) {
+  if (state === 'creating' && voting.length >= majorityOf(replicas) && (waiting.length === 0 || isLate)) {
     return { type: 'confirm', placement: { ...placement, state: 'ready', arriving: others.length === 0 ? waiting : arriving } }
   }
   const awaited = waiting.filter(peer => arriving.includes(peer))

@@ -1,7 +1,7 @@
 import { LockLostError } from '../errors.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { logInfo } from '../base/log.js'
-import { assignmentsOf, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, SETTINGS, unchanged, without } from './directory.js'
+import { assignmentsOf, deleted, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, SETTINGS, unchanged, without } from './directory.js'
 import { follow } from './follow.js'
 import { loop } from './loop.js'
 import { SEATS } from './options.js'
@@ -94,7 +94,8 @@ class Supervisor implements Contents {
       const { moves, alarms, hosts } = planFor(this)
       planMs = clock.now() - startedAt
       this.#report(alarms)
-      await Promise.all([...moves.map(async move => { await this.#start(move, signal) }), this.#forgetDrained(hosts, signal)])
+      const starts = moves.map(async move => { await this.#start(move, signal) })
+      await Promise.all([...starts, this.#forgetDrained(hosts, signal), this.#discardStalled(signal)])
         .catch((error: unknown) => {
           this.#hasChanged = true
           throw error
@@ -125,6 +126,17 @@ class Supervisor implements Contents {
       if (record.value.lost !== true || record.value.draining !== true || hosts.has(peer)) continue
       await this.#write([unchanged(NODES + peer, record)], [{ type: 'delete', key: NODES + peer }], signal)
     }
+  }
+
+  /**
+   * Gives up a creation that one of its nodes has dropped out of, because its group may need that node for a majority. Nobody has had a
+   * handle on the group, and an `open` that waits begins again with other nodes.
+   */
+  async #discardStalled (signal: AbortSignal): Promise<void> {
+    const stalled = [...this.placements].filter(([, { value: { state, nodes } }]) => {
+      return state === 'creating' && !nodes.every(peer => this.presence.has(peer))
+    })
+    for (const [name, before] of stalled) await this.init.directory.change(name, before, deleted(before.value), { signal, fence: this.fence })
   }
 
   async #start ({ name, from, to, why }: Move, signal: AbortSignal): Promise<void> {

@@ -27,10 +27,13 @@ describe('the next step of a leader', () => {
     expect(step({ ...move, arriving: [] }, 'acd', 'b')).toEqual({ type: 'replace', old: 'c', peer: 'b' })
   })
 
-  it('makes a new group ready only at a majority of voters', () => {
+  it('makes a new group ready when all its nodes vote, or late at a majority', () => {
     const creating: Placement = { state: 'creating', id: 'id', nodes: peers('abc'), arriving: peers('bc'), leaving: [] }
     expect(step(creating, 'a', 'bc')).toEqual({ type: 'promote', peer: 'b' })
-    expect(step(creating, 'ab')).toEqual({ type: 'confirm', placement: { ...creating, state: 'ready', arriving: ['c'] } })
+    expect(step(creating, 'ab')).toEqual({ type: 'wait' })
+    expect(step(creating, 'abc')).toEqual({ type: 'confirm', placement: { ...creating, state: 'ready', arriving: [] } })
+    const late = nextStep(creating, { leader: 'a', voters: peers('ab'), learners: [], removed: [] }, 3, true)
+    expect(late).toEqual({ type: 'confirm', placement: { ...creating, state: 'ready', arriving: ['c'] } })
   })
 })
 

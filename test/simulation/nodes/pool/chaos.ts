@@ -91,6 +91,7 @@ export function chaos (seed: number, options: RunOptions): SeedResult {
   if (drains) once(1, () => { calls.push(world.call(random.pick(members), `drain ${first.name}`, async pool => { await pool.drain(first.peer) })) })
   if (nodes >= (drains ? 5 : 4)) {
     once(0.4, () => {
+      if (world.isNeeded(second)) return
       world.trace(`${second.name} is lost`)
       world.lost.add(second)
       world.crash(second)

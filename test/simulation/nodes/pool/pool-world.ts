@@ -7,6 +7,7 @@ import { World } from '../world.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
 import { createPool } from '../../../../src/pool/pool.js'
+import { decodeConfiguration } from '../../../../src/raft/configuration.js'
 import type { Plan } from '../plan.js'
 import type { SimNode } from '../sim-node.js'
 import type { RunOptions } from '../world.js'
@@ -80,6 +81,16 @@ export class PoolWorld extends World {
   crash (node: SimNode): void {
     this.pools.delete(node)
     node.crash()
+  }
+
+  /** Returns whether a group may be unable to go on without this node, because earlier faults have left it with two voters. */
+  isNeeded (node: SimNode): boolean {
+    return this.nodes.some(other => this.plan.namespaces.some(({ name }) => {
+      const entry = [...this.watch.imageOf(other, name).configurations.values()].at(-1)
+      const halves = [entry === undefined ? undefined : decodeConfiguration(entry.data), other.hosts.get(name)?.group?.status().committedConfiguration]
+        .flatMap(configuration => configuration === undefined ? [] : [configuration.voters, configuration.outgoing])
+      return halves.some(voters => voters.length === 2 && voters.some(voter => voter.startsWith(node.peer)))
+    }))
   }
 
   /** Starts nodes, and waits until the pool has them all. */
