@@ -40,15 +40,16 @@ export class Handles {
   async open (name: string, settings: PoolNamespaceSettings | undefined, options: AbortOptions): Promise<Client> {
     const { ports: { clock, memory }, admin, directory } = this.init
     const opened = this.#opened.get(name)
-    if (opened?.client.closed === false && clock.now() - opened.checkedAt < TRUST_MS) return opened.client
+    const isDeleted = opened?.client.deleted === true
+    if (opened?.client.closed === false && !isDeleted && clock.now() - opened.checkedAt < TRUST_MS) return opened.client
     const remembered = opened === undefined ? await memory?.get(OPENED + name) : undefined
     const known = opened?.location ?? (remembered === undefined ? undefined : JSON.parse(remembered) as Location)
     let placement: Placement | undefined
-    if (known !== undefined) {
+    if (known !== undefined && !isDeleted) {
       const answer = await this.#askBriefly(name, options)
       if (answer === 'silent') return await this.#handleAt(name, known)
       placement = answer
-    } else if (settings === undefined) placement = (await directory.placement(name, options))?.value
+    } else if (settings === undefined || isDeleted) placement = (await directory.placement(name, options))?.value
     if (placement?.state !== 'ready') {
       if (known !== undefined && known.id !== placement?.id) await this.forget(name, known.id)
       if (settings === undefined && placement?.state !== 'creating') {

@@ -136,7 +136,8 @@ class Supervisor implements Contents {
     const stalled = [...this.placements].filter(([, { value: { state, nodes } }]) => {
       return state === 'creating' && !nodes.every(peer => this.presence.has(peer))
     })
-    for (const [name, before] of stalled) await this.init.directory.change(name, before, deleted(before.value), { signal, fence: this.fence })
+    const { init: { directory }, fence } = this
+    for (const [name, before] of stalled) await directory.change(name, before, deleted(before.value), { signal, fence })
   }
 
   async #start ({ name, from, to, why }: Move, signal: AbortSignal): Promise<void> {

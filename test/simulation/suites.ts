@@ -95,7 +95,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'pool-steps',
     seeds: 0,
-    longSeeds: 900,
+    longSeeds: 1_080,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPoolStep }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])

@@ -126,6 +126,8 @@ export class ClientRequests {
   /** Cluster id of the client's group. Undefined until a peer has named it. */
   get clusterId (): Uint8Array | undefined { return this.#group.id }
 
+  get isDeleted (): boolean { return this.#group.isDeleted || this.signal.reason instanceof NamespaceDeletedError }
+
   /** The client's group is deleted. All further requests fail at once. */
   setDeleted (): void { this.#group.isDeleted = this.#group.id !== undefined }
 
@@ -361,8 +363,8 @@ export class ClientRequests {
   }
 
   #checkOpen (): void {
-    if (this.#closing.signal.aborted) throw this.#closed()
     if (this.#group.isDeleted) throw deletedError(this.init.namespace)
+    if (this.#closing.signal.aborted) throw this.#closed()
   }
 
   #closed (): HandleClosedError {

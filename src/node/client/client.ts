@@ -88,6 +88,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   get closed (): boolean { return this.#requests.signal.aborted }
+  get deleted (): boolean { return this.#requests.isDeleted }
 
   /** Not longer than the client waits for a member that does not respond at all. */
   protected get pollMs (): number { return Math.min(MAX_POLL_MS, this.init.options.attemptMs) }

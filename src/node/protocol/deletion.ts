@@ -11,7 +11,8 @@ const MAX_TRIES = 5
 /** Returns the refusal of every call on a deleted namespace. */
 export function deletedError (namespace: string): NamespaceDeletedError {
   return new NamespaceDeletedError(`${namespace} was deleted, with all its data. To use the name again, call dropData('${namespace}') on ` +
-    "each of its nodes and join it again. Or join it with bootstrap.mode 'force' on one node, and with the new clusterId on the others")
+    "each of its nodes and join it again. Or join it with bootstrap.mode 'force' on one node, and with the new clusterId on the others. " +
+    'In a pool, just open the name again')
 }
 
 /** Returns whether a peer that refuses a request with this error may have the marker of the group. */

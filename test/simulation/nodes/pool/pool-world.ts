@@ -44,6 +44,7 @@ export class PoolWorld extends World {
   /** Called after each synced write. */
   onSync: (node: SimNode) => void = () => {}
   private readonly used = new Set<SimNode>()
+  private readonly handles: Array<{ readonly pool: Pool, readonly client: Client }> = []
   private writes = 0
 
   constructor (seed: number, private readonly setting: PoolSetting, options: RunOptions = {}) {
@@ -122,7 +123,10 @@ export class PoolWorld extends World {
   async write (node: SimNode, name: string, kept?: Client): Promise<Client | undefined> {
     const key = `k${++this.writes}`
     return await this.call(node, `write ${key} to ${name}`, async pool => {
+      const dead = this.handles.filter(each => each.pool === pool && each.client.deleted).map(({ client }) => client.clusterId)
       const client = kept ?? await pool.open(name)
+      if (kept === undefined && dead.includes(client.clusterId)) this.fail('a name that was deleted can be opened again', `${node.name} got the old group of ${name}`)
+      if (!this.handles.some(each => each.client === client)) this.handles.push({ pool, client })
       const id = client.clusterId as string
       const [earlier, startedAt] = [this.ledger.keysOf(id).at(-1), this.scheduler.now]
       if (earlier !== undefined) this.ledger.read(id, earlier, await client.get(earlier) !== undefined, startedAt)
@@ -154,7 +158,9 @@ export class PoolWorld extends World {
     this.checkWrites(this.whenWhole())
     const [user] = this.pools.keys()
     for (const name of NAMES) {
-      if (this.await(`${name} is written after healing`, SETTLE_MS, async () => await this.write(user, name)) !== undefined) continue
+      // The first handle may be one that the node remembers, of a group that has been deleted since.
+      const write = async (): Promise<Client | undefined> => await this.write(user, name) ?? await this.write(user, name)
+      if (this.await(`${name} is written after healing`, SETTLE_MS, write) !== undefined) continue
       throw new Violation('every name can be used after healing', `${name}: ${this.describe()}`)
     }
     this.watch.finished()

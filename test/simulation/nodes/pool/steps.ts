@@ -7,7 +7,7 @@ export const OPERATIONS = ['creation', 'move', 'deletion'] as const
 /** The node that has just written restarts, or all nodes do, or that node never returns. */
 export const CRASHES = ['restart', 'restart of all', 'loss'] as const
 /** No operation has more synced writes, on all nodes together. */
-export const MAX_STEPS = 100
+export const MAX_STEPS = 120
 
 export interface Step {
   readonly operation: typeof OPERATIONS[number]
