@@ -121,7 +121,10 @@ export class StoreIdentityError extends RaftMeshError { static override readonly
  * had acknowledged.
  */
 export class StoreCorruptError extends RaftMeshError { static override readonly name: string = 'StoreCorruptError' }
-/** The disk of the data directory, or this user's quota on it, is full. The data is not damaged. */
+/**
+ * The disk of the data directory, or this user's quota on it, is full. Or a write was refused because the disks of too many voters are
+ * nearly full. The data is not damaged.
+ */
 export class DiskFullError extends RaftMeshError { static override readonly name: string = 'DiskFullError' }
 /** The process or the system may not open another file. The data is not damaged. */
 export class TooManyOpenFilesError extends RaftMeshError { static override readonly name: string = 'TooManyOpenFilesError' }
@@ -142,6 +145,12 @@ export class GroupFailedError extends RaftMeshError {
 
 /** A backup is damaged, incomplete or not one at all. Nothing was restored. */
 export class BackupError extends RaftMeshError { static override readonly name: string = 'BackupError' }
+
+/**
+ * Start of the message of a DiskFullError that refuses a write. It travels as a BusyError, because older versions take an error that they
+ * do not know for an unknown outcome. They pass the message on, so this text must never change.
+ */
+export const SHORT_OF_SPACE = 'Short of disk space: '
 
 const byName = new Map<string, new (message: string) => RaftMeshError>([
   InvalidArgumentError, InvalidNamespaceError, TooLargeError, NotLeaderError, NoLeaderError, BusyError, MembershipError, RemovedError,
@@ -174,6 +183,7 @@ export function errorFromWire (name: string, message: string, leader?: string): 
     return new NamespaceDeletedError(message.slice(DELETED_PREFIX.length))
   }
   if (name === TooLargeError.name && message.startsWith(QUOTA_EXCEEDED)) return new QuotaExceededError(message)
+  if (name === BusyError.name && message.startsWith(SHORT_OF_SPACE)) return new DiskFullError(message)
   const Known = FATAL.includes(name) ? undefined : byName.get(name)
   return Known !== undefined ? new Known(message) : new UnknownOutcomeError(`${name}: ${message}`)
 }

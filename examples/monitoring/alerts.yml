@@ -40,6 +40,14 @@ groups:
           summary: '{{ $labels.instance }} has repaired damaged data of {{ $labels.namespace }}'
           description: Nothing is lost. Check the disk and the memory of that machine.
 
+      - alert: RaftDiskShort
+        expr: raft_disk{what="short"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has less free disk space than its reserve'
+          description: Groups that need this node refuse writes. Delete data, or enlarge the disk. See docs/guide/disk-space.md.
+
       - alert: RaftTwoGroups
         expr: max by (namespace) (raft_other_groups) > 0
         for: 1m

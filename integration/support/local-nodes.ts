@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNode } from '../../src/index.js'
-import type { RaftNode } from '../../src/index.js'
+import type { CreateNodeOptions, RaftNode } from '../../src/index.js'
 
 /** Nodes in this process that know each other. Disposing stops them and deletes their data. */
 export class LocalNodes implements AsyncDisposable {
@@ -17,9 +17,9 @@ export class LocalNodes implements AsyncDisposable {
   }
 
   /** Starts a node whose data directory is `name` in {@link directory}. */
-  async add (name: string): Promise<RaftNode> {
+  async add (name: string, options: CreateNodeOptions = {}): Promise<RaftNode> {
     const bootstrap = this.all.flatMap(node => node.addresses())
-    const node = await createNode({ dataDir: join(this.directory, name), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap })
+    const node = await createNode({ dataDir: join(this.directory, name), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap, ...options })
     this.all.push(node)
     return node
   }

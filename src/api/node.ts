@@ -1,5 +1,6 @@
 import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
+import type { Compacted, CompactOptions } from './disk.js'
 import type { JoinOptions } from './join-options.js'
 import type { LeaveOptions } from './membership.js'
 import type { Pool, PoolOptions } from './pool.js'
@@ -83,6 +84,12 @@ export interface RaftInit {
    */
   store?: NodeStore | undefined
   /**
+   * Free disk space below which this node is short of space, in bytes. A group refuses writes that take more space unless a majority of its
+   * voters has room. Below a quarter of it, the node takes no more log entries. 0 turns both off. Default 512 MiB, but at most a twentieth
+   * of the disk.
+   */
+  diskReserve?: Size | undefined
+  /**
    * Maximum number of namespaces that get protocol names of their own, by which other peers see that this node serves them. Namespaces
    * with an `encryptionKey` get them only if `join` has `advertise: true`. Default 8.
    */
@@ -121,6 +128,8 @@ export interface CreateNodeOptions extends AbortOptions {
    * a new identity at each start and can only create clients. A leading `~` stands for the home directory.
    */
   dataDir?: string | undefined
+  /** Free disk space below which this node is short of space: see {@link RaftInit.diskReserve}. Default 512 MiB at most. */
+  diskReserve?: Size | undefined
   /**
    * Multiaddrs to listen on, such as `/ip4/0.0.0.0/tcp/4001` for all networks of this machine. Default `/ip4/127.0.0.1/tcp/0`: only
    * programs on this machine can connect, at a free port that is chosen at each start. A node without `dataDir` does not listen by default.
@@ -229,6 +238,8 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
    * ```
    */
   client: Raft['client']
+  /** Frees the disk space of deleted data now: see {@link Raft.compact}. */
+  compact: Raft['compact']
   /**
    * Makes this node a part of a pool such as `/raft/tenants`: a set of nodes that place, repair and balance namespaces by themselves. After
    * a restart, the node serves its namespaces again. It does not wait for other nodes. Calls on the pool do.
@@ -302,6 +313,13 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
    * @throws UnknownNamespaceError if this node has not joined the namespace; InvalidArgumentError
    */
   clientFor: (principal: PeerId | string, namespace: string) => Client
+  /**
+   * Frees the disk space of deleted data on this node now, in all namespaces that it has joined. The node does the same by itself within a
+   * few minutes. Reads and writes go on meanwhile, and the history for watches stays.
+   *
+   * @throws InvalidArgumentError on a node without `dataDir`; ClosedError if the node stops meanwhile
+   */
+  compact: (options?: CompactOptions) => Promise<Compacted>
   /** Returns statistics over all namespaces, and how much of the node's limits is in use. */
   stats: () => NodeStats
 }

@@ -16,6 +16,7 @@ import type {
 import type { NodeLimits } from './node-limits.js'
 import type { StateMachine } from '../machine/types.js'
 import type { GroupTimings, SnapshotPolicy } from '../engine/loop/types.js'
+import type { DiskSize } from '../storage/index.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { InNumbers } from '../base/values.js'
@@ -244,18 +245,31 @@ export function resolveKeyRing (own: JoinOptions['encryptionKey']): KeyRing | un
   return new KeyRing(own)
 }
 
+/** Key of an option of `raft` and `createNode` for tests. Its value is a {@link SpaceOverrides}. */
+export const SPACE_OVERRIDES = Symbol('space overrides')
+
+export interface SpaceOverrides {
+  /** Measures the disk in place of the operating system. */
+  readonly diskSize?: ((path: string) => Promise<DiskSize | undefined>) | undefined
+  /** Time between two rounds that free disk space. */
+  readonly roundMs?: number | undefined
+}
+
 /** The checked options of `raft`, with all defaults. */
 export interface ResolvedInit extends Pick<RaftInit, 'dataDir' | 'store' | 'entryPoints' | 'operatorToken' | 'name' | 'logger'> {
   readonly advertise: number
   readonly balanceLeaders: boolean
   readonly patchLibp2p: boolean
   readonly limits: NodeLimits
+  readonly diskReserve: number | undefined
+  readonly [SPACE_OVERRIDES]?: SpaceOverrides
 }
 
 /** @throws InvalidArgumentError */
 export function resolveInit (init: RaftInit = {}): ResolvedInit {
   checkOptions(init, [
-    'dataDir', 'store', 'advertise', 'balanceLeaders', 'patchLibp2p', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger'
+    'dataDir', 'store', 'advertise', 'balanceLeaders', 'patchLibp2p', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger',
+    'diskReserve'
   ], 'the options of raft')
   checkOperatorToken(init.operatorToken)
   if (init.dataDir !== undefined && init.store !== undefined) throw new InvalidArgumentError('raft takes dataDir or store, not both')
@@ -264,7 +278,13 @@ export function resolveInit (init: RaftInit = {}): ResolvedInit {
   }
   const advertise = checkNumber(init.advertise, 8, 'advertise', { min: 0, max: 256, integer: true })
   const balanceLeaders = checkBoolean(init.balanceLeaders, true, 'balanceLeaders')
-  return { ...init, advertise, balanceLeaders, patchLibp2p: resolvePatchLibp2p(init.patchLibp2p), limits: resolveNodeLimits(init.limits) }
+  const [patchLibp2p, diskReserve] = [resolvePatchLibp2p(init.patchLibp2p), checkDiskReserve(init.diskReserve)]
+  return { ...init, advertise, balanceLeaders, patchLibp2p, diskReserve, limits: resolveNodeLimits(init.limits) }
+}
+
+/** @throws InvalidArgumentError */
+export function checkDiskReserve (given: RaftInit['diskReserve']): number | undefined {
+  return given === undefined ? undefined : checkSize(given, 0, 'diskReserve', { min: 0, max: 2 ** 50, integer: true })
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { QuotaStatus } from './quota.js'
+import type { DiskStats } from './disk.js'
 import type { LatencyStats } from '../engine/loop/apply-latency.js'
 import type { Configuration } from '../raft/types.js'
 import type { AtRest, SetAside } from '../storage/index.js'
@@ -118,6 +119,8 @@ export interface ClusterStats {
   readonly refused: number
   /** Number of Raft messages and snapshots that this member dropped because their sender is not a member. */
   readonly strangers: number
+  /** The disk of this member's node, which all its namespaces share. */
+  readonly disk?: DiskStats | undefined
   /** Progress of the encryption of this node's disk. */
   readonly atRest?: AtRest | undefined
   /** Data of earlier memberships that this node keeps: two at most, newest first. `dropSetAside` deletes it. */
@@ -141,6 +144,8 @@ export interface NodeStats {
   readonly commands: CommandServerStats
   /** Connections for Raft messages between this node and others. */
   readonly links: LinkStats
+  /** The disk of the data directory. Absent without one. */
+  readonly disk?: DiskStats | undefined
   /** How much of each limit in `NodeLimitOptions` is in use now, and how often something was refused because of a limit. */
   readonly used: {
     /** Size of all incomplete frames, in bytes. */

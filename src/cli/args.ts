@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
 import { backupCommands } from './commands/backup.js'
+import { compactCommands } from './commands/compact.js'
 import { completionCommand } from './commands/completion.js'
 import { cronCommands } from './commands/cron.js'
 import { devCommands } from './commands/dev.js'
@@ -45,6 +46,7 @@ export const commands = {
   ...poolCommands,
   ...keygenCommands,
   ...backupCommands,
+  ...compactCommands,
   ...importCommands,
   ...exportCommands,
   ...offlineCommands,

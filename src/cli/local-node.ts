@@ -83,6 +83,10 @@ export class LocalNode implements ReachedNode, CommandPort {
     return guest
   }
 
+  readonly ask: ReachedNode['ask'] = async (body, options) => {
+    return await this.request(this.peerId, { namespace: '', forwarded: false, timeoutMs: options.timeoutMs, ...body }, options)
+  }
+
   async request (_peer: PeerId, body: RequestBody, { timeoutMs, signal, keys }: SendOptions): Promise<Response> {
     using both = new LinkedSignal([this.#deadlines.signal(timeoutMs), signal])
     const connection = await this.#open(both.signal)

@@ -4,6 +4,7 @@ import { UnavailableError } from '../errors.js'
 import { dataDirOf } from './data-dir.js'
 import type { Client, RaftNode } from '../api/api.js'
 import type { KeyRing } from '../crypto/index.js'
+import type { Request, Response } from '../wire/index.js'
 import type { Parsed } from './command.js'
 import type { Output } from './output.js'
 import type { PeerId } from '@libp2p/interface'
@@ -19,6 +20,8 @@ export interface ReachedNode extends AsyncDisposable {
   client: (namespace: string, init: ClientInit) => Promise<Client>
   /** Returns a node of this process that is connected to the running one, to reach others in its mesh. It stops when this is disposed. */
   guest: (init: ClientInit) => Promise<RaftNode>
+  /** Sends a request that is for the node itself, and not for one of its namespaces. */
+  ask: (body: Pick<Request, 'compact'>, options: { timeoutMs: number, signal: AbortSignal }) => Promise<Response>
 }
 
 /** No node runs on the data directory now. */

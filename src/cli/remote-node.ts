@@ -59,6 +59,14 @@ export class RemoteNode implements ReachedNode {
   /** It is connected since the first call of {@link client}. */
   async guest (): Promise<RaftNode> { return this.node }
 
+  readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+    const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
+    await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
+    const { operatorToken } = this
+    return await connection.request({ namespace: '', forwarded: false, timeoutMs, operatorToken, ...body }, { signal: limit })
+  }
+
   async [Symbol.asyncDispose] (): Promise<void> { await this.node.stop() }
 
   /** Throws if all of the named nodes respond that they do not host the namespace. A client would go on searching for others. */

@@ -59,6 +59,7 @@ export class Engine implements GroupHost {
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
   readonly logBudget: SharedBudget<Trimmable>
+  readonly hasRoom: (bytes: number) => boolean
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
   readonly #groups = new Map<string, HostedGroup>()
@@ -73,7 +74,8 @@ export class Engine implements GroupHost {
   #turns = 0
   #framesRefused = 0
 
-  constructor ({ store, network, clock, random, logger, options, onFailure }: EngineInit) {
+  constructor ({ store, network, clock, random, logger, options, hasRoom = () => true, onFailure }: EngineInit) {
+    this.hasRoom = hasRoom
     this.#store = store
     this.#onFailure = onFailure
     this.network = network

@@ -1,7 +1,7 @@
 import { ZodError } from 'zod'
 import {
-  BusyError, ClosedError, CompactedError, ConflictError, InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError,
-  messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, QuotaExceededError, RaftMeshError,
+  BusyError, ClosedError, CompactedError, ConflictError, DiskFullError, InvalidArgumentError, LeaseNotFoundError, LockLostError,
+  MembershipError, messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, QuotaExceededError, RaftMeshError,
   StorePermissionError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 import { json } from './reply.js'
@@ -34,6 +34,7 @@ const statuses: ReadonlyArray<readonly [new (...args: never[]) => Error, number]
   [CompactedError, 410],
   [NamespaceDeletedError, 410],
   [BusyError, 429],
+  [DiskFullError, 507],
   [NoLeaderError, 503],
   [UnavailableError, 503],
   [ClosedError, 503],

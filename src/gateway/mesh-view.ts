@@ -1,7 +1,7 @@
 import { mainAddress } from '../node/peers/describe-node.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
-import type { Client, Cluster, ClusterStats, QuotaStatus } from '../api/api.js'
+import type { Client, Cluster, ClusterStats, DiskStats, QuotaStatus } from '../api/api.js'
 import type { Clock } from '../base/async/clock.js'
 
 /** One member of a group, as it last described itself. */
@@ -17,6 +17,7 @@ export interface MemberView {
   /** Number of committed entries that it does not have yet, as the leader knows. */
   readonly behind?: number | undefined
   readonly logBytes?: number | undefined
+  readonly disk?: DiskStats | undefined
   /** Other members that it is connected to, with the round-trip time in ms. */
   readonly connections?: Readonly<Record<string, number | null>> | undefined
 }
@@ -144,8 +145,8 @@ export class MeshView {
   }
 }
 
-function toFacts ({ state, logBytes, connections }: ClusterStats): Omit<MemberView, 'peer' | 'voter'> {
-  return { state, logBytes, connections }
+function toFacts ({ state, logBytes, disk, connections }: ClusterStats): Omit<MemberView, 'peer' | 'voter'> {
+  return { state, logBytes, disk, connections }
 }
 
 /** Uses only what the leader said at one moment. Answers of different moments would make every member look late. */

@@ -2,6 +2,7 @@ export { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMM
 export { decodeKvCommand, encodeKvCommand, isPlainWrite, KvCommandError } from './kv/commands/kv-command.js'
 export { TooManyItemsError } from './kv/commands/kv-bytes.js'
 export { neededSet } from './kv/commands/needed-set.js'
+export { takesSpace } from './kv/commands/takes-space.js'
 export { KvBudgets } from './kv/kv-budgets.js'
 export { KvMachine } from './kv/kv-machine.js'
 export type { KvMachineOptions, ScrubAllowance } from './kv/kv-machine.js'

@@ -6,6 +6,8 @@ export { assertLevelUnlocked, inUseError, lockDirectory } from './directory/dire
 export type { DirectoryLock } from './directory/directory-lock.js'
 export { storeDirectory } from './directory/store-directory.js'
 export { diskError } from './directory/disk-errors.js'
+export { directoryBytes, diskSize } from './directory/disk-usage.js'
+export type { DiskSize } from './directory/disk-usage.js'
 export { deleteRange, firstKey, KEYS_PER_BATCH } from './delete-range.js'
 export { KeyLayout, machinePrefix, nodeKey } from './keys.js'
 export { corruptError, damageIn, decodeStored } from './damage.js'

@@ -8,7 +8,7 @@ import { namesIn, page, rowsOf } from './tables.js'
 const text = page('reference/errors.md')
 
 it('the table of errors has every class, with its base class, outcome and HTTP status', () => {
-  const classes = Object.values(errors).filter(value => value.prototype instanceof errors.RaftMeshError) as Array<typeof errors.RaftMeshError>
+  const classes = Object.values(errors).filter(value => typeof value === 'function' && value.prototype instanceof errors.RaftMeshError) as Array<typeof errors.RaftMeshError>
   const expected = classes.map(Class => {
     const error = new Class('message')
     const base = Object.getPrototypeOf(Class) as typeof errors.RaftMeshError

@@ -7,6 +7,7 @@ import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/kv/rules/queue-rows.js
 import { newDefinition } from '../../src/recipes/cron/job.js'
 import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js'
 import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
+import { DEFAULT_RESERVE } from '../../src/node/space/disk-gauge.js'
 import { root } from './program.js'
 import { namesIn, numbersIn, page, rowsOf } from './tables.js'
 
@@ -44,6 +45,7 @@ describe('the numbers in the manual are those of the code', () => {
     expect(defaults).toEqual({
       advertise: [resolveInit().advertise],
       bootstrap: [bootstrap.timeout, bootstrap.threshold],
+      diskReserve: [DEFAULT_RESERVE],
       maxVoters: [join.maxVoters],
       replaceAfter: [join.replaceMs],
       removeAfter: [join.removeMs, join.removeMs / 3_600_000],

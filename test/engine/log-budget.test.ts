@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
-import { command, World } from './support/world.js'
+import { command, noSnapshots, World } from './support/world.js'
 import type { MemoryOrderedStore } from '../../src/storage/index.js'
 import type { Node } from './support/world.js'
 
@@ -59,6 +59,26 @@ describe('the logs of all groups of a node', () => {
     const world = await threeNodes()
     await write(world, 3, { namespaces: ['/raft/1'], bytes: 20_000 })
     expect(world.node('a').member('/raft/1').handle.status().firstIndex).toBeGreaterThan(10)
+  })
+
+  it('shrink on request, also at rest, but keep the trailing entries for a member that is away', async () => {
+    const world = new World()
+    for (const peer of PEERS) {
+      const node = world.add(peer)
+      const hosted = new KvMachine({ store: node.store, namespace: '/raft/1', clock: world.clock })
+      await node.open('/raft/1', PEERS, { hosted, snapshots: { ...noSnapshots, trailing: 4 } })
+    }
+    await write(world, 2, { namespaces: ['/raft/1'] })
+    const { handle } = await world.leader('/raft/1')
+    const shrink = async (upTo: number): Promise<number> => {
+      await world.settle(handle.shrinkLog({ upTo, urgent: false }))
+      return handle.status().firstIndex
+    }
+    const { lastIndex } = handle.status()
+    expect(await shrink(10)).toBe(11)
+    world.crash(PEERS.find(peer => world.node(peer).member('/raft/1').handle !== handle) as string)
+    await write(world, 1, { namespaces: ['/raft/1'] })
+    expect(await shrink(lastIndex + 10)).toBe(lastIndex + 10 - 4 + 1)
   })
 
   it('are trimmed in groups that rest, too', async () => {

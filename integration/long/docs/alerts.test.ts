@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { evaluate, parseMetrics } from '../../support/promql.js'
@@ -19,12 +20,16 @@ interface Target { readonly instance: string, readonly node: RaftNode, readonly 
 let directory: string
 const targets: Target[] = []
 let scrapes: Scrape[] = []
+/** The node whose disk is nearly full. */
+let short: string | undefined
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-alerts-'))
   for (const instance of ['a', 'b', 'c']) {
     const bootstrap = targets.flatMap(({ node }) => node.addresses())
-    const node = await createNode({ dataDir: join(directory, instance), bootstrap, balanceLeaders: false })
+    const diskSize = async (): Promise<object> => ({ freeBytes: instance === short ? 300e6 : 2e9, totalBytes: 100e9 })
+    const overrides = { [SPACE_OVERRIDES]: { diskSize } }
+    const node = await createNode({ dataDir: join(directory, instance), bootstrap, balanceLeaders: false, ...overrides })
     targets.push({ instance, node, web: await serveHttp(node) })
   }
 })
@@ -145,6 +150,13 @@ const situations: Record<string, () => Promise<void>> = {
     const [leader] = await form('/raft/repaired', machineWithDigest(instance => instance === 'c' ? 'wrong' : 'right'))
     await leader.verify()
     await expect.poll(alerts, wait).toContain('RaftRepaired /raft/repaired c')
+  },
+
+  RaftDiskShort: async () => {
+    short = 'c'
+    await expect.poll(alerts, wait).toEqual(['RaftDiskShort c'])
+    short = undefined
+    await expect.poll(alerts, wait).toEqual([])
   },
 
   RaftTwoGroups: async () => {

@@ -1,6 +1,7 @@
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
 import { NamespaceDeletedError } from '../../errors.js'
+import { FORMS, parseSize } from '../../base/values.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
 import { httpOptions, httpServerOptions } from './http.js'
@@ -49,6 +50,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   await using node = await createNode({
     logger: commandLogger(),
     dataDir,
+    diskReserve: sizeOf(parsed, 'disk-reserve'),
     name: parsed.text('name'),
     bootstrap,
     limits: connections === undefined ? undefined : { connections },
@@ -119,6 +121,13 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   await node.stop({ leave })
   tell('stopped', {}, () => ['stopped'])
   return failed ? 1 : 0
+}
+
+function sizeOf (parsed: Parsed, option: string): number | undefined {
+  const text = parsed.text(option)
+  const bytes = text === undefined ? undefined : parseSize(text)
+  if (text !== undefined && !((bytes ?? -1) >= 0)) throw new UsageError(`--${option} must be ${FORMS.size}, got "${text}"`, 'start')
+  return bytes
 }
 
 /** createNode checks this too, but names its own options. */
@@ -221,6 +230,10 @@ const startOptions = withEnvironment({
     help: 'connect to this node of the mesh (repeatable; the first node of a mesh needs none)'
   },
   data: { type: 'string', short: 'd', value: 'DIR', help: 'data directory (default ./raftmesh-data)' },
+  'disk-reserve': {
+    type: 'string', value: 'SIZE',
+    help: 'free disk space below which writes that need more are refused (default 512MiB, at most 5 % of the disk; 0 turns it off)'
+  },
   name: { type: 'string', value: 'NAME', help: 'name of this node in lists of members, logs and the dashboard (default: the host name)' },
   preset: { type: 'string', value: 'NAME', help: 'timeouts: local, regional (default) or global' },
   heartbeat: { type: 'string', value: 'MS', help: 'time between two heartbeats of a leader (default: from the preset)' },

@@ -32,6 +32,11 @@ function toleranceText (faultTolerance: number | undefined): string {
   return `${faultTolerance} voters${faultTolerance < 0 ? ': the majority is lost, so nothing can be written' : ''}`
 }
 
+function diskText ({ state, directoryBytes, freeBytes, reserveBytes }: NonNullable<ClusterStats['disk']>): string {
+  const free = freeBytes === undefined ? '' : `, ${freeBytes} free, ${reserveBytes} in reserve`
+  return `${directoryBytes} bytes used by this node${free}${state === 'ok' ? '' : `: ${state === 'full' ? 'FULL' : 'SHORT OF SPACE'}`}`
+}
+
 function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
   return {
     ...rest,
@@ -67,6 +72,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['leader', leader ?? 'none'],
     ['may fail', toleranceText(faultTolerance)],
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
+    ...stats.disk === undefined ? [] : [['disk', diskText(stats.disk)]],
     ['committed', String(commitIndex)],
     ['applied', String(appliedIndex)],
     ...stats.quota === undefined ? [] : quotaRows(stats.quota),

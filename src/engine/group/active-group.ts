@@ -11,7 +11,7 @@ import { peerOf } from '../../wire/link/member-id.js'
 import { PendingWrites } from '../loop/pending-writes.js'
 import { ApplyQueue } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
-import { GroupSnapshots } from './group-snapshots.js'
+import { GroupSnapshots, noRoomError } from './group-snapshots.js'
 import { Inbox } from './inbox.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
 import { LivenessChecks } from './liveness-checks.js'
@@ -34,6 +34,7 @@ import type { Ticker } from '../loop/ticker.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
 import type { GroupEventQueue } from './group-events.js'
+import type { ShrinkOptions } from './group-handle.js'
 import type { SnapshotHost, Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
 
@@ -239,6 +240,8 @@ export class ActiveGroup {
 
   async snapshot (signal?: AbortSignal): Promise<void> { await raceSignal(this.#host.builder.request(this.#snapshots), signal) }
 
+  async shrinkLog (options: ShrinkOptions): Promise<void> { await raceSignal(this.#snapshots.shrinkLog(options), options.signal) }
+
   trimLog (): void { this.#host.builder.requestInBackground(this.#snapshots, 'trim') }
 
   /** Makes a request to the core. Throws an error with the reason if the core refuses it. */
@@ -270,10 +273,11 @@ export class ActiveGroup {
     // Entries stay in memory until they are applied. A log is received much faster than it is applied.
     const { maxApplyLag, maxApplyLagBytes } = this.#limits
     const takesEntries = this.#applies.bytes <= maxApplyLagBytes && this.#core.commit - this.#applies.applied <= maxApplyLag
+    const hasRoom = this.#host.hasRoom(0)
     for (const message of frame.messages) {
       // Only this node's own engine may report that a snapshot has been received completely.
       const valid = message.type !== 'install-snapshot' && message.from === frame.from && message.to === this.#core.id
-      if (valid) this.#inbox.push(message, takesEntries)
+      if (valid) this.#inbox.push(message, takesEntries && hasRoom)
     }
     this.requestTurn()
     return true
@@ -328,6 +332,8 @@ export class ActiveGroup {
     this.run(() => { checkCommandSet(commandSetOf(meta.configuration)) })
     if (this.#ended) return undefined
     try {
+      // The chunks are stored, and then the state that is restored from them, which compresses about as well.
+      if (!this.#host.hasRoom(2 * offer.manifest.storedBytes)) throw noRoomError(this.#init.namespace)
       return await this.#snapshots.installs.stage(offer)
     } catch (thrown) {
       this.#host.log('cannot receive a snapshot of %s from %s: %s', this.#init.namespace, offer.from, asError(thrown).message)

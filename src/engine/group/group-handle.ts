@@ -13,6 +13,16 @@ export interface ConfigurationOptions extends WaitOptions {
 
 export interface ProposeOptions extends WaitOptions { readonly waitMs?: number }
 
+export interface ShrinkOptions extends WaitOptions {
+  /** Last entry that may be removed. */
+  readonly upTo: number
+  /** Whether disk space matters more than that an absent member can catch up without a snapshot. */
+  readonly urgent: boolean
+}
+
+/** `bytes`: size of the log and the snapshots on disk. */
+export interface GroupUsage extends Pick<GroupStats, 'appliedIndex' | 'durableIndex'> { readonly bytes: number }
+
 /**
  * One group on this node, as the service and formation layers use it.
  *
@@ -64,6 +74,13 @@ export interface GroupHandle {
   liveMembers: (options?: WaitOptions) => Promise<ReadonlySet<MemberId>>
   /** Takes a snapshot now, and removes the log entries that it makes unnecessary. */
   snapshot: (options?: WaitOptions) => Promise<void>
+  /**
+   * Removes the entries that all members have, whatever the snapshot policy says, and snapshots that are out of date. A leader keeps the
+   * trailing entries for a member that is away. Resolves when the deletion is on disk.
+   */
+  shrinkLog: (options: ShrinkOptions) => Promise<void>
+  /** Returns what the group has on disk. It does not end a rest. */
+  usage: () => GroupUsage
   status: () => RaftStatus
   stats: () => GroupStats
   /** Whether the group's configuration has closed its log, so that it accepts no more commands. See {@link Core}. */

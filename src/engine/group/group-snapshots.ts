@@ -1,4 +1,4 @@
-import { StoreCorruptError, UnavailableError } from '../../errors.js'
+import { DiskFullError, StoreCorruptError, UnavailableError } from '../../errors.js'
 import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
@@ -10,6 +10,7 @@ import type { WriteQueue, Writer } from '../loop/write-queue.js'
 import type { Buildable, Purpose, SnapshotBuilder } from '../snapshots/snapshot-builder.js'
 import type { SendingGroup } from '../snapshots/snapshot-send-queue.js'
 import type { ApplyQueue } from './apply-queue.js'
+import type { ShrinkOptions } from './group-handle.js'
 
 /** A group that the node's log budget can ask to remove its spare entries. */
 export interface Trimmable { trimLog: () => void }
@@ -19,6 +20,8 @@ export interface SnapshotHost {
   readonly clock: Clock
   readonly random: () => number
   readonly writes: WriteQueue
+  /** See `EngineInit.hasRoom`. */
+  readonly hasRoom: (bytes: number) => boolean
   readonly builder: SnapshotBuilder<GroupSnapshots>
   /** Limits the logs of all groups together; see `EngineOptions.spareEntries`. */
   readonly logBudget: SharedBudget<Trimmable>
@@ -50,6 +53,12 @@ const MIN_KEPT = 8
 const KEPT_PART = 1 / 4
 /** Size of log data that costs as much as one more entry when the node starts. */
 const ENTRY_BYTES = 4096
+/** Part of `maxTrailingBytes` that a log keeps for absent members if space is needed urgently. */
+const URGENT_PART = 1 / 16
+
+export function noRoomError (namespace: string): DiskFullError {
+  return new DiskFullError(`The disk of this node has no room for a snapshot of ${namespace}: delete data, or enlarge the disk`)
+}
 
 interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uint8Array>, readonly close: () => Promise<void> }
 
@@ -71,6 +80,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #lastBuildAt = -Infinity
   /** Lowest index of the snapshots that are being sent. */
   #sending = Infinity
+  /** The request to shrink the log that has not been carried out yet. */
+  #shrinking: ShrinkOptions | undefined
 
   constructor (host: SnapshotHost, parts: SnapshotParts) {
     const { group, init, core } = parts
@@ -146,15 +157,50 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   async #build (signal: AbortSignal, purpose: Purpose): Promise<void> {
     if (purpose === 'trim') return await this.#trim()
+    if (purpose === 'shrink') return await this.#shrink()
     this.#lastBuildAt = this.#host.clock.now()
     const needsCopy = purpose === 'copy' || this.#parts.init.machine.isInStore !== true
     const meta = needsCopy ? await this.#saveSnapshot(signal) : await this.#saveCheckpoint()
     if (meta === undefined) return
     this.#updateNewest()
     this.#parts.counters.snapshotsTaken++
-    const { init: { snapshots }, limits } = this.#parts
-    const trailingFrom = Math.max(meta.index - snapshots.trailing + 1, this.storage.logTailStart(meta.index, limits.maxTrailingBytes))
-    await this.#compact(meta, trailingFrom - 1)
+    await this.#compact(meta, this.#beforeTrailing(meta.index, this.#parts.limits.maxTrailingBytes))
+  }
+
+  /** Returns the last entry before those that the log keeps behind a snapshot of `index`. */
+  #beforeTrailing (index: number, maxBytes: number): number {
+    return Math.max(index - this.#parts.init.snapshots.trailing, this.storage.logTailStart(index, maxBytes) - 1)
+  }
+
+  /** See `GroupHandle.shrinkLog`. */
+  async shrinkLog (options: ShrinkOptions): Promise<void> {
+    const { group, limits, init: { machine } } = this.#parts
+    const { builder, writes } = this.#host
+    // A program's own state must be copied first, which is worth it only if the log is larger.
+    const worth = Math.max(this.#newestBytes, limits.maxTrailingBytes * (options.urgent ? URGENT_PART : 1))
+    if (machine.isInStore !== true && this.storage.logBytesAfter(this.#newest) >= worth) {
+      await builder.requestWhenIdle(this, 'compaction')
+    }
+    this.#shrinking = options
+    while (this.#shrinking === options && !group.ended) await builder.requestWhenIdle(this, 'shrink')
+    // The batch in flight, and the one with the deletion. A busy group always has further writes.
+    await writes.settled(group, 2)
+  }
+
+  async #shrink (): Promise<void> {
+    const { core, group, limits, init: { machine } } = this.#parts
+    const { upTo = 0, urgent = false } = this.#shrinking ?? {}
+    this.#shrinking = undefined
+    if (upTo === 0 || group.ended || this.installs.isBusy) return
+    // The checkpoint would delete the snapshot, and a member that lacks it may resume its transfer.
+    if (!urgent && this.#newestBytes > 0 && core.replicated < this.#newest) return
+    const trailingBytes = limits.maxTrailingBytes * (urgent ? URGENT_PART : 1)
+    const last = Math.min(upTo, Math.max(core.replicated, this.#beforeTrailing(machine.appliedIndex, trailingBytes)))
+    const hasOldSnapshot = this.storage.snapshots().some(({ meta }) => meta.index < upTo)
+    if (machine.isInStore === true && (urgent || hasOldSnapshot || this.#newest < last)) await this.#saveCheckpoint()
+    this.#updateNewest()
+    const { base } = this.storage
+    if (base !== undefined) await this.#compact(base, Math.min(last, base.index))
   }
 
   /** Removes most of the spare entries, whatever the snapshot policy says. */
@@ -216,11 +262,19 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     try {
       // A restart knows no configuration from before the snapshot's, and the machine's rules depend on the command set in it.
       if (machine.isInStore === true && machine.durableIndex < view.meta.configurationIndex) await machine.flush()
-      await this.storage.saveSnapshot(view.meta, view.source, { retain: this.#parts.init.snapshots.retain, signal })
+      await this.storage.saveSnapshot(view.meta, this.#whileRoom(view.source), { retain: this.#parts.init.snapshots.retain, signal })
     } finally {
       await view.close()
     }
     return view.meta
+  }
+
+  /** Ends a snapshot before it fills the disk. Its size is not known in advance. */
+  async * #whileRoom (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const part of source) {
+      if (!this.#host.hasRoom(part.length)) throw noRoomError(this.namespace)
+      yield part
+    }
   }
 
   async #saveCheckpoint (): Promise<SnapshotMeta | undefined> {

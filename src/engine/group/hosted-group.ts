@@ -15,7 +15,7 @@ import type { PeerGroup } from '../loop/peers.js'
 import type { Resting } from '../loop/rest-timer.js'
 import type { GroupCounters, GroupEvents, GroupStats } from '../loop/types.js'
 import type { GroupHost } from './active-group.js'
-import type { ConfigurationOptions, GroupHandle, ProposeOptions, WaitOptions } from './group-handle.js'
+import type { ConfigurationOptions, GroupHandle, GroupUsage, ProposeOptions, ShrinkOptions, WaitOptions } from './group-handle.js'
 import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
 
@@ -88,6 +88,13 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   async liveMembers ({ signal }: WaitOptions = {}): Promise<ReadonlySet<MemberId>> { return await this.#wakeOrThrow().liveMembers(signal) }
 
   async snapshot ({ signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().snapshot(signal) }
+
+  async shrinkLog (options: ShrinkOptions): Promise<void> { if (!this.#isOver) await this.wake().shrinkLog(options) }
+
+  usage (): GroupUsage {
+    const { machine: { appliedIndex, durableIndex }, storage } = this.#init
+    return { bytes: storage.snapshots().reduce((sum, { storedBytes }) => sum + storedBytes, storage.logBytes), appliedIndex, durableIndex }
+  }
 
   status (): RaftStatus { return this.#peek(core => core.status()) }
 

@@ -27,7 +27,7 @@ export class Inbox {
   get length (): number { return this.#messages.length }
   get dropped (): number { return this.#dropped }
 
-  /** @param takesEntries - false if the state machine is so far behind that this member must not get more entries */
+  /** @param takesEntries - false if the state machine is too far behind for more entries, or the disk is too full */
   push (message: Message, takesEntries = true): void {
     const bytes = bytesOf(message)
     const full = message.type === 'append' ? this.length >= this.#max || this.#bytes + bytes > MAX_BYTES : this.length >= 4 * this.#max

@@ -16,6 +16,11 @@ export interface EngineInit {
   readonly random?: () => number
   readonly logger?: Log
   readonly options?: Partial<EngineOptions>
+  /**
+   * Returns whether this many more bytes fit on the disk. Without room, a follower takes no entries, and no snapshot is built or received.
+   * Default: always true.
+   */
+  readonly hasRoom?: (bytes: number) => boolean
   /** Called once, when a write to the store has failed and every group has stopped. The process should report the error and exit. */
   readonly onFailure?: (error: Error) => void
 }

@@ -94,9 +94,9 @@ export class WriteQueue {
     void this.#write(ops, sync, writesByWriter)
   }
 
-  /** Resolves when `writer` has no pending write and none in flight, or when the store has failed. */
-  async settled (writer: Writer): Promise<void> {
-    while (!this.#failed && (this.#inFlight.has(writer) || this.#writers.has(writer))) {
+  /** Resolves when `writer` has no pending write and none in flight, when the store has failed, or after `mostBatches` batches. */
+  async settled (writer: Writer, mostBatches = Infinity): Promise<void> {
+    for (let left = mostBatches; left > 0 && !this.#failed && (this.#inFlight.has(writer) || this.#writers.has(writer)); left--) {
       this.#urgent ||= this.#writers.has(writer)
       const batchEnds = new Promise<void>(resolve => { this.#waiting.push(resolve) })
       this.flush()

@@ -9,10 +9,11 @@ import type { Log } from '../../base/log.js'
  * Why a snapshot is built. If a group has several reasons, the last one in this list counts.
  *
  * - `trim`: the logs of all groups together are too long
+ * - `shrink`: the log of this group takes disk space, and its entries are old
  * - `compaction`: the log of this group has grown
  * - `copy`: a caller needs the state, for a member or a backup
  */
-const PURPOSES = ['trim', 'compaction', 'copy'] as const
+const PURPOSES = ['trim', 'shrink', 'compaction', 'copy'] as const
 export type Purpose = typeof PURPOSES[number]
 
 const outranks = (purpose: Purpose, other: Purpose): boolean => PURPOSES.indexOf(purpose) > PURPOSES.indexOf(other)
@@ -68,6 +69,17 @@ export class SnapshotBuilder<G extends Buildable> {
   /** Resolves when a snapshot that was begun after this call is durable, or when the last one contains everything that is applied. */
   async request (group: G): Promise<void> { await this.#request(group, 'copy') }
 
+  /** Requests a build after the group's present ones, whose purpose it would get otherwise. A later request may still outrank it. */
+  async requestWhenIdle (group: G, purpose: Purpose): Promise<void> {
+    for (;;) {
+      const state = this.#states.get(group)
+      const busy = state?.running?.ended ?? state?.queued?.promise
+      if (busy === undefined) return await this.#request(group, purpose)
+      // Those who have requested that build get its error.
+      await Promise.allSettled([busy])
+    }
+  }
+
   async #request (group: G, purpose: Purpose): Promise<void> {
     const state = this.#states.get(group) ?? { purpose }
     const queuedIn = state.queued === undefined ? undefined : this.#laneOf(state)
@@ -119,7 +131,7 @@ export class SnapshotBuilder<G extends Buildable> {
     this.#watched.clear()
   }
 
-  #laneOf ({ purpose }: State): Lane<G> { return purpose === 'trim' ? this.#trims : this.#builds }
+  #laneOf ({ purpose }: State): Lane<G> { return purpose === 'trim' || purpose === 'shrink' ? this.#trims : this.#builds }
 
   #pump (): void {
     for (const lane of [this.#builds, this.#trims]) {
@@ -138,8 +150,8 @@ export class SnapshotBuilder<G extends Buildable> {
     const ended = defer()
     state.queued = undefined
     state.running = { abort, ended: ended.promise }
-    if (state.purpose !== 'trim') this.#watched.delete(group)
     const lane = this.#laneOf(state)
+    if (lane === this.#builds) this.#watched.delete(group)
     lane.free--
     group.buildSnapshot(abort.signal, state.purpose).then(waiting.resolve, thrown => { waiting.reject(asError(thrown)) }).finally(() => {
       lane.free++

@@ -13,6 +13,12 @@ function drawLag ({ behind }) {
   ]
 }
 
+function drawFreeSpace (disk) {
+  if (disk === undefined || disk.state === 'ok') return bytes(disk?.freeBytes)
+  const title = `Less than the reserve of ${bytes(disk.reserveBytes)}`
+  return el('span', { class: `pill ${disk.state === 'full' ? 'bad' : 'warn'}`, title }, `${bytes(disk.freeBytes)}, ${disk.state}`)
+}
+
 const roleOf = ({ peer, voter, answers }, leader) => {
   return answers === false ? 'no answer' : peer === leader ? 'leader' : voter ? 'follower' : 'learner'
 }
@@ -50,7 +56,7 @@ function drawActions (app, { peer, voter, answers }) {
 export function drawMembers (app) {
   const { group, peers, mayChange, isAdmin } = app
   const hasActions = mayChange && isAdmin
-  const headings = ['Node', 'Address', 'Role', 'Entries', 'Log on disk', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])]
+  const headings = ['Node', 'Address', 'Role', 'Entries', 'Log on disk', 'Data directory', 'Free space', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])]
   return el('section', { class: 'card' },
     el('h2', null, 'Members', el('span', { class: 'note' }, group.namespace)),
     el('div', { class: 'scroll' }, el('table', null,
@@ -63,6 +69,8 @@ export function drawMembers (app) {
           el('td', null, el('span', { class: `pill ${role === 'leader' ? 'lead' : role === 'no answer' ? 'bad' : ''}` }, role)),
           el('td', { class: 'lag' }, drawLag(member)),
           el('td', null, bytes(member.logBytes)),
+          el('td', null, bytes(member.disk?.directoryBytes)),
+          el('td', null, drawFreeSpace(member.disk)),
           hasActions && drawActions(app, member))
       })))))
 }

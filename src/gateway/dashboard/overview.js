@@ -13,6 +13,8 @@ export function problemOf ({ faultTolerance, leader, members, otherGroups, needs
   if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
   if (faultTolerance < 0) return { level: 'bad', text: 'The majority of the voters is lost, so nothing can be written' }
   if (leader === undefined) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
+  const short = members.filter(({ disk }) => disk !== undefined && disk.state !== 'ok')
+  if (short.length > 0) return { level: 'warn', text: `Short of disk space: ${short.map(({ peer }) => shortPeer(peer)).join(', ')}` }
   const voters = members.filter(({ voter }) => voter).length
   if (faultTolerance !== undefined && faultTolerance < 1 && voters > 1) return { level: 'warn', text: 'If one more voter fails, writes stop' }
   return undefined

@@ -43,6 +43,8 @@ export interface LeaderBalancerInit {
   readonly port: CommandPort
   /** Loads the namespaces of this node. */
   readonly openings: Pick<TaskLimit, 'hasBacklog'>
+  /** A node that is short of disk space takes no leadership, because it would hand that over again. */
+  readonly isShortOfSpace?: () => boolean
   readonly log: Log
 }
 
@@ -92,6 +94,7 @@ export class LeaderBalancer implements LeaderBalancing {
     for (const id of chosen) this.#rest(engine.groupOf(id), CHOSEN_MS)
     // Elections would slow down the loading. This node tells its peers its number afterwards.
     if (this.init.openings.hasBacklog) throw new BusyError('This node is still loading its namespaces: offer it groups later')
+    if (this.init.isShortOfSpace?.() === true) throw new BusyError('This node is short of disk space: offer it groups later')
     const own = this.#leads
     const willing = groups.filter(id => isLedBy(engine.groupOf(id), from))
     const accepted = willing.slice(0, acceptedMoves(willing.length, leads, own))

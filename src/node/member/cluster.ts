@@ -296,6 +296,7 @@ export class Cluster extends KvHandle implements ClusterApi {
         needsDecision: stranded,
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
+    if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()

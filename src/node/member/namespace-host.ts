@@ -145,8 +145,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
 
   get queries (): MemberQueries {
-    const { member, node, options, membership: { access }, kv, workers, operations: { callLeader }, route } = this
-    return this.#queries ??= new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: route.check })
+    const { member, node, options, membership: { access }, kv, workers, operations: { callLeader, checkFollowing } } = this
+    return this.#queries ??= new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: checkFollowing })
   }
 
   get guest (): GuestClient {

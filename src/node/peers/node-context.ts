@@ -12,6 +12,7 @@ import type { Scrubs } from './scrubs.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandPort } from '../protocol/requests.js'
+import type { NodeSpace } from '../space/node-space.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeriodicSweep, Visited } from '../../base/async/periodic-sweep.js'
 import type { Staggerer } from '../../base/async/staggerer.js'
@@ -87,6 +88,8 @@ export interface NodeContext {
   readonly memberChecks: PeriodicSweep<Visited>
   /** Decides when and how fast the namespaces look for damage. */
   readonly scrubs: Scrubs
+  /** The disk space of this node, and of those that are short of it. Absent without a data directory, and in simulations. */
+  readonly space?: NodeSpace | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn?: (message: string, kind?: 'damage' | 'repair' | 'waiting') => void
   /** The names of this node and of the other members. Absent in simulations. */

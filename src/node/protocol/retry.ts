@@ -1,6 +1,6 @@
 import { retry } from '../../base/async/backoff.js'
 import {
-  BusyError, ClosedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
+  BusyError, ClosedError, DiskFullError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
   NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
 } from '../../errors.js'
 import { RequestLostError } from '../../wire/index.js'
@@ -68,6 +68,8 @@ function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions,
   if (write && error.outcome === 'unknown') throw error
   if (error instanceof InvalidArgumentError || error instanceof NotAuthorizedError || error instanceof MembershipError) throw error
   if (error instanceof NamespaceDeletedError) throw error
+  // Space does not return within a request's timeout.
+  if (write && error instanceof DiskFullError) throw error
   if (error instanceof HandleClosedError || error instanceof CutOffError || error instanceof NotMemberError) throw error
   return error
 }

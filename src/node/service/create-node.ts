@@ -24,12 +24,13 @@ import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
 import { raftService } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
-import { resolvePatchLibp2p } from '../../api/options.js'
+import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, Raft,
   RaftNode as RaftNodeApi, RaftNodeEvents
 } from '../../api/api.js'
 import type { EntryPoint } from '../../formation/index.js'
+import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
 import type { Pool } from '../../pool/pool.js'
 import type { NodeStore } from '../../storage/index.js'
@@ -46,7 +47,7 @@ const DHT_PROTOCOL = '/raft/kad/1.0.0'
 const OPTIONS = [
   'name', 'logger',
   'dataDir', 'listen', 'announce', 'bootstrap', 'privateKey', 'mdns', 'advertise', 'balanceLeaders', 'operatorToken', 'limits', 'libp2p',
-  'patchLibp2p', 'signal'
+  'patchLibp2p', 'signal', 'diskReserve'
 ]
 
 type Services = ServiceMap & { raft: Raft }
@@ -75,6 +76,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
   const listen = listenAddresses(options, bootstrap)
   checkPrivateKey(options.privateKey)
+  checkDiskReserve(options.diskReserve)
   options.signal?.throwIfAborted()
 
   let node: RaftNode | undefined
@@ -130,6 +132,8 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       logger: options.logger,
       entryPoints,
       patchLibp2p,
+      diskReserve: options.diskReserve,
+      ...(SPACE_OVERRIDES in options ? { [SPACE_OVERRIDES]: options[SPACE_OVERRIDES] } : {}),
       ...(store === undefined ? {} : { store }),
       ...(options.advertise === undefined ? {} : { advertise: options.advertise }),
       ...(options.balanceLeaders === undefined ? {} : { balanceLeaders: options.balanceLeaders }),
@@ -214,6 +218,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
 
   async join (namespace: string, options?: JoinOptions): Promise<Cluster> { return await this.raft.join(namespace, options) }
   client (namespace: string, options?: ClientOptions): Client { return this.raft.client(namespace, options) }
+  async compact (options?: CompactOptions): Promise<Compacted> { return await this.raft.compact(options) }
 
   async pool (name: string, options?: PoolOptions): Promise<PoolApi> {
     if (this.#pools.has(name) && this.#pools.get(name)?.isClosed !== true) {

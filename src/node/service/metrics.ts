@@ -73,6 +73,16 @@ export function raftMetrics (source: MetricSource): RaftMetric[] {
     ofNode('raft_commands', 'what', 'commands', 'Requests from peers: open streams, running requests, and refusals since the start'),
     ofNode('raft_links', 'what', 'links', 'Links between nodes: number, queued bytes, frames, and messages that were dropped or refused'),
     ofNode('raft_limits', 'limit', 'used', 'How much of each limit of the node is in use'),
+    {
+      name: 'raft_disk',
+      label: 'what',
+      help: 'The disk of the data directory: sizes in bytes, and whether it is short of space or full',
+      isCounter: false,
+      read: () => {
+        const { state, ...sizes } = source.node()?.disk ?? {}
+        return state === undefined ? {} : numbers({ ...sizes, short: Number(state !== 'ok'), full: Number(state === 'full') })
+      }
+    },
     ...Object.entries(ofNamespace).map(([name, [help, read]]) => ({
       name,
       label: 'namespace',

@@ -10,6 +10,7 @@ const CODES = {
   group: 'RAFTMESH_GROUP_FAILED',
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
+  space: 'RAFTMESH_DISK_SPACE',
   waiting: 'RAFTMESH_WAITING'
 } as const
 

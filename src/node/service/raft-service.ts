@@ -1,6 +1,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
+import { checkOptions } from '../../base/arguments.js'
 import { InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
 import { KvBudgets } from '../../machine/index.js'
@@ -38,13 +39,15 @@ import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
 import { PollLimit, SCANS } from '../peers/poll-limit.js'
 import { Scrubs } from '../peers/scrubs.js'
+import { NodeSpace } from '../space/node-space.js'
 import { hasMetPeers } from '../peers/unknown-node.js'
-import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions } from '../../api/options.js'
+import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../access/policy.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../../api/api.js'
+import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
@@ -151,7 +154,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         hosts: namespace => this.#hosts.has(namespace)
       }
       const handle = async (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
-        return await serve(this.#hosts, { exchange, balancer, deletions }, request, sender)
+        return await serve(this.#hosts, node, request, sender)
       }
       const serveSelf = async (body: Omit<Request, 'id'>): ReturnType<typeof serve> => await handle(body, { peer: peerId })
       const deadlines = new Deadlines(clock)
@@ -164,10 +167,11 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       const addressBook = store === undefined
         ? undefined
         : new AddressBook({ store: store.store, peerStore, notes: addresses, events, clock, self: components.peerId, log })
-      const engine = store === undefined
+      const engine: Engine | undefined = store === undefined
         ? undefined
         : new Engine({
           store: store.store, network: links, clock, random, logger: components.logger.forComponent('raft:engine'),
+          hasRoom: bytes => space?.gauge.hasRoom(bytes) !== false,
           onFailure: failure => {
             // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
             links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
@@ -178,10 +182,23 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         name: logger.name, components, addressBook, clock, log, onName: detail => { this.safeDispatchEvent('name', { detail }) }
       })
       logger.describePeer = names.describe
+      const space: NodeSpace | undefined = store === undefined || engine === undefined
+        ? undefined
+        : new NodeSpace({
+          self: peerId, clock, random, port, store, engine, log: components.logger.forComponent('raft:space'),
+          reserveBytes: this.#init.diskReserve,
+          isLinked: peer => links.isUp(peer),
+          describe: names.describe,
+          warn: message => { logger.warn(message, 'space') },
+          ...this.#init[SPACE_OVERRIDES]
+        })
       const openings = new TaskLimit(OPENINGS)
       const balancer = engine === undefined || !this.#init.balanceLeaders
         ? undefined
-        : new LeaderBalancer({ clock, random, engine, port, openings, log: components.logger.forComponent('raft:leaders') })
+        : new LeaderBalancer({
+          clock, random, engine, port, openings, log: components.logger.forComponent('raft:leaders'),
+          isShortOfSpace: () => space?.gauge.state !== 'ok'
+        })
       const node: NodeContext = {
         self: components.peerId,
         components,
@@ -205,6 +222,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         inquiries: new TaskLimit(INQUIRIES),
         memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
         scrubs: new Scrubs(clock),
+        space,
         warn: logger.warn,
         names,
         rendezvous,
@@ -234,6 +252,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         await addressBook?.start()
         await exchange.start()
         this.#control = await this.#openControl(store.dataDir, keys, handle)
+        space?.start()
       }
     } catch (error) {
       this.running = undefined
@@ -261,9 +280,12 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.running?.balancer?.stop()
     await Promise.all([...this.#clients].map(async client => { await client.close() }))
     if (this.running === undefined) return
+    // The hand-over of leadership does not wait for a compaction.
+    const spaceStopped = this.running.node.space?.stop()
     await closeNamespaces([...this.#hosts.values()], this.running.node.deadlines, error => {
       this.#log.error('a namespace did not close cleanly: %e', error)
     })
+    await spaceStopped
   }
 
   async stop (): Promise<void> {
@@ -406,6 +428,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     return {
       commands,
       links: linked,
+      ...(node.space === undefined ? {} : { disk: node.space.stats() }),
       used: {
         partialBytes: partial.bytes,
         partialEvicted: partial.evicted,
@@ -419,6 +442,16 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         scansRefused: node.scans.refused
       }
     }
+  }
+
+  async compact (options: CompactOptions = {}): Promise<Compacted> {
+    checkOptions(options, ['signal', 'onProgress'], 'the options of compact')
+    if (options.onProgress !== undefined && typeof options.onProgress !== 'function') {
+      throw new InvalidArgumentError('onProgress must be a function')
+    }
+    const { space } = this.#open().node
+    if (space === undefined) throw new InvalidArgumentError('This node has no dataDir, so it has nothing to compact')
+    return await space.compact(options)
   }
 
   namespaces (): string[] { return [...this.#hosts.keys()].sort() }

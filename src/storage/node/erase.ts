@@ -1,4 +1,6 @@
+import { parseTables } from './level-files/table-list.js'
 import type { ByteRange } from '../../base/bytes.js'
+import type { ListedTable } from './level-files/table-list.js'
 
 /** The operations of a LevelDB database that {@link erase} needs. */
 export interface ErasableLevel {
@@ -12,11 +14,8 @@ export interface ErasableLevel {
   readonly readsEnded: () => Promise<void>
 }
 
-/** A table file. `first` and `last` are its first and last key, as LevelDB prints them. */
-interface Table { readonly number: number, readonly level: number, readonly first: string, readonly last: string }
-
 /** A range without any keys of raftmesh or libp2p. Compacting it only flushes the memory table and deletes unused files. */
-const EMPTY_RANGE: ByteRange = { gte: Uint8Array.of(0xff), lt: Uint8Array.of(0xff) }
+export const EMPTY_RANGE: ByteRange = { gte: Uint8Array.of(0xff), lt: Uint8Array.of(0xff) }
 
 /** LevelDB has 7 levels. One round is enough unless LevelDB moves files to a deeper level meanwhile. */
 const MAX_ROUNDS = 10
@@ -60,33 +59,13 @@ export async function erase (level: ErasableLevel, range: ByteRange): Promise<vo
   await level.compactRange(EMPTY_RANGE)
 }
 
-const deepest = (tables: readonly Table[]): number => Math.max(0, ...tables.map(({ level }) => level))
+const deepest = (tables: readonly ListedTable[]): number => Math.max(0, ...tables.map(({ level }) => level))
 
-function tablesIn (level: ErasableLevel, { gte, lt }: ByteRange): Table[] {
+function tablesIn (level: ErasableLevel, { gte, lt }: ByteRange): ListedTable[] {
   return parseTables(level.listTables()).filter(({ first, last }) => {
     const [from, to] = [possibleKeys(first)[0], possibleKeys(last)[0]].sort(Buffer.compare)
     return Buffer.compare(to, gte) >= 0 && Buffer.compare(from, lt) < 0
   })
-}
-
-const LEVEL = /^--- level (\d+) ---$/
-/**
- * One table: number, size, first and last key with their sequence numbers and types. A key that contains the whole separator is not parsed
- * correctly. `erase` then fails.
- */
-const TABLE = /^ (\d+):\d+\['(.*)' @ \d+ : \d+ \.\. '(.*)' @ \d+ : \d+\]$/
-
-function parseTables (list: string): Table[] {
-  const tables: Table[] = []
-  let level = 0
-  for (const line of list.split('\n')) {
-    const [, header] = LEVEL.exec(line) ?? []
-    const [, number, first, last] = TABLE.exec(line) ?? []
-    if (header !== undefined) level = Number(header)
-    else if (number !== undefined) tables.push({ number: Number(number), level, first, last })
-    else if (line !== '') throw new Error(`LevelDB lists a table file in an unknown form: ${line}`)
-  }
-  return tables
 }
 
 /**

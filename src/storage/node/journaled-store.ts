@@ -7,7 +7,8 @@ import { damagedDirectory, poisonedError } from '../directory/disk-errors.js'
 import { encodeOps, NO_CHANGE, readRecord, RECORD_HEADER, writeRecordHeader } from './journal/record.js'
 import { isLogOnly, isOfLog, mayHaveLog, nodeKey } from '../keys.js'
 import type { ByteRange } from '../../base/bytes.js'
-import type { Journal } from './journal/journal.js'
+import type { GarbageOptions, GarbageRange } from './garbage.js'
+import type { Journal, JournalUsage } from './journal/journal.js'
 import type { LevelOrderedStore } from './level-store.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
 
@@ -145,14 +146,30 @@ export class JournaledStore implements OrderedStore {
   async compact (range: ByteRange, options: { signal: AbortSignal }): Promise<void> {
     this.#assertUsable()
     if (mayHaveLog(range)) {
-      await new Promise<void>((resolve, reject) => {
-        this.#toErase.push({ resolve, reject })
-        this.#writing ??= this.#work()
-      })
+      await this.shrinkJournal()
       await this.level.compact({ gte: SPLIT_BATCH, lt: keyAfter(SPLIT_BATCH) }, options)
     }
     await this.level.compact(range, options)
   }
+
+  get journalUsage (): JournalUsage { return this.journal.usage }
+
+  /** Copies the current values of the journal into new files, and deletes all others. Writes go on meanwhile. */
+  async shrinkJournal (): Promise<void> {
+    this.#assertUsable()
+    await new Promise<void>((resolve, reject) => {
+      this.#toErase.push({ resolve, reject })
+      this.#writing ??= this.#work()
+    })
+  }
+
+  async findGarbage (options: GarbageOptions): Promise<GarbageRange[]> { return await this.level.findGarbage(options) }
+
+  async compactGarbage (range: GarbageRange, options: { signal: AbortSignal }): Promise<void> {
+    await this.level.compactGarbage(range, options)
+  }
+
+  async releaseFiles (options: { slackBytes: number, signal: AbortSignal }): Promise<void> { await this.level.releaseFiles(options) }
 
   async forgetDamage (range: ByteRange): Promise<void> { await this.level.forgetDamage(range) }
 

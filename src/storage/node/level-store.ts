@@ -3,7 +3,10 @@ import { isBefore, keyAfter } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
 import { corruptError } from '../damage.js'
 import { describe, diskError, levelCode, poisonedError } from '../directory/disk-errors.js'
-import { erase } from './erase.js'
+import { directoryBytes } from '../directory/disk-usage.js'
+import { EMPTY_RANGE, erase } from './erase.js'
+import { findGarbage } from './garbage.js'
+import { parseTables } from './level-files/table-list.js'
 import { LevelBatchPool } from './level-batch.js'
 import { lostError, namespaceOf } from './level-files/damaged-rows.js'
 import { OpenReads } from './open-reads.js'
@@ -11,6 +14,8 @@ import { Preloads } from './preloads.js'
 import { free } from '../../base/memory/free.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { StorePoisonedError } from '../../errors.js'
+import type { ErasableLevel } from './erase.js'
+import type { GarbageOptions, GarbageRange } from './garbage.js'
 import type { LevelBatch } from './level-batch.js'
 import type { DamagedRows } from './level-files/damaged-rows.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
@@ -81,6 +86,9 @@ export class LevelOrderedStore implements OrderedStore {
   readonly #reads = new OpenReads()
   readonly #preloads = new Preloads()
   #compacted: Promise<void> = Promise.resolve()
+  #writes = 0
+  /** The kind of the last search for garbage that found none, and the number of writes before it. */
+  #cleanAt: string | undefined
   /** Resolves when the search for a damaged block has ended. Undefined if none is running. */
   #searching: Promise<void> | undefined
 
@@ -256,12 +264,55 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   async compact (range: ByteRange, { signal }: { signal: AbortSignal }): Promise<void> {
+    await erase(this.#erasable(signal), range)
+    await this.damage?.erase(range)
+  }
+
+  /** Returns the ranges whose files have many deleted or replaced values. After a search without any, it waits for a write. */
+  async findGarbage (options: GarbageOptions): Promise<GarbageRange[]> {
+    const list = this.#erasable(options.signal).listTables()
+    const state = `${options.thorough} ${this.#writes}`
+    if (state === this.#cleanAt) return []
+    const found = await findGarbage({
+      directory: this.#level.location,
+      tables: parseTables(list),
+      get: key => this.getNow(key),
+      isDamaged: range => this.damage?.overlapping(range).at(0) !== undefined
+    }, options)
+    if (found.length === 0) this.#cleanAt = state
+    return found
+  }
+
+  /** Compacts a range once. Unlike `compact`, it is cheap, and does not promise that every old value is gone. */
+  async compactGarbage (range: GarbageRange, { signal }: { signal: AbortSignal }): Promise<void> {
+    const level = this.#erasable(signal)
+    // An open snapshot would keep the garbage, and an open iterator the old files too.
+    await level.readsEnded()
+    // LevelDB rewrites a file of its deepest level only if a key in it comes down from above.
+    await Promise.all(range.witnesses.map(level.touch))
+    await level.compactRange(range)
+  }
+
+  /**
+   * Has LevelDB move its own log into a table, and delete the files that readers have kept, if these take more than `slackBytes`. A
+   * database without writes would keep both for ever.
+   */
+  async releaseFiles ({ slackBytes, signal }: { slackBytes: number, signal: AbortSignal }): Promise<void> {
+    const level = this.#erasable(signal)
+    const inUse = new Set(parseTables(level.listTables()).map(({ number }) => number))
+    const isSpare = (name: string): boolean => /^\d+\.(log|ldb)$/.test(name) && !inUse.has(parseInt(name))
+    if (await directoryBytes(this.#level.location, isSpare) <= slackBytes) return
+    await level.compactRange(EMPTY_RANGE)
+    this.#writes++
+  }
+
+  #erasable (signal: AbortSignal): ErasableLevel {
     const level = this.#level as unknown as CompactableLevel
     const usable = (): void => {
       signal.throwIfAborted()
       this.#assertUsable()
     }
-    await erase({
+    return {
       listTables: () => {
         usable()
         return level.getProperty('leveldb.sstables')
@@ -284,8 +335,7 @@ export class LevelOrderedStore implements OrderedStore {
         }, { sync: false })
       },
       readsEnded: async () => { await this.#reads.ended(signal) }
-    }, range)
-    await this.damage?.erase(range)
+    }
   }
 
   async forgetDamage (range: ByteRange): Promise<void> { await this.damage?.forget(range) }
@@ -347,6 +397,7 @@ export class LevelOrderedStore implements OrderedStore {
       }
       await gathered.chain.release()
       this.#queue.shift()
+      this.#writes++
       gathered.resolve()
     }
     this.#writing = false

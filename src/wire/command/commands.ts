@@ -1,6 +1,6 @@
 import {
-  deletedOnWire, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError, QuotaExceededError, RaftMeshError,
-  TooLargeError, UnknownOutcomeError
+  BusyError, deletedOnWire, DiskFullError, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError,
+  QuotaExceededError, RaftMeshError, SHORT_OF_SPACE, TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
@@ -120,6 +120,7 @@ export function failureOf (err: unknown): Failure {
   if (err instanceof NotLeaderError) return { name: err.name, message, leader: err.leader }
   if (err instanceof NamespaceDeletedError) return deletedOnWire(message)
   if (err instanceof QuotaExceededError) return { name: TooLargeError.name, message }
+  if (err instanceof DiskFullError && message.startsWith(SHORT_OF_SPACE)) return { name: BusyError.name, message }
   if (err instanceof RaftMeshError) return { name: err.name, message }
   return { name: UnknownOutcomeError.name, message: `the peer failed: ${message}` }
 }
@@ -165,6 +166,7 @@ export function responseBytes (r: Response): number {
     return r.gotMany.values.reduce((sum, { value }) => sum + value.byteLength + 2 * ELEMENT_BYTES, size) + refusedBytes(r.gotMany.refused)
   }
   if (r.failure !== undefined) size += textBytes(r.failure.name, r.failure.message, r.failure.leader ?? '')
+  if (r.compaction !== undefined) size += textBytes(r.compaction.phase, r.compaction.error ?? '')
   if (r.stats !== undefined) size += textBytes(r.stats.json)
   if (r.snapshotPart !== undefined) size += textBytes(r.snapshotPart.manifest) + r.snapshotPart.data.byteLength
   if (r.formation !== undefined) size += r.formation.message.byteLength

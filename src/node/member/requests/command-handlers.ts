@@ -45,13 +45,19 @@ interface Caller { readonly by: string, readonly peer: string, readonly sender: 
 type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
 
 /** The parts of this node that serve requests which are for no single namespace. */
-export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'>
+export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> &
+  Partial<Pick<NodeContext, 'isOperator' | 'self' | 'space'>>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
   hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Omit<Request, 'id'>, from: RequestSender
 ): Promise<Answer> {
   const { exchange, balancer, deletions } = node
+  if (request.diskReport !== undefined) {
+    node.space?.reports.heard(from.peer, request.diskReport)
+    return {}
+  }
+  if (request.compact !== undefined) return compact(node, request.compact.start, request.operatorToken, from)
   if (request.leaderLoad !== undefined) {
     if (balancer === undefined) throw new UnavailableError('This node does not balance leaders')
     return { leaderLoad: balancer.answer(from.peer, request.leaderLoad) }
@@ -84,6 +90,16 @@ async function isForDeleted (
   }
   if (own !== undefined && equalBytes(own, clusterId)) return host?.member.isDeleted === true
   return clusterId.length === 32 && mayHideDeletion(error) && await deletions?.has(clusterId) === true
+}
+
+/** A compaction concerns all namespaces of the node, so a role in one of them is not enough. */
+function compact ({ self, space, isOperator }: ServingNode, start: boolean, token: string | undefined, from: RequestSender): Answer {
+  if (from.peer !== self?.toString() && (token === undefined || isOperator?.(token) !== true)) {
+    throw new NotAuthorizedError('Only the operator of a node may compact it: run the command on its machine with --data DIR, ' +
+      'or pass its operator token with --token-file')
+  }
+  if (space === undefined) throw new UnavailableError('This node has no data directory, so it has nothing to compact')
+  return { compaction: space.compaction(start) }
 }
 
 /** Carries out a request of a peer for one namespace. The peer gets the error if this throws. */

@@ -9,6 +9,7 @@ import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { proposeKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
+import { proposeWithoutGrowth } from './space-gate.js'
 import { append, SharedEntries, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../membership/member-changes.js'
 import { applyEdit, deletedPolicy } from '../../access/policy-edits.js'
@@ -45,7 +46,7 @@ export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
-  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'random'>
+  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'random' | 'space'>
   readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'limits'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
@@ -141,12 +142,15 @@ export class MemberOperations {
         write: true,
         here: (group, ms) => {
           const waitMs = ms * QUEUED_PART
-          if (!kv) return append(group, command, waitMs)
+          const noSpace = this.init.node.space?.reports.refusal(group)
+          if (!kv) return noSpace === undefined ? append(group, command, waitMs) : Promise.reject(noSpace)
           const sets = membership.commandSets
           const entries = this.#entriesOf(group)
-          const done = sets === undefined || sets.isComplete
-            ? entries.append(command, options.leaseOwner, waitMs)
-            : proposeKnown(sets, command, async known => await entries.append(known, options.leaseOwner, waitMs))
+          const propose = (bytes: Uint8Array): Promise<Proposed> => {
+            if (sets === undefined || sets.isComplete) return entries.append(bytes, options.leaseOwner, waitMs)
+            return proposeKnown(sets, bytes, async known => await entries.append(known, options.leaseOwner, waitMs))
+          }
+          const done = noSpace === undefined ? propose(command) : proposeWithoutGrowth(command, noSpace, propose)
           return done.then(proposed => withQuotaErrors(proposed, namespace))
         },
         action: { propose: { command, kv } },
@@ -180,7 +184,7 @@ export class MemberOperations {
     const endsAt = clock.now() + options.timeoutMs
     for (;;) {
       try {
-        return await this.readIndex(false, { ...options, timeoutMs: endsAt - clock.now() })
+        return await this.#readIndex(false, { ...options, timeoutMs: endsAt - clock.now() })
       } catch (error) {
         if (!(error instanceof CutOffError)) throw error
         await this.init.member.whenLeader(endsAt - clock.now(), options.signal)
@@ -213,9 +217,29 @@ export class MemberOperations {
   /**
    * Resolves once this member has applied everything that was committed before the call. `lease`: the leader may confirm that by its lease.
    *
-   * @throws CutOffError at once if this member has followed no leader for an election timeout, because another member can serve the read
+   * @throws CutOffError at once if this member has followed no leader for an election timeout, or takes no entries, because another member
+   * can serve the read
    */
-  async readIndex (lease: boolean, options: RequestOptions): Promise<number> {
+  readIndex (lease: boolean, options: RequestOptions): Promise<number> {
+    return this.#takesNoEntries ? Promise.reject(this.#fullError()) : this.#readIndex(lease, options)
+  }
+
+  /** @throws CutOffError if this member does not get the changes of the group now */
+  readonly checkFollowing = (): void => {
+    this.init.route.check()
+    if (this.#takesNoEntries) throw this.#fullError()
+  }
+
+  get #takesNoEntries (): boolean {
+    const { member, node } = this.init
+    return node.space?.gauge.state === 'full' && !member.leading && member.leader !== undefined
+  }
+
+  #fullError (): CutOffError {
+    return new CutOffError(`The disk of this member of ${this.init.member.namespace} is full, so it falls behind: ask another`)
+  }
+
+  async #readIndex (lease: boolean, options: RequestOptions): Promise<number> {
     const { member, route, node: { clock, random } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {

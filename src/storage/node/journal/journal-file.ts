@@ -65,6 +65,9 @@ export class JournalFile {
     return file
   }
 
+  /** Size of the file on disk. */
+  get size (): number { return this.#size }
+
   /** Begins a new life. The header is written with the first record. */
   begin ({ life, oldest, firstRecord }: Pick<JournalFile, 'life' | 'oldest' | 'firstRecord'>): void {
     this.life = life

@@ -16,6 +16,10 @@ export interface JournalOptions {
   /** A file takes no further record beyond this size. Default 32 MiB. */
   readonly fileBytes?: number | undefined
 }
+
+/** Sizes of a journal: its files, the current values in them, and all records that were written since it was opened. */
+export interface JournalUsage { readonly fileBytes: number, readonly liveBytes: number, readonly writtenBytes: number }
+
 /** Number of files that the journal may have besides twice what its current values need. */
 const SPARE_FILES = 3
 /** Part of a file that is looked through with each write, at least. */
@@ -44,6 +48,7 @@ export class Journal {
   #free: JournalFile[] = []
   readonly #buffers = new Arena(8 * 1024 * 1024)
   #lastRecord = 0
+  #written = 0
   /** How far the oldest file was cleared. */
   #cleared = FILE_HEADER
   /** Whether the newest file may end with a part of a record. The next record goes into another file then. */
@@ -72,6 +77,11 @@ export class Journal {
 
   /** Number of the first record in the newest file. */
   get newestFileFrom (): number { return this.#used.at(-1)?.firstRecord ?? 0 }
+
+  get usage (): JournalUsage {
+    const fileBytes = this.#files.reduce((sum, { size }) => sum + size, 0)
+    return { fileBytes, liveBytes: this.#liveBytes, writtenBytes: this.#written }
+  }
 
   get (key: Uint8Array): Uint8Array | undefined {
     const location = this.#index.get(key)
@@ -110,6 +120,8 @@ export class Journal {
   /** Does a part of the work. Returns whether it was the last one. */
   async erase (life: number): Promise<boolean> {
     if (this.#used[0].life < life) {
+      // The copies may need this space.
+      await this.#deleteFree()
       await this.#append([...this.#clear(ERASED_AT_ONCE), NO_CHANGE])
       this.#release()
       return false
@@ -138,10 +150,9 @@ export class Journal {
   #pathOf (number: number): string { return join(this.directory, `journal-${number}`) }
 
   /** How many files are in use beyond twice what the current values need, and a few. */
-  get #excess (): number {
-    const live = this.#used.reduce((sum, file) => sum + file.live, 0)
-    return this.#used.length - 2 * Math.ceil(live / this.fileBytes) - SPARE_FILES
-  }
+  get #excess (): number { return this.#used.length - 2 * Math.ceil(this.#liveBytes / this.fileBytes) - SPARE_FILES }
+
+  get #liveBytes (): number { return this.#used.reduce((sum, file) => sum + file.live, 0) }
 
   async #append (parts: readonly Uint8Array[]): Promise<void> {
     const size = parts.reduce((sum, { length }) => sum + length, RECORD_HEADER)
@@ -159,6 +170,7 @@ export class Journal {
       writeRecordHeader(buffer, at, end, { number, salt: file.salt })
     })
     this.#lastRecord = number
+    this.#written += size
     let at = from + RECORD_HEADER
     for (const part of parts) {
       for (const op of readOps(part, 0, part.length)) this.#note(file, op, at + op.offset)

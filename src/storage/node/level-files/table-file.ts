@@ -28,6 +28,8 @@ const MAGIC = Buffer.from('57fb808b247547db', 'hex')
 const TRAILER = 5
 const CHECKSUM = 4
 const SNAPPY = 1
+/** The first byte behind the key of an entry that deletes it. */
+const DELETION = 0
 
 /**
  * Verifies the checksums of a table file, which LevelDB never does. Returns the damaged blocks of rows. Without `withRows`, it reads only
@@ -41,15 +43,60 @@ export async function checkTable (file: string, table: Table, withRows: boolean)
     const { size } = await handle.stat()
     if (size !== table.size) throw new CodecError(`there are ${size} bytes instead of ${table.size}`)
     const whole = withRows ? await handle.readFile() : undefined
-    const read: Read = async ({ offset, size: length }) => {
-      if (offset < 0 || offset + length > size) throw new CodecError('a block lies outside of the file')
+    const read = withinFile(async ({ offset, size: length }) => {
       return whole?.subarray(offset, offset + length) ?? (await handle.read(Buffer.alloc(length), 0, length, offset)).buffer
-    }
+    }, size)
     const index = await checkStructure(read, size)
     return withRows ? await checkRows(read, index, file, table) : []
   } finally {
     await handle.close()
   }
+}
+
+/** An entry of a table file. `value`: undefined if it deletes its key. `count`: number of places that lie in it. */
+export interface SampledEntry { readonly key: Uint8Array, readonly value: Uint8Array | undefined, readonly count: number }
+
+/**
+ * Returns the entries at some places of a table file. A place is a part of the file's size, from 0 to 1, and they must be in order. It
+ * returns nothing of a file that LevelDB has deleted, or of a damaged block: the scrub takes care of those.
+ */
+export async function * sampleTable (file: string, places: readonly number[]): AsyncGenerator<SampledEntry> {
+  const handle = await open(file, 'r').catch((error: NodeJS.ErrnoException) => { if (error.code !== 'ENOENT') throw error })
+  if (handle === undefined) return
+  try {
+    const read: Read = async ({ offset, size }) => (await handle.read(Buffer.alloc(size), 0, size, offset)).buffer
+    const { size } = await handle.stat()
+    const blocks = [...handlesIn(await checkStructure(withinFile(read, size), size))].map(([, block]) => block)
+    const end = blocks.reduce((sum, block) => sum + block.size, 0)
+    for (const block of blocks) {
+      const own = places.map(place => (place * end - block.offset) / block.size).filter(part => part >= 0 && part < 1)
+      if (own.length === 0) continue
+      const bytes = await read(block)
+      if (isIntact(bytes)) yield * sampleBlock(bytes, own)
+    }
+  } catch (error) {
+    if (!(error instanceof CodecError)) throw error
+  } finally {
+    await handle.close()
+  }
+}
+
+function * sampleBlock (block: Buffer, places: readonly number[]): Generator<SampledEntry> {
+  const entries = [...entriesIn(block)]
+  const total = entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0)
+  let from = 0
+  for (const [stored, value] of entries) {
+    const to = from + stored.length + value.length
+    const count = places.filter(place => place * total >= from && place * total < to).length
+    const key = userKey(stored)
+    if (count > 0) yield { key, value: stored[key.length] === DELETION ? undefined : value, count }
+    from = to
+  }
+}
+
+const withinFile = (read: Read, fileSize: number): Read => async handle => {
+  if (handle.offset < 0 || handle.offset + handle.size > fileSize) throw new CodecError('a block lies outside of the file')
+  return await read(handle)
 }
 
 /** Returns a valid block of `size` bytes without any rows. LevelDB takes a block that ends with four zeros for empty. */
@@ -93,8 +140,13 @@ const isIntact = (block: Buffer): boolean => block.readUInt32LE(block.length - C
 
 const readHandle = (reader: LevelReader): Handle => ({ offset: reader.varint(), size: reader.varint() + TRAILER })
 
-/** Returns the entries of a block whose values are handles. Each key is stored without the prefix that it shares with the one before. */
+/** Returns the entries of a block whose values are handles. */
 function * handlesIn (block: Buffer): Generator<[key: Uint8Array, handle: Handle]> {
+  for (const [key, value] of entriesIn(block)) yield [key, readHandle(new LevelReader(value))]
+}
+
+/** Returns the entries of a block. Each key is stored without the prefix that it shares with the one before. */
+function * entriesIn (block: Buffer): Generator<[key: Uint8Array, value: Uint8Array]> {
   const stored = block.subarray(0, -TRAILER)
   const contents = block[stored.length] === SNAPPY ? uncompress(stored) : stored
   // The block ends with offsets for a binary search, and their number. Each has 4 bytes.
@@ -103,6 +155,6 @@ function * handlesIn (block: Buffer): Generator<[key: Uint8Array, handle: Handle
   for (const reader = new LevelReader(contents.subarray(0, -4 * (offsets + 1))); reader.left > 0;) {
     const [shared, own, valueLength] = [reader.varint(), reader.varint(), reader.varint()]
     key = concat(key.subarray(0, shared), reader.raw(own))
-    yield [key, readHandle(new LevelReader(reader.raw(valueLength)))]
+    yield [key, reader.raw(valueLength)]
   }
 }

@@ -535,6 +535,8 @@ export interface Request {
   deleted?: Deleted
   readDeletion?: ReadDeletion
   readQuota?: ReadQuota
+  diskReport?: DiskReport
+  compact?: Compact
 }
 
 export namespace Request {
@@ -765,6 +767,16 @@ export namespace Request {
         if (obj.readQuota != null) {
           w.uint32(394)
           ReadQuota.codec().encode(obj.readQuota, w)
+        }
+
+        if (obj.diskReport != null) {
+          w.uint32(442)
+          DiskReport.codec().encode(obj.diskReport, w)
+        }
+
+        if (obj.compact != null) {
+          w.uint32(450)
+          Compact.codec().encode(obj.compact, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1030,6 +1042,18 @@ export namespace Request {
               })
               break
             }
+            case 55: {
+              obj.diskReport = DiskReport.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.diskReport
+              })
+              break
+            }
+            case 56: {
+              obj.compact = Compact.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.compact
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1083,6 +1107,7 @@ export interface Response {
   verified?: Verified
   deleted?: Deleted
   quotaState?: QuotaState
+  compaction?: CompactionState
 }
 
 export namespace Response {
@@ -1238,6 +1263,11 @@ export namespace Response {
         if (obj.quotaState != null) {
           w.uint32(394)
           QuotaState.codec().encode(obj.quotaState, w)
+        }
+
+        if (obj.compaction != null) {
+          w.uint32(450)
+          CompactionState.codec().encode(obj.compaction, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1421,6 +1451,12 @@ export namespace Response {
             case 49: {
               obj.quotaState = QuotaState.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.quotaState
+              })
+              break
+            }
+            case 56: {
+              obj.compaction = CompactionState.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.compaction
               })
               break
             }
@@ -7079,6 +7115,262 @@ export namespace LeaderLoad {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaderLoad>): LeaderLoad {
     return decodeMessage(buf, LeaderLoad.codec(), opts)
+  }
+}
+
+export interface DiskReport {
+  freeBytes: number
+  reserveBytes: number
+}
+
+export namespace DiskReport {
+  let _codec: Codec<DiskReport>
+
+  export const codec = (): Codec<DiskReport> => {
+    if (_codec == null) {
+      _codec = message<DiskReport>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.freeBytes != null && obj.freeBytes !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.freeBytes)
+        }
+
+        if ((obj.reserveBytes != null && obj.reserveBytes !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.reserveBytes)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          freeBytes: 0,
+          reserveBytes: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.freeBytes = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.reserveBytes = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<DiskReport>): Uint8Array {
+    return encodeMessage(obj, DiskReport.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<DiskReport>): DiskReport {
+    return decodeMessage(buf, DiskReport.codec(), opts)
+  }
+}
+
+export interface Compact {
+  start: boolean
+}
+
+export namespace Compact {
+  let _codec: Codec<Compact>
+
+  export const codec = (): Codec<Compact> => {
+    if (_codec == null) {
+      _codec = message<Compact>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.start != null && obj.start !== false)) {
+          w.uint32(8)
+          w.bool(obj.start)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          start: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.start = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Compact>): Uint8Array {
+    return encodeMessage(obj, Compact.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Compact>): Compact {
+    return decodeMessage(buf, Compact.codec(), opts)
+  }
+}
+
+export interface CompactionState {
+  running: boolean
+  phase: string
+  done: number
+  total: number
+  bytesBefore: number
+  bytesAfter: number
+  error?: string
+}
+
+export namespace CompactionState {
+  let _codec: Codec<CompactionState>
+
+  export const codec = (): Codec<CompactionState> => {
+    if (_codec == null) {
+      _codec = message<CompactionState>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.running != null && obj.running !== false)) {
+          w.uint32(8)
+          w.bool(obj.running)
+        }
+
+        if ((obj.phase != null && obj.phase !== '')) {
+          w.uint32(18)
+          w.string(obj.phase)
+        }
+
+        if ((obj.done != null && obj.done !== 0)) {
+          w.uint32(24)
+          w.uint32(obj.done)
+        }
+
+        if ((obj.total != null && obj.total !== 0)) {
+          w.uint32(32)
+          w.uint32(obj.total)
+        }
+
+        if ((obj.bytesBefore != null && obj.bytesBefore !== 0)) {
+          w.uint32(40)
+          w.uint64Number(obj.bytesBefore)
+        }
+
+        if ((obj.bytesAfter != null && obj.bytesAfter !== 0)) {
+          w.uint32(48)
+          w.uint64Number(obj.bytesAfter)
+        }
+
+        if (obj.error != null) {
+          w.uint32(58)
+          w.string(obj.error)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          running: false,
+          phase: '',
+          done: 0,
+          total: 0,
+          bytesBefore: 0,
+          bytesAfter: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.running = reader.bool()
+              break
+            }
+            case 2: {
+              obj.phase = reader.string()
+              break
+            }
+            case 3: {
+              obj.done = reader.uint32()
+              break
+            }
+            case 4: {
+              obj.total = reader.uint32()
+              break
+            }
+            case 5: {
+              obj.bytesBefore = reader.uint64Number()
+              break
+            }
+            case 6: {
+              obj.bytesAfter = reader.uint64Number()
+              break
+            }
+            case 7: {
+              obj.error = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<CompactionState>): Uint8Array {
+    return encodeMessage(obj, CompactionState.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CompactionState>): CompactionState {
+    return decodeMessage(buf, CompactionState.codec(), opts)
   }
 }
 

@@ -1,0 +1,171 @@
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { SPACE_OVERRIDES } from '../../../src/api/options.js'
+import { execute, parseCommand } from '../../../src/cli/args.js'
+import { createNode, DiskFullError, NotAuthorizedError } from '../../../src/index.js'
+import { directoryBytes } from '../../../src/storage/index.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+import type { SpaceOverrides } from '../../../src/api/options.js'
+import type { Parsed } from '../../../src/cli/command.js'
+import type { Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../../../src/index.js'
+
+const MB = 1e6
+const NAMESPACE = '/raft/space'
+const wait = { timeout: 240_000, interval: 100 }
+const ALONE: JoinOptions = { bootstrap: { mode: 'force' }, timeouts: { request: 60_000 } }
+/** Values are random, so that LevelDB cannot compress them. */
+const value = (): Uint8Array => randomBytes(100_000)
+const overriding = (overrides: SpaceOverrides): CreateNodeOptions => ({ [SPACE_OVERRIDES]: overrides }) as CreateNodeOptions
+
+async function inTens (count: number, write: (i: number) => Promise<unknown>): Promise<void> {
+  for (let i = 0; i < count; i += 10) await Promise.all(Array.from({ length: 10 }, async (_, j) => await write(i + j)))
+}
+
+async function command (...argv: string[]): Promise<{ out: string[], err: string[] }> {
+  const [out, err]: string[][] = [[], []]
+  const output = { out: (line: string) => { out.push(line) }, err: (line: string) => { err.push(line) } }
+  expect(await execute(parseCommand(argv, {}) as Parsed, { signal: new AbortController().signal, output })).toBe(0)
+  return { out, err }
+}
+
+describe('the space of deleted data', () => {
+  it('returns by itself after 400 MB of keys and queue items, on a node that was restarted and gets no writes', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    const size = async (): Promise<number> => await directoryBytes(join(nodes.directory, 'a'))
+    const cluster = await nodes.all[0].join(NAMESPACE, ALONE)
+    const queue = cluster.queue('jobs')
+    await cluster.set('small', 'stays')
+    await inTens(2_000, async i => await cluster.set(`big/${i}`, value()))
+    await inTens(2_000, async () => await queue.push(value()))
+    // A backup leaves a snapshot of all this.
+    for await (const piece of cluster.backup()) expect(piece.length).toBeGreaterThan(0)
+    await cluster.deleteRange({ prefix: 'big/' })
+    await queue.purge()
+    await nodes.all.pop()?.stop()
+    const before = await size()
+    expect(before).toBeGreaterThan(400 * MB)
+
+    // The history has its default size, and the compactions their usual rate.
+    const node = await nodes.add('a', overriding({ roundMs: 2_000 }))
+    const again = await node.join(NAMESPACE, ALONE)
+    await expect.poll(size, wait).toBeLessThan(100 * MB)
+    await expect.poll(() => again.stats().disk?.directoryBytes, wait).toBeLessThan(100 * MB)
+    await nodes.all.pop()?.stop()
+    const last = await (await nodes.add('a')).join(NAMESPACE, ALONE)
+    expect(await last.keys()).toHaveLength(1)
+    expect((await last.verify()).ok).toBe(true)
+  }, 480_000)
+
+  it('returns at once with "raftmesh compact", which only the operator may run', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    const [node] = nodes.all
+    const cluster = await node.join(NAMESPACE, { ...ALONE, history: { bytes: '1MiB' } })
+    await inTens(400, async i => await cluster.set(`big/${i}`, value()))
+    const kept = value()
+    await cluster.set('kept', kept)
+    const first = await node.compact()
+    expect(first.bytesAfter).toBeLessThan(first.bytesBefore)
+    await cluster.deleteRange({ prefix: 'big/' })
+    await expect(command('compact', '--peer', node.addresses()[0].toString())).rejects.toThrow(NotAuthorizedError)
+    const { out, err } = await command('compact', '--data', join(nodes.directory, 'a'), '--json')
+    const { bytesBefore, bytesAfter } = JSON.parse(out[0]) as Record<string, number>
+    expect(bytesBefore - bytesAfter).toBeGreaterThan(38 * MB)
+    // The rest is history, which the leader brings within its limit at its next check.
+    await expect.poll(async () => (await node.compact()).bytesAfter, { ...wait, interval: 2_000 }).toBeLessThan(5 * MB)
+    expect(JSON.parse(err[0])).toHaveProperty('phase')
+    expect(Buffer.from(await cluster.get('kept') ?? [])).toEqual(kept)
+  }, 120_000)
+})
+
+describe('three nodes', () => {
+  const NAMES = ['a', 'b', 'c']
+  const RESERVE = 100 * MB
+
+  /** Starts a group that node a leads. `freeOf` returns the free space of a node. */
+  async function start (nodes: LocalNodes, freeOf: (name: string, path: string) => Promise<number>): Promise<Cluster[]> {
+    for (const name of NAMES) {
+      const diskSize: SpaceOverrides['diskSize'] = async path => ({ freeBytes: await freeOf(name, path), totalBytes: 1e10 })
+      await nodes.add(name, { name: `node-${name}`, diskReserve: RESERVE, ...overriding({ diskSize, roundMs: 10_000 }) })
+    }
+    const options: JoinOptions = { bootstrap: { mode: 'expect', expect: 3 }, history: { bytes: '1MiB' }, timeouts: { request: 30_000 } }
+    const clusters = await Promise.all(nodes.all.map(async node => await node.join(NAMESPACE, options)))
+    await clusters[0].ready()
+    if (!clusters[0].isLeader()) await clusters[0].transferLeadership(nodes.all[0].peerId)
+    return clusters
+  }
+
+  const refusalOf = async (write: Promise<unknown>): Promise<unknown> => await write.then(() => undefined, (error: unknown) => error)
+  const statesOf = (nodes: readonly RaftNode[]): unknown[] => nodes.map(({ raft }) => raft.stats().disk?.state)
+
+  it('with equally full disks refuse growth, serve reads and deletions, and recover', async () => {
+    await using nodes = await LocalNodes.start([])
+    let capacity = RESERVE + 60 * MB
+    let least = Infinity
+    const clusters = await start(nodes, async (_, path) => {
+      const free = capacity - await directoryBytes(path)
+      least = Math.min(least, free)
+      return free
+    })
+    await using outside = await createNode()
+    const client = outside.client(NAMESPACE, { peers: nodes.all[1].addresses() })
+    await client.queue('jobs').push('waits')
+    // The log and the rows together fill the disks. Freeing the log makes room again.
+    let refusals = 0
+    for (let written = 0; written < 450;) {
+      const error = await refusalOf(client.set(`big/${written}`, value()))
+      if (error === undefined) written++
+      else {
+        expect(error).toBeInstanceOf(DiskFullError)
+        refusals++
+        await expect.poll(() => statesOf(nodes.all).filter(state => state === 'ok').length, wait).toBeGreaterThan(1)
+      }
+    }
+    expect(refusals).toBeGreaterThan(0)
+    // Now the rows alone are too many.
+    capacity -= 20 * MB
+    await expect.poll(() => statesOf(nodes.all), wait).toEqual(['short', 'short', 'short'])
+    for (const handle of [...clusters, client]) {
+      await expect.poll(async () => await refusalOf(handle.set('small', 'x')), wait).toMatchObject({
+        name: 'DiskFullError', outcome: 'refused', message: expect.stringMatching(/node .*node-[abc].* MiB free/) as string
+      })
+      expect(await handle.get('big/0')).toHaveLength(100_000)
+    }
+    await expect(client.queue('jobs').push('more')).rejects.toThrow(DiskFullError)
+    // These two share a bundle.
+    const [put, deleted] = await Promise.all([refusalOf(client.set('small', 'x')), refusalOf(client.delete('big/0'))])
+    expect([put, deleted]).toEqual([expect.any(DiskFullError), undefined])
+    const [item] = await client.queue('jobs').pop()
+    await item.ack()
+    await (await client.lock('cleanup')).release()
+
+    await client.deleteRange({ prefix: 'big/' })
+    await expect.poll(() => statesOf(nodes.all), wait).toEqual(['ok', 'ok', 'ok'])
+    await expect.poll(async () => await refusalOf(client.set('after', value())), wait).toBeUndefined()
+    expect(nodes.all.map(({ raft }) => raft.failure)).toEqual([undefined, undefined, undefined])
+    expect(least).toBeGreaterThan(0)
+  }, 300_000)
+
+  it('go on without one whose disk is full, and it catches up when it has room', async () => {
+    await using nodes = await LocalNodes.start([])
+    const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }
+    const [a, b, c] = await start(nodes, async name => free[name])
+    free['a'] = RESERVE / 2
+    await expect.poll(() => b.isLeader() || c.isLeader(), wait).toBe(true)
+    await b.set('short', 'x')
+    await expect.poll(async () => await a.get('short', { consistency: 'stale' }), wait).toBeDefined()
+
+    free['a'] = RESERVE / 10
+    await expect.poll(() => statesOf(nodes.all), wait).toEqual(['full', 'ok', 'ok'])
+    const { lastIndex } = a.stats()
+    await inTens(20, async i => await b.set(`full/${i}`, 'x'))
+    // The leader serves its callers.
+    await a.set('through', 'a')
+    expect(await a.get('through')).toHaveLength(1)
+    expect(a.stats()).toMatchObject({ lastIndex, state: 'follower' })
+
+    free['a'] = 2 * RESERVE
+    await expect.poll(async () => await a.get('full/19', { consistency: 'stale' }), wait).toBeDefined()
+    expect(nodes.all[0].raft.failure).toBeUndefined()
+  }, 120_000)
+})

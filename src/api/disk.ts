@@ -1,0 +1,43 @@
+import type { AbortOptions } from '../base/async/signals.js'
+
+/** The disk of a node's data directory. Sizes are in bytes. */
+export interface DiskStats {
+  /**
+   * - `ok`: the free space is at least the reserve, or it is not known.
+   * - `short`: it is less. Groups that need this node for a majority refuse writes that take more space.
+   * - `full`: it is less than a quarter of the reserve. This node takes no more log entries from other nodes.
+   */
+  readonly state: 'ok' | 'short' | 'full'
+  /** Space that this user may still fill. Absent if the file system does not report it. */
+  readonly freeBytes?: number | undefined
+  /** Size of the file system. Absent like `freeBytes`. */
+  readonly totalBytes?: number | undefined
+  /** The option `diskReserve`, or its default for this disk. */
+  readonly reserveBytes: number
+  /** Size of the node's database, with all namespaces. It is measured about twice a minute. */
+  readonly directoryBytes: number
+}
+
+/** How far a compaction is. */
+export interface CompactProgress {
+  /** What is compacted now: the `logs` of the namespaces, the files of the `journal`, or the `tables` with the data, in up to 3 passes. */
+  readonly phase: 'logs' | 'journal' | 'tables'
+  /** Number of steps of this phase that are done. */
+  readonly done: number
+  /** Number of all its steps. */
+  readonly total: number
+}
+
+/** Options of `compact`. */
+export interface CompactOptions extends AbortOptions {
+  /** Called before each step, and at the end of each phase. */
+  onProgress?: ((progress: CompactProgress) => void) | undefined
+}
+
+/** Result of `compact`. */
+export interface Compacted {
+  /** Size of the node's database before the compaction, in bytes. */
+  readonly bytesBefore: number
+  /** Its size afterwards. */
+  readonly bytesAfter: number
+}

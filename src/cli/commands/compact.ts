@@ -1,0 +1,55 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { toJson } from '../output.js'
+import { reachNode } from '../reach.js'
+import { reach, rights } from '../shared-options.js'
+import type { CompactionState } from '../../wire/index.js'
+import type { Command, Parsed, RunContext } from '../command.js'
+import type { ReachedNode } from '../reach.js'
+
+const POLL_MS = 200
+
+async function compact (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
+  const json = parsed.flag('json')
+  const limits = { signal, timeoutMs: parsed.number('timeout') ?? 10_000 }
+  await using node = await reachNode(parsed, { signal })
+  let state = await ask(node, true, limits)
+  for (let shown = ''; state.running; state = await ask(node, false, limits)) {
+    const { phase, done, total } = state
+    const line = json ? toJson({ phase, done, total }) : `compacting the ${phase}: ${done} of ${total}`
+    if (phase !== '' && line !== shown) output.err(shown = line)
+    await pause(POLL_MS, undefined, { signal })
+  }
+  const { bytesBefore, bytesAfter, error } = state
+  if (error !== undefined) throw new UnavailableError(`The compaction did not finish: ${error}`)
+  if (bytesBefore === 0) throw new UnavailableError('The node has restarted during the compaction: run this command again')
+  const text = `the data directory had ${megabytes(bytesBefore)}, and has ${megabytes(bytesAfter)} now`
+  output.out(json ? toJson({ bytesBefore, bytesAfter }) : text)
+  return 0
+}
+
+const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`
+
+async function ask (node: ReachedNode, start: boolean, limits: Parameters<ReachedNode['ask']>[1]): Promise<CompactionState> {
+  const response = await node.ask({ compact: { start } }, limits).catch((error: unknown) => {
+    // An older node takes the request for one about a namespace.
+    if (error instanceof UnknownNamespaceError) return undefined
+    throw error
+  })
+  if (response?.compaction !== undefined) return response.compaction
+  throw new UnavailableError(`The node ${node.peerId.toString()} runs a version of raftmesh that cannot compact: upgrade it`)
+}
+
+const { data, peer, json } = reach
+
+export const compactCommands = {
+  compact: {
+    positionals: [],
+    summary: 'free the disk space of deleted data on a running node now',
+    options: {
+      ...rights, data, peer, json,
+      timeout: { ...reach.timeout, help: 'give up if the node does not respond for this many ms (default 10000)' }
+    },
+    run: compact
+  }
+} as const satisfies Record<string, Command>

@@ -1,0 +1,87 @@
+import { LinkedSignal } from '../../base/async/signals.js'
+import { messageOf } from '../../errors.js'
+import { directoryBytes, diskSize } from '../../storage/index.js'
+import { DiskGauge } from './disk-gauge.js'
+import { Reclaimer } from './reclaimer.js'
+import { describeShortage, SpaceReports } from './space-reports.js'
+import type { Compacted, CompactOptions, DiskStats } from '../../api/api.js'
+import type { SpaceOverrides } from '../../api/options.js'
+import type { Engine } from '../../engine/index.js'
+import type { NodeStore } from '../../storage/index.js'
+import type { CompactionState } from '../../wire/index.js'
+import type { SpaceReportsInit } from './space-reports.js'
+
+export interface NodeSpaceInit extends Omit<SpaceReportsInit, 'engine' | 'gauge'>, SpaceOverrides {
+  readonly random: () => number
+  readonly store: NodeStore
+  readonly engine: Engine
+  readonly reserveBytes: number | undefined
+  readonly warn: (message: string) => void
+}
+
+/** Shortest time between two warnings, because the free space may cross the reserve again and again. */
+const WARNING_MS = 60_000
+const NO_COMPACTION: CompactionState = { running: false, phase: '', done: 0, total: 0, bytesBefore: 0, bytesAfter: 0 }
+
+/** The disk space of a node: measures it, tells other nodes of a shortage, and frees the space of deleted data. */
+export class NodeSpace {
+  readonly gauge: DiskGauge
+  readonly reports: SpaceReports
+  readonly #reclaimer: Reclaimer
+  /** The compaction that an operator has asked for last. */
+  #requested = NO_COMPACTION
+  #warnedAt = -Infinity
+
+  constructor (private readonly init: NodeSpaceInit) {
+    const { clock, random, log, engine, reserveBytes, roundMs, store: { dataDir, store } } = init
+    const measure = async (): ReturnType<typeof diskSize> => await (init.diskSize ?? diskSize)(dataDir)
+    const gauge = this.gauge = new DiskGauge({ clock, log, reserveBytes, measure, onChange: () => { this.#changed() } })
+    this.reports = new SpaceReports({ ...init, gauge })
+    this.#reclaimer = new Reclaimer({
+      clock, random, log, store, roundMs,
+      groups: () => engine.groups(),
+      directoryBytes: async () => await directoryBytes(dataDir),
+      isShort: () => gauge.state !== 'ok'
+    })
+  }
+
+  start (): void {
+    this.gauge.start()
+    this.#reclaimer.kick()
+  }
+
+  async stop (): Promise<void> { await Promise.all([this.gauge.stop(), this.reports.stop(), this.#reclaimer.stop()]) }
+
+  stats (): DiskStats {
+    const { size, reserveBytes, state } = this.gauge
+    return { state, ...size, reserveBytes, directoryBytes: this.#reclaimer.directoryBytes }
+  }
+
+  async compact ({ signal, onProgress }: CompactOptions): Promise<Compacted> {
+    using both = new LinkedSignal([signal, this.#reclaimer.signal])
+    return await this.#reclaimer.compact({ signal: both.signal, onProgress })
+  }
+
+  /** Returns how far the operator's compaction is. With `start`, it begins one unless one is running. */
+  compaction (start: boolean): CompactionState {
+    if (start && !this.#requested.running) {
+      const update = (change: Partial<CompactionState>): void => { this.#requested = { ...this.#requested, ...change } }
+      this.#requested = { ...NO_COMPACTION, running: true }
+      this.compact({ onProgress: update }).then(
+        sizes => { update({ running: false, ...sizes }) }, (error: unknown) => { update({ running: false, error: messageOf(error) }) })
+    }
+    return this.#requested
+  }
+
+  #changed (): void {
+    const { clock, log, store, warn } = this.init
+    const { state, size, reserveBytes } = this.gauge
+    this.reports.changed()
+    if (state === 'ok' || size === undefined) return log('the disk has room again')
+    this.#reclaimer.kick()
+    if (clock.now() - this.#warnedAt < WARNING_MS) return
+    this.#warnedAt = clock.now()
+    warn(`The disk of ${store.dataDir} has ${describeShortage({ freeBytes: size.freeBytes, reserveBytes })}. ` +
+      'Groups that need this node refuse writes that take more space. Delete data, or enlarge the disk')
+  }
+}

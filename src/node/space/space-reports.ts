@@ -1,0 +1,158 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import { Repeater } from '../../base/async/repeater.js'
+import { DiskFullError, messageOf, NotAuthorizedError, SHORT_OF_SPACE } from '../../errors.js'
+import { peerOf } from '../../wire/index.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { Log } from '../../base/log.js'
+import type { Engine, GroupHandle } from '../../engine/index.js'
+import type { MemberId } from '../../raft/types.js'
+import type { DiskReport } from '../../wire/index.js'
+import type { CommandPort } from '../protocol/requests.js'
+import type { DiskGauge } from './disk-gauge.js'
+
+export interface SpaceReportsInit {
+  /** This node's peer id. */
+  readonly self: string
+  readonly clock: Clock
+  readonly log: Log
+  readonly port: CommandPort
+  readonly engine: Pick<Engine, 'ledGroups' | 'neighbours'>
+  readonly gauge: Pick<DiskGauge, 'reserveBytes' | 'size' | 'state'>
+  readonly isLinked: (peer: string) => boolean
+  /** Returns the name of a node for people. */
+  readonly describe: (peer: string) => string
+}
+
+/** A node that is short of space repeats its report after this time, for peers that have started or joined since. */
+const REPEAT_MS = 1_000
+/** A report ends after this time, because its node may have come back with room, or with a version that reports nothing. */
+const VALID_MS = 10_000
+const REQUEST_MS = 2_000
+/** Number of groups that are handed over at a time. */
+const HAND_OVERS = 16
+/** Maximum number of log entries that the next leader may lack. The group accepts no writes until it has them. */
+const MAX_LAG = 256
+
+/**
+ * Tells the nodes that share a group with this one that it is short of space, and knows which of them are. A node that has reported nothing
+ * counts as having room, so nodes with room send nothing.
+ */
+export class SpaceReports {
+  readonly #short = new Map<string, DiskReport & { readonly until: number }>()
+  readonly #repeater: Repeater
+  /** The peers that have not answered the last report yet. */
+  readonly #unanswered = new Set<string>()
+  #isHandingOver = false
+
+  constructor (private readonly init: SpaceReportsInit) {
+    this.#repeater = new Repeater(init.clock, async ({ signal }) => {
+      for (const peer of init.engine.neighbours) void this.#tell(peer, signal)
+      if (init.gauge.state === 'ok') return Infinity
+      void this.#handOver(signal)
+      return REPEAT_MS
+    }, error => { init.log.error('could not report the free disk space: %s', messageOf(error)) })
+  }
+
+  /** Call it when the state of this node's disk has changed. */
+  changed (): void {
+    this.#unanswered.clear()
+    this.#repeater.kick()
+  }
+
+  async stop (): Promise<void> { await this.#repeater.stop() }
+
+  /** @throws NotAuthorizedError if the peer shares no group with this node */
+  heard (peer: string, { freeBytes, reserveBytes }: DiskReport): void {
+    const { clock, engine } = this.init
+    if (!engine.neighbours.has(peer)) throw new NotAuthorizedError('This node shares no group with you')
+    if (freeBytes >= reserveBytes) this.#short.delete(peer)
+    else this.#short.set(peer, { freeBytes, reserveBytes, until: clock.now() + VALID_MS })
+  }
+
+  /** Returns whether this node or a peer is below its reserve. */
+  readonly isShort = (peer: string): boolean => this.#shortage(peer) !== undefined
+
+  /** Returns the error for writes that make the state of a group grow. Undefined if they may go on. This node must lead the group. */
+  refusal (group: Pick<GroupHandle, 'namespace' | 'status'>): DiskFullError | undefined {
+    const { self, gauge, isLinked, describe } = this.init
+    if (this.#short.size === 0 && gauge.state === 'ok') return undefined
+    const { voters, outgoing } = group.status().configuration
+    // A voter that is down takes no entries, however much room it has.
+    const helps = (peer: string): boolean => !this.isShort(peer) && (peer === self || isLinked(peer))
+    const lacksMajority = (members: readonly MemberId[]): boolean => members.map(peerOf).filter(helps).length <= members.length / 2
+    const needed = new Set([voters, outgoing].filter(lacksMajority).flat().map(peerOf))
+    // A leader has to write each entry, even if the others have room.
+    if (gauge.state === 'full') needed.add(self)
+    const nodes = [...needed].flatMap(peer => {
+      const report = this.#shortage(peer)
+      return report === undefined ? [] : `node ${describe(peer)} has ${describeShortage(report)}`
+    })
+    if (nodes.length === 0) return undefined
+    return new DiskFullError(`${SHORT_OF_SPACE}${group.namespace} refuses writes that need more, because ${nodes.join(', and ')}. ` +
+      'Nothing was written. Delete data, or enlarge the disk')
+  }
+
+  #shortage (peer: string): DiskReport | undefined {
+    const { self, clock, gauge } = this.init
+    if (peer === self) return gauge.state === 'ok' ? undefined : this.#own
+    const report = this.#short.get(peer)
+    if (report === undefined || report.until > clock.now()) return report
+    this.#short.delete(peer)
+    return undefined
+  }
+
+  get #own (): DiskReport {
+    const { size, reserveBytes } = this.init.gauge
+    return { freeBytes: size?.freeBytes ?? reserveBytes, reserveBytes }
+  }
+
+  async #tell (peer: string, signal: AbortSignal): Promise<void> {
+    const { port, log } = this.init
+    if (this.#unanswered.has(peer)) return
+    this.#unanswered.add(peer)
+    try {
+      const body = { namespace: '', forwarded: false, timeoutMs: REQUEST_MS, diskReport: this.#own }
+      await port.request(peerIdFromString(peer), body, { timeoutMs: REQUEST_MS, signal })
+    } catch (error) {
+      // The peer is down, or has an older version.
+      log('%s did not take the report of free disk space: %s', peer, messageOf(error))
+    } finally {
+      this.#unanswered.delete(peer)
+    }
+  }
+
+  /** Hands leadership to voters with room. A follower may fall behind until it has space again, but a leader cannot. */
+  async #handOver (signal: AbortSignal): Promise<void> {
+    const { engine, gauge, log } = this.init
+    if (this.#isHandingOver) return
+    this.#isHandingOver = true
+    const groups = [...engine.neighbours].every(this.isShort) ? [] : engine.ledGroups()
+    for (let i = 0; i < groups.length && gauge.state !== 'ok' && !signal.aborted; i += HAND_OVERS) {
+      await Promise.all(groups.slice(i, i + HAND_OVERS).map(async group => {
+        try {
+          const heir = this.#heirOf(group)
+          if (heir !== undefined) await group.transfer(heir, { signal })
+        } catch (error) {
+          log('%s: could not hand leadership to a node with more disk space: %s', group.namespace, messageOf(error))
+        }
+      }))
+    }
+    this.#isHandingOver = false
+  }
+
+  #heirOf (group: GroupHandle): MemberId | undefined {
+    const { progress, lastIndex } = group.status()
+    // Without a majority that has room, no other leader could do better.
+    if (this.refusal(group) !== undefined && this.init.gauge.state !== 'full') return undefined
+    return progress.find(({ member, learner, state, match }) => {
+      const peer = peerOf(member)
+      return !learner && state === 'replicate' && lastIndex - match <= MAX_LAG && !this.isShort(peer) && this.init.isLinked(peer)
+    })?.member
+  }
+}
+
+const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`
+
+export const describeShortage = ({ freeBytes, reserveBytes }: DiskReport): string => {
+  return `${mebibytes(freeBytes)} free, less than its reserve of ${mebibytes(reserveBytes)}`
+}

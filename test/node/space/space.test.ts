@@ -1,0 +1,122 @@
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { describe, expect, it } from 'vitest'
+import { utf8Bytes } from '../../../src/base/bytes.js'
+import { silentLog } from '../../../src/base/log.js'
+import { BusyError, DiskFullError, errorFromWire, NotAuthorizedError } from '../../../src/errors.js'
+import { decodeBundle, encodeBundle, encodeKvCommand, takesSpace } from '../../../src/machine/index.js'
+import { proposeWithoutGrowth } from '../../../src/node/member/requests/space-gate.js'
+import { DiskGauge } from '../../../src/node/space/disk-gauge.js'
+import { SpaceReports } from '../../../src/node/space/space-reports.js'
+import { failureOf, memberId } from '../../../src/wire/index.js'
+import { systemClock } from '../../../src/base/async/clock.js'
+import type { GroupHandle } from '../../../src/engine/index.js'
+import type { KvCommand, TxnOp } from '../../../src/machine/index.js'
+import type { DiskSize } from '../../../src/storage/index.js'
+
+const MIB = 2 ** 20
+
+async function gaugeOf (size: DiskSize | undefined, reserveBytes?: number): Promise<DiskGauge> {
+  const gauge = new DiskGauge({ clock: systemClock, log: silentLog, measure: async () => size, reserveBytes, onChange: () => {} })
+  await gauge.measure()
+  return gauge
+}
+
+describe('the gauge of a disk', () => {
+  it.each([
+    [100_000, 512, undefined, 'ok'], [100_000, 511, undefined, 'short'], [100_000, 127, undefined, 'full'],
+    [200, 10, undefined, 'ok'], [200, 9, undefined, 'short'], [200, 2, undefined, 'full'], [200, 0, 0, 'ok'], [200, 50, 100, 'short']
+  ])('of %d MiB with %d free and the reserve %s is %s', async (total, free, reserve, state) => {
+    const gauge = await gaugeOf({ totalBytes: total * MIB, freeBytes: free * MIB }, reserve === undefined ? undefined : reserve * MIB)
+    expect([gauge.state, gauge.hasRoom(0)]).toEqual([state, state !== 'full'])
+  })
+
+  it('has room if the file system reports no size', async () => {
+    expect((await gaugeOf(undefined, 100 * MIB)).state).toBe('ok')
+  })
+})
+
+describe('a leader', async () => {
+  const [a, b, c] = await Promise.all([1, 2, 3].map(async () => peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()))
+  const SHORT = { freeBytes: 50 * MIB, reserveBytes: 100 * MIB }
+  const configuration = { voters: [a, b, c].map(peer => memberId(peer, '0'.repeat(16))), outgoing: [] }
+  const group = { namespace: '/raft/x', status: () => ({ configuration }) } as unknown as GroupHandle
+  let now = 0
+
+  async function reportsOf (freeMib: number, down: string[] = []): Promise<SpaceReports> {
+    return new SpaceReports({
+      self: a,
+      clock: { ...systemClock, now: () => now },
+      log: silentLog,
+      port: { request: async () => ({ id: 0 }) },
+      engine: { ledGroups: () => [], neighbours: new Set([b, c]) },
+      gauge: await gaugeOf({ freeBytes: freeMib * MIB, totalBytes: 1e12 }, 100 * MIB),
+      isLinked: peer => !down.includes(peer),
+      describe: peer => 'abc'[[a, b, c].indexOf(peer)]
+    })
+  }
+
+  it('refuses growth only without a majority that has room, and names the nodes', async () => {
+    const reports = await reportsOf(60)
+    expect(reports.refusal(group)).toBeUndefined()
+    reports.heard(b, SHORT)
+    expect(reports.refusal(group)?.message).toMatch(/node a has 60 MiB free.* 100 MiB, and node b has 50 MiB free/)
+    reports.heard(b, { ...SHORT, freeBytes: 200 * MIB })
+    expect(reports.refusal(group)).toBeUndefined()
+  })
+
+  it('does not count on a voter that is down, and forgets a report that is not repeated', async () => {
+    const reports = await reportsOf(500, [c])
+    reports.heard(b, SHORT)
+    expect(reports.refusal(group)).toBeInstanceOf(DiskFullError)
+    now += 10_000
+    expect(reports.refusal(group)).toBeUndefined()
+  })
+
+  it('refuses growth if its own disk is full', async () => {
+    expect((await reportsOf(10)).refusal(group)?.message).toContain('node a has 10 MiB')
+  })
+
+  it('takes no report of a stranger', async () => {
+    const reports = await reportsOf(500)
+    expect(() => { reports.heard('stranger', SHORT) }).toThrow(NotAuthorizedError)
+  })
+
+  it('sends its refusal as an error that older versions know', async () => {
+    const { name, message } = failureOf((await reportsOf(10)).refusal(group))
+    expect(name).toBe(BusyError.name)
+    expect(errorFromWire(name, message)).toMatchObject({ name: 'DiskFullError', outcome: 'refused' })
+    expect(errorFromWire(name, 'too many requests')).toBeInstanceOf(BusyError)
+  })
+})
+
+describe('writes in a group that is short of space', () => {
+  const key = utf8Bytes('key')
+  const put = { type: 'put', key, value: key } as const
+  const del = { type: 'delete', key } as const
+  const ofRecipe = (size: number): TxnOp => ({ type: 'put', key: utf8Bytes('\0row'), value: new Uint8Array(size) })
+  const txn = (then: TxnOp[], otherwise: TxnOp[] = []): KvCommand => ({ type: 'txn', compare: [], then, else: otherwise })
+  const inSession = (inner: KvCommand): KvCommand => ({ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encodeKvCommand(inner) })
+
+  it('are refused if they may store more', () => {
+    const growing: KvCommand[] = [
+      put, inSession(put), { type: 'batch', ops: [del, put] }, txn([del], [put]), txn([ofRecipe(1)]), txn([del, ofRecipe(2_000)]),
+      { type: 'queue-push', queue: 'q', value: key }, txn([{ type: 'increment', key, by: 1 }])
+    ]
+    const others: KvCommand[] = [
+      del, inSession(del), txn([{ type: 'delete-range', from: key }]), txn([del, ofRecipe(100)]), { type: 'grant', ttl: 1_000 },
+      { type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 }, { type: 'queue-ack', queue: 'q', lease: 1, items: [] }
+    ]
+    expect(growing.filter(command => !takesSpace(command))).toEqual([])
+    expect(others.filter(takesSpace)).toEqual([])
+  })
+
+  it('are refused one by one in a bundle', async () => {
+    const bundle = encodeBundle([put, del, put, del].map(encodeKvCommand))
+    const { refused } = await proposeWithoutGrowth(bundle, new DiskFullError('no room'), async rest => {
+      expect(decodeBundle(rest)).toEqual([del, del].map(encodeKvCommand))
+      return { index: 1, result: rest, refused: [{ position: 1, failure: { name: 'Other', message: '' } }] }
+    })
+    expect(refused?.map(({ position, failure }) => [position, failure?.message])).toEqual([[0, 'no room'], [2, 'no room'], [3, '']])
+  })
+})
