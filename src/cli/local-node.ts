@@ -53,6 +53,8 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   get namespaces (): readonly string[] { return this.greeting.namespaces }
 
+  mayBeIn (pool: string): boolean { return this.namespaces.includes(pool) || this.greeting.used?.includes(pool) === true }
+
   async client (namespace: string, { encryptionKey, timeoutMs }: ClientInit): Promise<Client> {
     const { namespaces } = this
     if (!namespaces.includes(namespace)) throw new UnknownNamespaceError(notHosted(`The node on ${this.dataDir}`, namespace, namespaces))
@@ -78,7 +80,7 @@ export class LocalNode implements ReachedNode, CommandPort {
       const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
       await guest.libp2p.dial(addresses.map(address => multiaddr(address)), { signal: limit })
     } catch (cause) {
-      throw new UnavailableError(`the node does not respond at its addresses (${addresses.join(', ')}): use --peer`, { cause })
+      throw new UnavailableError(`The node on ${this.dataDir} does not respond at ${addresses.join(', ')}: use --peer`, { cause })
     }
     return guest
   }

@@ -16,6 +16,8 @@ export interface ReachedNode extends AsyncDisposable {
   readonly peerId: PeerId
   /** Namespaces that the node has joined. Only known for a node on this machine. */
   readonly namespaces?: readonly string[]
+  /** Returns false if the node is known to be in no pool of this name. */
+  mayBeIn: (pool: string) => boolean
   /** @throws UnknownNamespaceError if the node does not host the namespace */
   client: (namespace: string, init: ClientInit) => Promise<Client>
   /** Returns a node of this process that is connected to the running one, to reach others in its mesh. It stops when this is disposed. */

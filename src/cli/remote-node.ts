@@ -47,6 +47,8 @@ export class RemoteNode implements ReachedNode {
     }
   }
 
+  mayBeIn (): boolean { return true }
+
   async client (namespace: string, init: ClientInit): Promise<Client> {
     const { operatorToken } = this
     await this.#checkHosted(namespace, init)

@@ -1,6 +1,6 @@
 import { systemClock } from '../base/async/clock.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../errors.js'
-import { checkNamespace } from '../api/validate.js'
+import { checkNamespace, isNamespace } from '../api/validate.js'
 import { keyRing } from './key-file.js'
 import { reachNode, reachStartingNode, READY_MS } from './reach.js'
 import type { Command, Handler } from './command.js'
@@ -29,8 +29,8 @@ export function withClient (handler: Handler, use: ClientUse = {}): Command['run
     const init = { encryptionKey, timeoutMs, signal }
     let isHosted = true
     await using client = await node.client(namespace, init).catch(async (error: unknown) => {
-      const mayBeInPool = namespace.lastIndexOf('/') > '/raft'.length
-      if (!(error instanceof UnknownNamespaceError) || needsMember || !mayBeInPool) throw error
+      const pool = namespace.slice(0, namespace.lastIndexOf('/'))
+      if (!(error instanceof UnknownNamespaceError) || needsMember || !isNamespace(pool) || !node.mayBeIn(pool)) throw error
       isHosted = false
       return await (await import('./reach-pool.js')).clientInPool(node, namespace, init, error)
     })

@@ -28,12 +28,13 @@ it('the commands create, use, drain and delete through any node of a pool', asyn
   // It stands for a node of a large pool, which hosts neither the directory nor the namespace.
   const outside = await startNode('outside', '--namespace', '/raft/own', '--bootstrap-mode', 'force', '--join', first)
   const status = async (): Promise<PoolStatus> => await json('pool', 'status', POOL, '--data', 'a')
-  await expect.poll(async () => (await status()).nodes, wait).toMatchObject([{ name: 'a', zone: 'north', state: 'up' }])
 
-  expect(await cli('pool', 'create', POOL, 'anna', '--data', 'outside')).toMatchObject({ stdout: `${POOL}/anna is ready\n` })
+  expect(await cli('pool', 'create', POOL, 'anna', '--peer', outside)).toMatchObject({ stdout: `${POOL}/anna is ready\n` })
+  expect((await status()).nodes).toMatchObject([{ name: 'a', zone: 'north', state: 'up', copies: 1 }])
   expect((await cli('set', `${POOL}/anna`, 'plan', 'pro', '--peer', outside)).code).toBeUndefined()
-  expect(await cli('get', `${POOL}/typo`, 'plan', '--data', 'outside')).toMatchObject({ code: 1, stderr: expect.stringContaining('has no namespace "typo"') as string })
-  expect(await cli('pool', 'create', '/raft/plain', 'x', '--data', 'a')).toMatchObject({ code: 1, stderr: expect.stringContaining('but no pool') as string })
+  expect(await cli('get', `${POOL}/typo`, 'plan', '--data', 'a')).toMatchObject({ code: 1, stderr: expect.stringContaining('has no namespace "typo"') as string })
+  expect(await cli('pool', 'create', '/raft/plain', 'x', '--data', 'a', '--timeout', '3s')).toMatchObject({ code: 1, stderr: expect.stringContaining('but no pool') as string })
+  expect((await cli('get', '/raft/nowhere/x', 'k', '--data', 'outside')).stderr).toMatch(/does not host .* It hosts \/raft\/own\n$/)
   expect((await cli('pool', 'ls', POOL, '--peer', outside)).stdout).toMatch(/^anna +ready +a$/m)
 
   await startNode('b', ...inPool, '--join', first)

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkNamespace } from '../../api/validate.js'
-import { ConflictError, UnknownNamespaceError } from '../../errors.js'
+import { ConflictError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
@@ -106,7 +106,10 @@ const drainNode: PoolHandler = async (admin, parsed, context) => {
     output.out(json ? toJson({ node, draining: !cancel }) : `${node} ${cancel ? 'takes copies again' : 'is draining'}`)
     return 0
   }
-  await untilEmpty(admin, node, context)
+  await untilEmpty(admin, node, context).catch((error: unknown) => {
+    if (!signal.aborted) throw error
+    throw new UnavailableError(`${node} is not empty yet, and its drain goes on: "raftmesh pool status" shows it, and --cancel ends it`)
+  })
   output.out(json ? toJson({ node, draining: true, copies: 0 }) : `${node} is empty, and may be stopped`)
   return 0
 }
@@ -124,7 +127,7 @@ async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, js
       const node = nodes.find(({ peer }) => peer === given) ?? nodes.find(({ name }) => name === given)
       if (node?.draining === false) throw new ConflictError(`Somebody has cancelled the drain of ${given}: do not stop that node`)
       if (node === undefined || node.copies === 0) return
-      show({ copies: node.copies, alarms }, [`copies left on ${given}: ${node.copies}`, ...alarms].join('. '))
+      show({ copies: node.copies, alarms }, [`copies left on ${given}: ${node.copies}.`, ...alarms].join(' '))
     } catch (error) {
       // The directory itself may move off the node.
       if (signal.aborted || !isTransient(error)) throw error

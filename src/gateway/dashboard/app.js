@@ -9,12 +9,12 @@ import { pool } from './pool.js'
 import { queues } from './queues.js'
 
 const pages = {
+  pool: { title: 'Pool', ...pool },
   overview: { title: 'Overview', draw: overview },
   keys: { title: 'Keys', ...keys },
   queues: { title: 'Queues', ...queues },
   locks: { title: 'Locks', ...locks },
-  cron: { title: 'Cron', ...cron },
-  pool: { title: 'Pool', ...pool }
+  cron: { title: 'Cron', ...cron }
 }
 const byId = id => document.getElementById(id)
 

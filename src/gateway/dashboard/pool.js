@@ -22,27 +22,27 @@ const drawTable = (headings, rows) => el('div', { class: 'scroll' }, el('table',
 
 const drawRest = (shown, all) => all > shown && el('p', { class: 'note' }, `and ${count(all - shown)} more`)
 
-function drawFigures ({ nodes, namespaces, replicas, lackingCount, moveCount }) {
+function drawFigures ({ nodes, namespaces, lackingCount, moveCount }) {
   const up = nodes.filter(({ state }) => state === 'up').length
   const figure = (title, value, isBad = false) => el('div', { class: `figure ${isBad ? 'warn' : ''}` },
     el('h3', null, title), el('p', { class: 'value' }, value))
   return el('div', { class: 'totals' },
     figure('Nodes up', `${count(up)} of ${count(nodes.length)}`, up < nodes.length),
-    figure(`Namespaces, ${plural(replicas, 'copy', 'copies')}`, count(namespaces)),
+    figure('Namespaces', count(namespaces)),
     figure('Lack a copy', count(lackingCount), lackingCount > 0),
     figure('Moving', count(moveCount)))
 }
 
 function drawDrain (app, pool, { peer, draining }, label) {
   return el('td', { class: 'actions' }, el('button', {
-    type: 'button', class: 'small',
+    type: 'button', class: 'small', 'aria-label': draining ? 'Cancel drain' : undefined,
     onclick: act(async () => {
       if (!draining && !await confirmed(`Drain ${label}?`, 'All its copies move to other nodes, and it gets no new ones.', 'Drain')) return
       await request(`pool/nodes/${peer}/drain`, { method: draining ? 'DELETE' : 'PUT', query: { pool } })
       say(draining ? `${label} takes copies again` : `${label} is draining`)
       await load(app)
     })
-  }, draining ? 'Cancel drain' : 'Drain'))
+  }, draining ? 'Cancel' : 'Drain'))
 }
 
 function drawState ({ state, draining, copies }) {
@@ -102,7 +102,7 @@ function drawPool (app, name) {
   if (status === undefined) return [heading, el('p', { class: 'empty' }, 'Loading…')]
   const labelOf = labelsOf(status.nodes)
   return [
-    heading,
+    el('h2', null, name, el('span', { class: 'note' }, `${plural(status.replicas, 'copy', 'copies')} of each namespace`)),
     ...status.alarms.map(alarm => el('p', { class: 'warning bad' }, el('span', null, alarm))),
     drawFigures(status),
     drawNodes(app, status, labelOf),

@@ -19,6 +19,8 @@ export interface ControlGreeting {
   readonly addresses: readonly string[]
   /** Namespaces that the node has joined. */
   readonly namespaces: readonly string[]
+  /** Other namespaces that the node has a client for, such as the directory of its pool. Absent in older versions. */
+  readonly used?: readonly string[]
 }
 
 /** Path of a socket or a named pipe. Dispose it once the socket is not needed any more. */

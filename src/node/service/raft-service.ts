@@ -316,7 +316,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     const self = peerId.toString()
     const greeting = (): ReturnType<ControlSocketInit['greeting']> => {
       const addresses = addressManager.getAddresses().map(address => address.toString())
-      return { addresses, namespaces: this.namespaces() }
+      const used = new Set([...this.#clients].map(({ namespace }) => namespace).filter(namespace => !this.#hosts.has(namespace)))
+      return { addresses, namespaces: this.namespaces(), used: [...used] }
     }
     try {
       return await ControlSocket.open({ dataDir, self, clock: systemClock, log: this.#log, keys, greeting, handle })
