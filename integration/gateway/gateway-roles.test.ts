@@ -237,6 +237,7 @@ const cases: Record<string, Case[]> = {
   'GET /v1/quota': [['any role', 200, ['/v1/quota']]],
   'PUT /v1/quota': [['admin', 204, ['/v1/quota', { body: { bytes: '1GiB' } }]]],
   'DELETE /v1/quota': [['admin', 204, ['/v1/quota']]],
+  'POST /v1/compact': [['secret', 200, ['/v1/compact']]],
   // This node has no pool.
   'GET /v1/pool': [['secret', 404, ['/v1/pool']]],
   'GET /v1/pool/namespaces': [['secret', 404, ['/v1/pool/namespaces']]],

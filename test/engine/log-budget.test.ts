@@ -81,6 +81,24 @@ describe('the logs of all groups of a node', () => {
     expect(await shrink(lastIndex + 10)).toBe(lastIndex + 10 - 4 + 1)
   })
 
+  it('lose nothing if a node crashes while it shrinks one', async () => {
+    const world = new World()
+    const [reference] = await start(world, 'a')
+    for (const peer of ['b', 'c']) await start(world, peer)
+    for (let ms = 0; ms < 4; ms++) {
+      // The history refers to the log for values of this size.
+      await write(world, 1, { namespaces: ['/raft/1'], bytes: 2_000 })
+      const { handle } = world.node('b').member('/raft/1')
+      // It may end with the crash.
+      void Promise.allSettled([handle.shrinkLog({ upTo: handle.status().lastIndex, urgent: true })])
+      await world.pass(ms)
+      const [machine] = await start(world, 'b', world.crash('b', 2))
+      await world.until(() => machine.revision === reference.revision)
+      expect(await world.settle(machine.scrub())).toBe(await world.settle(reference.scrub()))
+    }
+    expect(world.node('b').member('/raft/1').handle.status().firstIndex).toBeGreaterThan(10)
+  })
+
   it('are trimmed in groups that rest, too', async () => {
     const world = await threeNodes()
     await write(world, 6, { namespaces: ['/raft/1'] })

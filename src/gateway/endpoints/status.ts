@@ -88,6 +88,15 @@ export const statusEndpoints: readonly Endpoint[] = [
     handle: async call => call.stream(signal => snapshots(() => call.context.mesh.snapshot(isOpenTo(call)), signal))
   }),
   nodeEndpoint({
+    method: 'POST',
+    path: '/v1/compact',
+    tag,
+    summary: 'Free the disk space of deleted data on this node now. The response comes when it is done',
+    admin: true,
+    answers: { 200: { description: 'Sizes of the data directory', body: z.object({ bytesBefore: z.int(), bytesAfter: z.int() }) } },
+    handle: async ({ context: { node }, signal }) => await node.raft.compact({ signal })
+  }),
+  nodeEndpoint({
     method: 'GET',
     path: '/metrics',
     tag,
