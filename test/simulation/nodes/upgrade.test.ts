@@ -53,3 +53,17 @@ it('the oracle notices a new command before its set is required', async () => {
   vi.spyOn(CommandSets.prototype, 'current', 'get').mockReturnValue(COMMAND_SET)
   await expect(run()).rejects.toThrow(/has a command "[\w-]+" of set \d+, and the group has set 1/)
 })
+
+it('a namespace is not deleted while a member is too old for that', async () => {
+  const world = new World(1, { plan })
+  await inMacrotask(() => {
+    const [first, old, last] = world.nodes
+    old.installedSet = 4
+    for (const node of [first, old, last]) node.start()
+    const refusal = world.await('destroy ends', 10_000, async () => {
+      return await first.hosts.get(namespace.name)?.cluster.destroy().catch((error: Error) => error)
+    })
+    expect(refusal).toMatchObject({ name: 'MembershipError', message: expect.stringContaining(old.peer) })
+    world.await('a write ends', 10_000, async () => await last.hosts.get(namespace.name)?.cluster.set('key', 'value'))
+  })
+})
