@@ -177,10 +177,18 @@ class Planning {
     for (const { namespace, from } of needs) {
       const stay = this.survey.holders(namespace).filter(node => node !== from && node.state !== 'lost' && !node.draining)
       const choice = this.targets.choose(namespace, stay)
-      if (choice === undefined) stuck.push(namespace.name)
-      else this.#moveOrWait(namespace, from, choice, why)
+      const back = choice === undefined ? this.#wayBack(namespace, from) : undefined
+      if (choice !== undefined) this.#moveOrWait(namespace, from, choice, why)
+      else if (back !== undefined) this.#move(namespace, from, back, why)
+      else stuck.push(namespace.name)
     }
     return stuck
+  }
+
+  /** Returns a leaving node that can keep its copy, if the target of the move is lost. It would wait for that target forever. */
+  #wayBack ({ arriving, leaving }: PlannedNamespace, from: LoadedNode | undefined): LoadedNode | undefined {
+    if (from?.state !== 'lost' || !arriving.includes(from.peer)) return undefined
+    return leaving.map(peer => this.survey.nodes.get(peer)).findLast(node => node !== undefined && takesCopies(node))
   }
 
   spread (): void {

@@ -146,7 +146,8 @@ class Supervisor implements Contents {
     const { nodes, arriving, leaving } = before.value
     const gone = from === undefined ? [] : [from]
     const after = {
-      ...before.value, nodes: [...without(nodes, gone), to], arriving: [...without(arriving, gone), to], leaving: [...leaving, ...gone]
+      ...before.value, nodes: [...without(nodes, gone), to], arriving: [...without(arriving, gone), to],
+      leaving: [...without(leaving, [to]), ...gone]
     }
     const written = await directory.change(name, before, after, { signal, fence: this.fence })
     if (written === undefined) return

@@ -37,6 +37,12 @@ describe('plan', () => {
     expect(brief(planOf(nodes, [on('n', 'd', 'd', 'a')], 1))).toEqual(['repair n d>b'])
   })
 
+  it('takes a move back if its target is lost, and no other node can take the copy', () => {
+    const moving = [on('n', 'abd', 'd', 'c')]
+    expect(brief(planOf([...up('abc'), node('d', { state: 'lost' })], moving))).toEqual(['repair n d>c'])
+    expect(brief(planOf([...up('abc'), node('d', { state: 'down' })], moving))).toEqual([])
+  })
+
   it('leaves a namespace alone that is being created', () => {
     expect(planOf(up('abde'), [on('n', 'abx', 'abx')])).toEqual({ moves: [], alarms: [] })
   })
