@@ -11,6 +11,8 @@ import { callersReport } from './scenarios/callers-report.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
+import { measurePlanner, PLANNER_SIZES, plannerTable } from './scenarios/planner.js'
+import { measurePool, poolTable } from './scenarios/pool.js'
 import { help, parseOptions, UsageError } from './support/options.js'
 import { summarise } from './support/profile.js'
 import { measureRanges, rangesTable } from './scenarios/ranges.js'
@@ -48,6 +50,14 @@ async function run (options: BenchOptions): Promise<void> {
     for (const count of options.namespaces) namespaces.push(await measureNamespaces(count, say))
     console.log(`\nNamespaces on the same three nodes, ${machine.cores} cores for everything\n\n${namespacesTable(namespaces)}`)
   }
+  const pool = options.parts.includes('pool') ? await measurePool(options.pool, say) : undefined
+  if (pool !== undefined) {
+    const { nodes, namespaces } = pool.sizes
+    console.log(`\nA pool of ${nodes} processes with ${namespaces} namespaces, ${machine.cores} cores for everything\n\n${poolTable(pool)}`)
+    if (pool.faults.length > 0) process.exitCode = 1
+  }
+  const planner = options.parts.includes('planner') ? measurePlanner(PLANNER_SIZES) : []
+  if (planner.length > 0) console.log(`\nThe planner alone: 1,000 nodes in three zones, a million namespaces\n\n${plannerTable(planner)}`)
 
   const writing = `Writes, ${WRITE_CONCURRENCY} at a time, ${machine.cores} cores for everything`
   const sizes = options.parts.includes('sizes') ? await measureSizes(options, say) : []
@@ -75,7 +85,9 @@ async function run (options: BenchOptions): Promise<void> {
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)
   const { loads, failovers } = bench
-  const report = { startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, sizes, ranges, endurance, locks, queues }
+  const report = {
+    startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues
+  }
   await writeFile(path, JSON.stringify(report, null, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)
   for (const { name, path } of bench.profiles) {

@@ -1,8 +1,10 @@
 import { parseArgs } from 'node:util'
+import { MIN_POOL_SIZES, POOL_SIZES } from '../scenarios/pool.js'
 import { PEERS } from '../systems/peers.js'
+import type { PoolSizes } from '../scenarios/pool.js'
 import type { PeerName } from '../systems/peers.js'
 
-export type Part = 'callers' | 'writes' | 'reads' | 'failover' | 'groups' | 'namespaces' | 'sizes' | 'ranges' | 'endurance' | 'locks' | 'queues'
+export type Part = typeof PARTS[number]
 
 export interface BenchOptions {
   readonly seconds: number
@@ -31,9 +33,12 @@ export interface BenchOptions {
   readonly failovers: number
   readonly namespaces: readonly number[]
   readonly groups: readonly number[]
+  readonly pool: PoolSizes
 }
 
-const PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'sizes', 'ranges', 'endurance', 'locks', 'queues']
+const PARTS = [
+  'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues'
+] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
 const COMPARED: readonly string[] = ['own', ...PEERS, 'bullmq', 'nats']
@@ -51,6 +56,8 @@ export const help = `npm run bench [-- OPTIONS]
                         failover    time from the kill of the leader to the next write
                         groups      writes that are spread over many namespaces, against NATS JetStream
                         namespaces  time, CPU and memory that many namespaces cost
+                        pool        a pool under writes, while nodes are lost, added and drained
+                        planner     the planner of pools alone, with 1,000 nodes and a million namespaces
                         sizes       many keys, large values, five members
                         ranges      scans, queues and locks
                         endurance   long load
@@ -63,6 +70,9 @@ export const help = `npm run bench [-- OPTIONS]
   --failovers N       number of times to kill the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
   --groups LIST       numbers of namespaces for --only groups (default 100,1000)
+  --pool-nodes N      number of processes for --only pool (default 7, at least 5)
+  --pool-names N      number of namespaces for --only pool (default 300, at least 10)
+  --repair-after N    seconds until a node counts as lost, for --only pool (default 10)
   --value BYTES       size of a value (default 256)
   --keys N            number of different keys (default 10000)
   --many-keys N       largest number of keys for --only sizes (default 1000000)
@@ -85,6 +95,11 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   const number = (text: string | undefined, fallback: number, name: string, max: number): number => {
     const value = text === undefined ? fallback : Number(text)
     if (!(value > 0 && value <= max)) throw new UsageError(`--${name} must be a number above 0 and at most ${max}, got "${text}"`)
+    return value
+  }
+  const atLeast = (min: number, text: string | undefined, fallback: number, name: string, max: number): number => {
+    const value = Math.trunc(number(text, fallback, name, max))
+    if (value < min) throw new UsageError(`--${name} must be at least ${min}, got "${text}"`)
     return value
   }
   const parts = values.only === undefined ? DEFAULT_PARTS : PARTS.filter(part => values.only?.includes(part))
@@ -113,7 +128,12 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     tuned: values.tuned === true,
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),
-    groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000)))
+    groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000))),
+    pool: {
+      nodes: atLeast(MIN_POOL_SIZES.nodes, values['pool-nodes'], POOL_SIZES.nodes, 'pool-nodes', 100),
+      namespaces: atLeast(MIN_POOL_SIZES.namespaces, values['pool-names'], POOL_SIZES.namespaces, 'pool-names', 100_000),
+      repairAfter: 1_000 * atLeast(1, values['repair-after'], POOL_SIZES.repairAfter / 1_000, 'repair-after', 3_600)
+    }
   }
 }
 
@@ -128,6 +148,9 @@ interface Values {
   failovers?: string
   namespaces?: string
   groups?: string
+  'pool-nodes'?: string
+  'pool-names'?: string
+  'repair-after'?: string
   value?: string
   keys?: string
   'many-keys'?: string
@@ -152,6 +175,9 @@ function parse (argv: readonly string[]): { values: Values } {
         failovers: { type: 'string' },
         namespaces: { type: 'string' },
         groups: { type: 'string' },
+        'pool-nodes': { type: 'string' },
+        'pool-names': { type: 'string' },
+        'repair-after': { type: 'string' },
         value: { type: 'string' },
         keys: { type: 'string' },
         'many-keys': { type: 'string' },
