@@ -27,20 +27,22 @@ async function start (hub?: RaftNode, options: CreateNodeOptions = {}): Promise<
 }
 
 /** Returns the providers that `hub` names in its response to `asker`. Undefined if it does not respond. */
-async function providersAt (hub: RaftNode, asker: RaftNode): Promise<string[] | undefined> {
-  for await (const event of (asker.libp2p.services['dht'] as KadDHT).findProviders(cid, soon())) {
+async function providersAt (hub: RaftNode, asker: RaftNode, key = cid): Promise<string[] | undefined> {
+  for await (const event of (asker.libp2p.services['dht'] as KadDHT).findProviders(key, soon())) {
     if (event.name === 'PEER_RESPONSE' && event.from.equals(hub.peerId)) return event.providers.map(({ id }) => id.toString())
   }
   return undefined
 }
 
-it('a group that is founded by force is announced at once', async () => {
+it('a group that is founded by force is announced at once, unless it does not use the DHT', async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-dht-'))
   const hub = await start()
   const [founder, asker] = [await start(hub, { dataDir: directory }), await start(hub, { listen: [] })]
+  await (await founder.join('/raft/unlisted', { bootstrap: { mode: 'force' }, useDht: false })).waitForLeader()
   await founder.join(NS, { bootstrap: { mode: 'force' } })
   // The regular announcements begin after 15 s at the earliest.
   await expect.poll(async () => await providersAt(hub, asker), { timeout: 14_000 }).toEqual([founder.peerId.toString()])
+  expect(await providersAt(hub, asker, rendezvousCids('/raft/unlisted')[0])).toEqual([])
 })
 
 it('a provider that died seven hours ago does not hide the living ones', async () => {

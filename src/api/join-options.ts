@@ -151,6 +151,11 @@ export interface JoinOptions extends AbortOptions {
    */
   advertise?: boolean | undefined
   /**
+   * Whether this node announces the namespace in the DHT, and looks for its nodes there. That costs more CPU time than forming a group.
+   * Without it, nodes and clients find each other only through the peers that they are connected to. Default true.
+   */
+  useDht?: boolean | undefined
+  /**
    * Secret of at least 32 bytes that all members and clients of the namespace share. It encrypts everything that this node sends for the
    * namespace (AES-256-GCM), and messages without it are refused. Pass a `KeyRing` to change the key while the group runs. Default: none.
    */

@@ -52,6 +52,7 @@ export interface ResolvedJoinOptions {
   readonly leaseReads: boolean
   readonly repair: boolean
   readonly advertise: boolean
+  readonly useDht: boolean
   readonly keepsFailed?: boolean
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
@@ -87,7 +88,7 @@ export const KEEP_FAILED = Symbol('keep failed')
 
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'replaceAfter',
-  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise'
+  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise', 'useDht'
 ]
 
 /**
@@ -127,6 +128,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     repair: checkBoolean(options.repair, true, 'repair'),
     // identify shows the protocols to everybody, but a key is meant to hide who the members are.
     advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
+    useDht: checkBoolean(options.useDht, true, 'useDht'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     keys,

@@ -123,6 +123,8 @@ export class Copy {
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,
       advertise: false,
+      // The directory says where the namespace is.
+      useDht: false,
       admission: async ({ peer }, limit) => await this.#admits(peer, limit.signal),
       signal
     })

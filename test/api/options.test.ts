@@ -61,6 +61,7 @@ describe('resolveJoinOptions', () => {
       leaseReads: false,
       repair: true,
       advertise: true,
+      useDht: true,
       admission: 'open', encryptAtRest: false
     })
   })

@@ -28,7 +28,7 @@ const MAX_HEAD_START_MS = 3_000
 export interface NamespacePeersInit {
   readonly member: MemberState
   readonly node: NodeContext
-  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'keys'>
+  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'keys' | 'useDht'>
   /** Called when another group of the same name comes into sight, or is gone. */
   readonly onOtherGroups: () => void
   /** Called when a peer reports that this node's group was deleted. */
@@ -52,9 +52,10 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   }
 
   start (): void {
-    const { node, options: { keys, bootstrap } } = this.init
+    const { node, options: { keys, bootstrap, useDht } } = this.init
     node.exchange.enter(this)
     this.#stopWatching = keys?.onChange(() => { node.exchange.changed(this) })
+    if (!useDht) return
     this.#place = node.rendezvous.enter({
       namespace: this.namespace,
       keys,
