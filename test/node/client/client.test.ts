@@ -68,6 +68,23 @@ async function run<T> (clock: ManualClock, promise: Promise<T>): Promise<T> {
   return await promise
 }
 
+describe('a client with an access token', () => {
+  const state = (commandSet: number): Response => ({ id: 1, stats: { json: JSON.stringify({ commandSet }) } })
+
+  it('shows it with every request, and checks the members once', async () => {
+    const { clock, client, asked } = setup(new Map([[a, [state(5), written(7)]]]), { accessToken: 'token' })
+    await run(clock, client.set('k', 'v'))
+    await run(clock, client.set('k', 'v'))
+    expect(asked.map(({ body }) => body.accessToken)).toEqual(['token', 'token', 'token'])
+  })
+
+  it('sends no write to members that would ignore it', async () => {
+    const { clock, client, asked } = setup(new Map([[a, [state(4), written(7)]]]), { accessToken: 'token' })
+    await expect(run(clock, client.set('k', 'v'))).rejects.toThrow('too old for the option accessToken')
+    expect(asked.filter(({ body }) => body.propose !== undefined)).toEqual([])
+  })
+})
+
 describe('Client', () => {
   it('sets and gets', async () => {
     const { clock, client, asked } = setup(new Map([[a, [written(7), got('v')]]]))
