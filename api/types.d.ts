@@ -92,9 +92,11 @@ declare module 'raftmesh' {
   export type Changes<T> = {
     [K in keyof T]?: T[K] | undefined;
   };
-  export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable {
+  export interface Client extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable, DeletionOperations, QuotaOperations {
     readonly namespace: string;
     readonly clusterId: string | undefined;
+    readonly closed: boolean;
+    readonly deleted: boolean;
     apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{
       index: number;
       result: Uint8Array;
@@ -123,12 +125,17 @@ declare module 'raftmesh' {
   export interface ClientOptions {
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
     peers?: Array<PeerId | Multiaddr | string> | undefined;
+    findPeers?: ((options: {
+      signal: AbortSignal;
+    }) => Promise<Array<PeerId | Multiaddr | string>>) | undefined;
+    clusterId?: string | undefined;
     trust?: 'named' | 'any' | undefined;
     timeouts?: {
       request?: Duration | undefined;
       attempt?: Duration | undefined;
     } | undefined;
     operatorToken?: string | undefined;
+    accessToken?: string | undefined;
   }
   export interface Clock {
     now: () => number;
@@ -139,7 +146,7 @@ declare module 'raftmesh' {
   export class ClosedError extends RaftMeshError {
     static readonly name: string;
   }
-  export interface Cluster extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable, TypedEventTarget<ClusterEvents> {
+  export interface Cluster extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable, DeletionOperations, QuotaOperations, TypedEventTarget<ClusterEvents> {
     readonly namespace: string;
     readonly clusterId: string | undefined;
     readonly isEncrypted: boolean;
@@ -159,6 +166,7 @@ declare module 'raftmesh' {
     leave: (options?: LeaveOptions) => Promise<void>;
     ready: (options?: ReadyOptions) => Promise<void>;
     policy: () => GroupPolicy;
+    localQuota: () => QuotaStatus;
     stats: () => ClusterStats;
     dropSetAside: (incarnation?: string) => Promise<void>;
     close: (options?: AbortOptions) => Promise<void>;
@@ -184,6 +192,9 @@ declare module 'raftmesh' {
     'split': CustomEvent<{
       clusterId: string;
       otherGroups: readonly OtherGroup[];
+    }>;
+    'deleted': CustomEvent<{
+      clusterId: string;
     }>;
     'failed': CustomEvent<Error>;
   }
@@ -213,6 +224,7 @@ declare module 'raftmesh' {
     readonly repairs?: number | undefined;
     readonly commandSet?: number | undefined;
     readonly outdated?: readonly string[] | undefined;
+    readonly quota?: QuotaStatus | undefined;
     readonly quiesced: boolean;
     readonly logBytes: number;
     readonly proposals: number;
@@ -224,6 +236,7 @@ declare module 'raftmesh' {
     readonly snapshotsInstalled: number;
     readonly refused: number;
     readonly strangers: number;
+    readonly disk?: DiskStats | undefined;
     readonly atRest?: AtRest | undefined;
     readonly setAside?: readonly SetAside[] | undefined;
     readonly progress: ReadonlyArray<{
@@ -260,6 +273,18 @@ declare module 'raftmesh' {
       index: number;
       result: Uint8Array;
     }>;
+  }
+  export interface CompactOptions extends AbortOptions {
+    onProgress?: ((progress: CompactProgress) => void) | undefined;
+  }
+  export interface CompactProgress {
+    readonly phase: 'logs' | 'journal' | 'tables';
+    readonly done: number;
+    readonly total: number;
+  }
+  export interface Compacted {
+    readonly bytesBefore: number;
+    readonly bytesAfter: number;
   }
   export class CompactedError extends RaftMeshError {
     readonly compacted?: number | undefined;
@@ -382,6 +407,7 @@ declare module 'raftmesh' {
     name?: string | undefined;
     logger?: Logger | undefined;
     dataDir?: string | undefined;
+    diskReserve?: Size | undefined;
     listen?: Array<string | Multiaddr> | undefined;
     announce?: Array<string | Multiaddr> | undefined;
     bootstrap?: Array<string | Multiaddr> | undefined;
@@ -432,9 +458,19 @@ declare module 'raftmesh' {
   export interface Deleted extends Written {
     readonly deleted: number;
   }
+  export interface DeletionOperations {
+    destroy: (options?: AbortOptions) => Promise<void>;
+  }
   export type Delivery = 'at-most-once' | 'at-least-once';
   export class DiskFullError extends RaftMeshError {
     static readonly name: string;
+  }
+  export interface DiskStats {
+    readonly state: 'ok' | 'short' | 'full';
+    readonly freeBytes?: number | undefined;
+    readonly totalBytes?: number | undefined;
+    readonly reserveBytes: number;
+    readonly directoryBytes: number;
   }
   export interface DoubleBarrier {
     readonly name: string;
@@ -618,6 +654,7 @@ declare module 'raftmesh' {
     leaseReads?: boolean | undefined;
     repair?: boolean | undefined;
     advertise?: boolean | undefined;
+    useDht?: boolean | undefined;
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
     admission?: 'open' | 'key' | 'allow-list' | AdmissionFunction | undefined;
     encryptAtRest?: boolean | undefined;
@@ -984,6 +1021,9 @@ declare module 'raftmesh' {
     release: (options?: AbortOptions) => Promise<void>;
     wait: (options?: AbortOptions) => Promise<void>;
   }
+  export class NamespaceDeletedError extends ClosedError {
+    static readonly name: string;
+  }
   export interface NamespaceMigration {
     readonly namespace: string;
     readonly state: 'waiting' | 'kept' | 'followed';
@@ -1017,6 +1057,7 @@ declare module 'raftmesh' {
   export interface NodeStats {
     readonly commands: CommandServerStats;
     readonly links: LinkStats;
+    readonly disk?: DiskStats | undefined;
     readonly used: {
       readonly partialBytes: number;
       readonly partialEvicted: number;
@@ -1098,6 +1139,88 @@ declare module 'raftmesh' {
     deauthorize: (peer: PeerId | string, options?: ChangeOptions) => Promise<void>;
     setRole: (peer: PeerId | string, role: Role | 'default', options?: RoleOptions) => Promise<void>;
     cancelMerge: (clusterId: string, options?: ChangeOptions) => Promise<void>;
+  }
+  export interface Pool extends AsyncDisposable {
+    readonly name: string;
+    open: (name: string, options?: PoolOpenOptions) => Promise<Client>;
+    client: (name: string, options?: PoolClientOptions) => Promise<Client>;
+    isEncrypted: (name?: string) => boolean;
+    find: (name: string, options?: AbortOptions) => Promise<PoolPlacement | undefined>;
+    list: (options?: PoolListOptions) => Promise<PoolPlacement[]>;
+    delete: (name: string, options?: PoolDeleteOptions) => Promise<boolean>;
+    drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>;
+    status: (options?: AbortOptions) => Promise<PoolStatus>;
+    close: () => Promise<void>;
+  }
+  export interface PoolClientOptions extends Pick<ClientOptions, 'timeouts' | 'accessToken'>, AbortOptions {
+  }
+  export interface PoolDeleteOptions extends AbortOptions {
+    force?: boolean | undefined;
+  }
+  export interface PoolDirectoryOptions extends Pick<JoinOptions, 'bootstrap' | 'preset' | 'timeouts'> {
+    admission?: 'open' | 'key' | 'allow-list' | undefined;
+  }
+  export interface PoolDrainOptions extends AbortOptions {
+    cancel?: boolean | undefined;
+  }
+  export interface PoolListOptions extends AbortOptions {
+    after?: string | undefined;
+    limit?: number | undefined;
+  }
+  export interface PoolNamespaceOptions extends PoolNamespaceSettings, Pick<JoinOptions, 'timeouts' | 'snapshots' | 'limits' | 'history' | 'leaseReads' | 'encryptionKey' | 'encryptAtRest'> {
+  }
+  export interface PoolNamespaceSettings {
+    quota?: QuotaOptions | undefined;
+    preset?: Preset | undefined;
+  }
+  export interface PoolNode {
+    readonly peer: string;
+    readonly name?: string | undefined;
+    readonly zone?: string | undefined;
+    readonly state: 'up' | 'down' | 'lost';
+    readonly draining: boolean;
+    readonly copies: number;
+  }
+  export interface PoolOpenOptions extends PoolNamespaceSettings, AbortOptions {
+    create?: boolean | undefined;
+  }
+  export interface PoolOptions extends AbortOptions {
+    replicas?: number | undefined;
+    zone?: string | undefined;
+    repairAfter?: Duration | undefined;
+    hosts?: boolean | undefined;
+    encryptionKey?: JoinOptions['encryptionKey'];
+    directory?: PoolDirectoryOptions | undefined;
+    namespaces?: PoolNamespaceOptions | ((name: string) => PoolNamespaceOptions) | undefined;
+  }
+  export interface PoolPlacement {
+    readonly name: string;
+    readonly namespace: string;
+    readonly state: 'creating' | 'ready' | 'deleting';
+    readonly clusterId?: string | undefined;
+    readonly nodes: readonly string[];
+    readonly leaving: readonly string[];
+    readonly moving: boolean;
+  }
+  export interface PoolStatus {
+    readonly name: string;
+    readonly replicas: number;
+    readonly planner?: string | undefined;
+    readonly nodes: readonly PoolNode[];
+    readonly namespaces: number;
+    readonly lacking: ReadonlyArray<{
+      readonly name: string;
+      readonly copies: number;
+      readonly hasMajority: boolean;
+    }>;
+    readonly lackingCount: number;
+    readonly moves: ReadonlyArray<{
+      readonly name: string;
+      readonly from: readonly string[];
+      readonly to: readonly string[];
+    }>;
+    readonly moveCount: number;
+    readonly alarms: readonly string[];
   }
   export interface PopOptions extends AbortOptions {
     visibility?: Duration | undefined;
@@ -1203,14 +1326,39 @@ declare module 'raftmesh' {
     readonly dedupe: number;
   }
   export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead';
+  export class QuotaExceededError extends TooLargeError {
+    static readonly name: string;
+  }
+  export interface QuotaOperations {
+    setQuota: (limits: QuotaOptions, options?: AbortOptions) => Promise<void>;
+    quota: (options?: AbortOptions) => Promise<QuotaStatus>;
+  }
+  export interface QuotaOptions {
+    bytes?: Size | undefined;
+    keys?: number | undefined;
+  }
+  export interface QuotaStatus {
+    readonly limits: {
+      readonly bytes?: number | undefined;
+      readonly keys?: number | undefined;
+    };
+    readonly usage?: {
+      readonly bytes: number;
+      readonly keys: number;
+    } | undefined;
+    readonly counting: boolean;
+  }
   export interface Raft extends TypedEventTarget<RaftEvents> {
     readonly failure: Error | undefined;
     join: (namespace: string, options?: JoinOptions) => Promise<Cluster>;
     client: (namespace: string, options?: ClientOptions) => Client;
     leaveAll: (options?: LeaveOptions) => Promise<void>;
+    dropData: (namespace: string) => Promise<void>;
+    isDeleted: (namespace: string) => boolean;
     namespaces: () => string[];
     joined: (namespace: string) => Cluster | undefined;
     clientFor: (principal: PeerId | string, namespace: string) => Client;
+    compact: (options?: CompactOptions) => Promise<Compacted>;
     stats: () => NodeStats;
   }
   export interface RaftComponents {
@@ -1241,6 +1389,7 @@ declare module 'raftmesh' {
     limits?: NodeLimitOptions | undefined;
     dataDir?: string | undefined;
     store?: NodeStore | undefined;
+    diskReserve?: Size | undefined;
     advertise?: number | undefined;
     balanceLeaders?: boolean | undefined;
     patchLibp2p?: boolean | undefined;
@@ -1262,6 +1411,9 @@ declare module 'raftmesh' {
     bootstrap: () => BootstrapStatus[];
     join: Raft['join'];
     client: Raft['client'];
+    compact: Raft['compact'];
+    pool: (name: string, options?: PoolOptions) => Promise<Pool>;
+    pools: () => Pool[];
     stop: (options?: {
       leave?: boolean | undefined;
     }) => Promise<void>;
@@ -1676,10 +1828,11 @@ declare module 'raftmesh/gateway' {
     streams?: number | undefined;
     failedLogins?: number | undefined;
   }
-  export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'>;
+  export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'> & Partial<Pick<RaftNode, 'pools'>>;
   export interface GatewayOptions {
     secret?: string | undefined;
     namespaces?: readonly string[] | undefined;
+    pools?: readonly string[] | undefined;
     admin?: boolean | undefined;
     proxies?: readonly string[] | undefined;
     dashboard?: boolean | undefined;
