@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { silentLog } from '../../src/base/log.js'
 import { errorFromWire, NamespaceDeletedError } from '../../src/errors.js'
 import { Deletions, MemoryOrderedStore, openGroupStorage } from '../../src/storage/index.js'
@@ -40,6 +40,17 @@ describe('Deletions', () => {
       await restarted.drop(NAME)
       expect(crashed.size).toBe(others)
     }
+  })
+
+  it('wait for their turn without a warning of a leak, however many there are', async () => {
+    const store = new MemoryOrderedStore()
+    const names = Array.from({ length: 20 }, (_, i) => `${NAME}/${i}`)
+    for (const name of names) await fill(store, name)
+    using warnings = vi.spyOn(process, 'emitWarning')
+    const deletions = new Deletions(store, silentLog)
+    await Promise.all(names.map(async name => { await deletions.drop(name) }))
+    expect(store.size).toBe(0)
+    expect(warnings).not.toHaveBeenCalled()
   })
 
   it('are reported to older peers with an error that they know', () => {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { concat, hex, prefixRange } from '../../base/bytes.js'
 import { ClosedError, messageOf } from '../../errors.js'
@@ -30,7 +31,10 @@ export class Deletions {
   readonly #stopping = new AbortController()
   #started: Promise<void> = Promise.resolve()
 
-  constructor (private readonly store: OrderedStore, private readonly log: Log) {}
+  constructor (private readonly store: OrderedStore, private readonly log: Log) {
+    // Each erasure that waits for its turn adds a listener.
+    setMaxListeners(0, this.#stopping.signal)
+  }
 
   /** Continues the erasures that a stop or a crash has interrupted. */
   async start (): Promise<void> { await (this.#started = this.#resume()) }
