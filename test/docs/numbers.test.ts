@@ -8,6 +8,7 @@ import { newDefinition } from '../../src/recipes/cron/job.js'
 import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js'
 import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
 import { DEFAULT_RESERVE } from '../../src/node/space/disk-gauge.js'
+import { DEFAULT_REPLICAS, resolvePoolOptions } from '../../src/pool/options.js'
 import { root } from './program.js'
 import { namesIn, numbersIn, page, rowsOf } from './tables.js'
 
@@ -48,6 +49,8 @@ describe('the numbers in the manual are those of the code', () => {
       diskReserve: [DEFAULT_RESERVE],
       maxVoters: [join.maxVoters],
       replaceAfter: [join.replaceMs],
+      repairAfter: [resolvePoolOptions({}, true).repairMs],
+      replicas: [DEFAULT_REPLICAS],
       removeAfter: [join.removeMs, join.removeMs / 3_600_000],
       snapshots: [snapshots.intervalMs, snapshots.threshold, snapshots.trailing, snapshots.retain],
       history: [history.revisions, history.bytes],
@@ -67,6 +70,7 @@ describe('the numbers in the manual are those of the code', () => {
   it('for the defaults of raftmesh start', () => {
     const found = page('reference/command-line.md').matchAll(/^\| `--([\w-]+).*\(default ([\d.]+)\) \|$/mg)
     expect(Object.fromEntries([...found].map(([, flag, value]) => [flag, Number(value)]))).toEqual({
+      'repair-after': resolvePoolOptions({}, true).repairMs,
       'bootstrap-timeout': bootstrap.timeout,
       'bootstrap-threshold': bootstrap.threshold,
       'max-voters': join.maxVoters,

@@ -74,8 +74,9 @@ const NEWER_GROUP_MS = 1_000
 
 /** The part of a request that says what to do. */
 export type Action = Partial<Omit<RequestBody, 'namespace' | 'forwarded' | 'timeoutMs'>>
-const STATE: Action = { stats: {} }
 export type Read<T> = (response: Response, peer: PeerId) => T
+
+const STATE: Action = { stats: {} }
 
 export interface ClientRequestOptions extends AbortOptions {
   /** True: never sent again once its outcome is unknown, because it could happen twice. */
