@@ -143,7 +143,9 @@ class Supervisor implements Contents {
   async #start ({ name, from, to, why }: Move, signal: AbortSignal): Promise<void> {
     const { directory, ports: { log } } = this.init
     const before = this.placements.get(name) as Versioned<Placement>
-    const { nodes, arriving, leaving } = before.value
+    const { state, nodes, arriving, leaving } = before.value
+    // Its group may have lost its majority with that node. A move would hide this from `#discardStalled`.
+    if (state === 'creating') return
     const gone = from === undefined ? [] : [from]
     const after = {
       ...before.value, nodes: [...without(nodes, gone), to], arriving: [...without(arriving, gone), to],

@@ -3,10 +3,16 @@ import { describe, expect, it } from 'vitest'
 import { inMacrotask } from '../drain.js'
 import { Ledger } from './ledger.js'
 import { runPool } from './run.js'
+import { crashAtStep } from './steps.js'
 
 describe('a pool under faults', () => {
   it.each([8])('keeps its promises with seed %i', async seed => {
     expect((await inMacrotask(() => runPool(seed))).acknowledged).toBeGreaterThan(3)
+  })
+
+  it('creates a name again whose second voter is lost before the group is ready', async () => {
+    const { acknowledged } = await inMacrotask(() => crashAtStep(3, { operation: 'creation', crash: 'loss', step: 51 }, {}))
+    expect(acknowledged).toBe(4)
   })
 })
 
