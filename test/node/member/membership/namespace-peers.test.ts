@@ -27,7 +27,7 @@ beforeEach(() => {
   new NamespacePeers({
     member: { namespace: '/raft/x', groupId: undefined, group: undefined },
     node: { self, clock: new ManualClock(), exchange, rendezvous },
-    options: { keys: undefined, bootstrap: { timeout: 10_000, threshold: 3, mode: 'auto' } },
+    options: { useDht: true, keys: undefined, bootstrap: { timeout: 10_000, threshold: 3, mode: 'auto' } },
     onOtherGroups: () => {}
   } as unknown as NamespacePeersInit).start()
 })
