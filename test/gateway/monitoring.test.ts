@@ -8,7 +8,7 @@ import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import type { Cluster, ClusterStats, NodeStats } from '../../src/index.js'
 
 const folder = `${root}examples/monitoring/`
-const node = { commands: { streams: 0, inflight: 2 }, links: { queuedBytes: 3 }, used: { watches: 4 } } as unknown as NodeStats
+const node = { commands: { streams: 0, inflight: 2 }, links: { queuedBytes: 3 }, used: { watches: 4 }, disk: { state: 'ok', reserveBytes: 5, directoryBytes: 6 } } as unknown as NodeStats
 
 async function metrics (namespaces: readonly string[], isOpen: (namespace: string) => boolean = () => true, failed?: string): Promise<string> {
   const all = namespaces.map(namespace => {
