@@ -1,7 +1,8 @@
 import { retry } from '../../base/async/backoff.js'
 import {
   BusyError, ClosedError, DiskFullError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
-  NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownOutcomeError
+  NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError,
+  UnknownOutcomeError
 } from '../../errors.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -46,8 +47,9 @@ export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOption
       const error = checkAgain(failure, options)
       // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
       if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
-      // If no peer is left because all have failed, the error of the last one says more.
-      if (last === undefined || !(error instanceof NoPeerError)) last = error
+      // If no peer is left because all have failed, the error of the last one says more. So does that of a peer that hosts the namespace.
+      const saysLess = error instanceof NoPeerError || (error instanceof UnknownNamespaceError && last instanceof NoLeaderError)
+      if (last === undefined || !saysLess) last = error
     },
     // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
     skipsPause: earlierFailures => earlierFailures < 2 && last instanceof NotLeaderError && last.leader !== undefined,

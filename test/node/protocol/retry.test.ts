@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { BusyError, ClosedError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
+import { BusyError, ClosedError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
 import { HandleClosedError, NoPeerError, retryRequest } from '../../../src/node/protocol/retry.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
@@ -85,6 +85,12 @@ describe('retryRequest', () => {
     const { clock, options } = setup()
     const error = await run(clock, retryAfter(new BusyError('busy'), async () => { throw new NoPeerError('nobody') }, options).catch((e: unknown) => e))
     expect(error).toBeInstanceOf(BusyError)
+  })
+
+  it('reports a group without a leader, even if the last peer that it tried does not host the namespace', async () => {
+    const { clock, options } = setup()
+    const elsewhere = async (): Promise<void> => { throw new UnknownNamespaceError('not here') }
+    await expect(run(clock, retryAfter(new NoLeaderError('forming'), elsewhere, options))).rejects.toThrow(NoLeaderError)
   })
 
   it('stops if two members name each other as leader', async () => {
