@@ -2,8 +2,9 @@ import { raceSignal } from 'race-signal'
 import { CompactedError, InvalidArgumentError, NotFoundError, UnavailableError } from '../errors.js'
 import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../base/arguments.js'
 import { LinkedSignal, pause } from '../base/async/signals.js'
+import { majority } from '../raft/quorum.js'
 import { isTransient } from '../recipes/shared/waiting.js'
-import { deleted, Directory, majorityOf, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
+import { deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
 import { checkSettings } from './options.js'
 import { place } from './planner.js'
 import { plannedNodes, statusOf } from './status.js'
@@ -198,11 +199,11 @@ export class PoolAdmin {
         candidates = candidates.filter(node => reached[chosen.indexOf(node)] !== false)
         continue
       }
-      if (peers.length < majorityOf(replicas)) {
+      if (peers.length < majority(replicas)) {
         this.#candidates = undefined
         // No other node can take over from the founder, so it keeps its task.
         if (before?.state === 'creating') return before
-        throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majorityOf(replicas)} nodes that are up, ` +
+        throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majority(replicas)} nodes that are up, ` +
           `and the pool has ${peers.length}. Start more nodes, or make a pool with replicas: 1`)
       }
       for (const node of chosen) node.copies++

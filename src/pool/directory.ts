@@ -48,7 +48,6 @@ export interface Settings { readonly replicas: number }
 /** How a node takes part in the directory. */
 export type Seat = 'member' | 'client'
 
-export const majorityOf = (count: number): number => Math.floor(count / 2) + 1
 export const without = (peers: readonly string[], others: readonly string[]): string[] => peers.filter(peer => !others.includes(peer))
 
 const decoder = new TextDecoder()

@@ -59,7 +59,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
 
 /** Checks settings before they enter the directory, where a wrong one would stop the founder. */
 export function checkSettings ({ quota, preset }: PoolNamespaceSettings): PoolNamespaceSettings {
-  resolveJoinOptions({ preset })
+  if (preset !== undefined) resolveJoinOptions({ preset })
   if (quota !== undefined) checkQuota(quota)
   return { quota, preset }
 }

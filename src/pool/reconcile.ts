@@ -1,4 +1,5 @@
-import { majorityOf, without } from './directory.js'
+import { majority } from '../raft/quorum.js'
+import { without } from './directory.js'
 import type { Placement } from './directory.js'
 
 /** The committed members of a group, as peer ids. */
@@ -29,7 +30,7 @@ export function nextStep (
   const voting = nodes.filter(peer => voters.includes(peer))
   const waiting = without(nodes, voters)
   const others = without([...voters, ...learners], nodes)
-  if (state === 'creating' && voting.length >= majorityOf(replicas) && (waiting.length === 0 || isLate)) {
+  if (state === 'creating' && voting.length >= majority(replicas) && (waiting.length === 0 || isLate)) {
     return { type: 'confirm', placement: { ...placement, state: 'ready', arriving: others.length === 0 ? waiting : arriving } }
   }
   const awaited = waiting.filter(peer => arriving.includes(peer))

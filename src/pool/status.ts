@@ -1,4 +1,5 @@
-import { majorityOf, without } from './directory.js'
+import { majority } from '../raft/quorum.js'
+import { without } from './directory.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { plan } from './planner.js'
 import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
@@ -54,7 +55,7 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
     const confirmed = without(nodes, arriving)
     const live = confirmed.filter(peer => presence.has(peer)).length + Math.min(giving.length, arriving.length)
     const voters = confirmed.length + Math.min(leaving.length, arriving.length)
-    if (live < replicas) lacking.push({ name, copies: live, hasMajority: live >= majorityOf(voters) })
+    if (live < replicas) lacking.push({ name, copies: live, hasMajority: live >= majority(voters) })
     if (arriving.length > 0) moves.push({ name, from: leaving, to: arriving })
   }
   return {

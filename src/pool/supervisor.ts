@@ -133,9 +133,11 @@ class Supervisor implements Contents {
    * handle on the group, and an `open` that waits begins again with other nodes.
    */
   async #discardStalled (signal: AbortSignal): Promise<void> {
-    const stalled = [...this.placements].filter(([, { value: { state, nodes } }]) => {
-      return state === 'creating' && !nodes.every(peer => this.presence.has(peer))
-    })
+    const stalled = new Map<string, Versioned<Placement>>()
+    for (const [name, placement] of this.placements) {
+      const { state, nodes } = placement.value
+      if (state === 'creating' && !nodes.every(peer => this.presence.has(peer))) stalled.set(name, placement)
+    }
     const { init: { directory }, fence } = this
     for (const [name, before] of stalled) await directory.change(name, before, deleted(before.value), { signal, fence })
   }

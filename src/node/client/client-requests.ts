@@ -127,7 +127,7 @@ export class ClientRequests {
   /** Cluster id of the client's group. Undefined until a peer has named it. */
   get clusterId (): Uint8Array | undefined { return this.#group.id }
 
-  get isDeleted (): boolean { return this.#group.isDeleted || this.signal.reason instanceof NamespaceDeletedError }
+  get isDeleted (): boolean { return this.#group.isDeleted }
 
   /** The client's group is deleted. All further requests fail at once. */
   setDeleted (): void { this.#group.isDeleted = this.#group.id !== undefined }

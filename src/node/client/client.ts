@@ -25,7 +25,7 @@ import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { freeWhenWritten } from '../../wire/index.js'
-import { checkOptions, warnOfIgnored } from '../../base/arguments.js'
+import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
@@ -275,7 +275,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   async destroy (options?: AbortOptions): Promise<void> {
-    checkOptions(options, ['signal'], 'the options of destroy')
+    checkSignal(options, 'destroy')
     const { namespace, init: { clock, options: { requestMs } } } = this
     const read: Read<unknown> = (response, peer) => requireField(response.deleted, 'the outcome of the deletion', peer, true)
     // An older member does not know this request.

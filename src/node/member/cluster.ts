@@ -1,5 +1,5 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
-import { checkOptions, warnOfIgnored } from '../../base/arguments.js'
+import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './requests/availability.js'
@@ -237,7 +237,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }
 
   async destroy (options?: AbortOptions): Promise<void> {
-    checkOptions(options, ['signal'], 'the options of destroy')
+    checkSignal(options, 'destroy')
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
     await this.host.destroy({ timeoutMs: this.host.options.requestMs, signal: options?.signal })
   }
