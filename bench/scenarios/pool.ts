@@ -31,7 +31,10 @@ export interface PoolResult {
   readonly repaired: Settled
   readonly added: Settled
   readonly drained: Settled
-  /** Of the namespaces that kept their own majority, how many took a write: on a node that kept running, and on a restarted one. */
+  /**
+   * Counts namespaces while the directory has no majority. `namespaces` still have their own majority. `served` took a write through a node
+   * that kept running, and `servedAfterRestart` through a node that was restarted.
+   */
   readonly withoutDirectory: { readonly namespaces: number, readonly served: number, readonly servedAfterRestart: number }
   readonly writes: { readonly acknowledged: number, readonly slowest: number, readonly errors: Record<string, number> }
   /** Lost writes, names with two groups, copies in the wrong place, and opened namespaces that did not work. */

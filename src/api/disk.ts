@@ -20,7 +20,7 @@ export interface DiskStats {
 
 /** How far a compaction is. */
 export interface CompactProgress {
-  /** What is compacted now: the `logs` of the namespaces, the files of the `journal`, or the `tables` with the data, in up to 3 passes. */
+  /** The present phase. A compaction shrinks the `logs`, then the `journal`, and then the `tables`. The last phase runs up to 3 times. */
   readonly phase: 'logs' | 'journal' | 'tables'
   /** Number of steps of this phase that are done. */
   readonly done: number

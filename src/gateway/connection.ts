@@ -53,7 +53,7 @@ export function describeConnection (incoming: Incoming | undefined, proxies: Blo
   }
 }
 
-/** What the addresses of a socket say, for a gateway with these proxies. */
+/** Cached facts about the addresses of a socket. They are valid only for a gateway with the same `proxies`. */
 interface Ends { readonly proxies: BlockList, readonly remote: string, readonly isNearby: boolean, readonly isProxy: boolean }
 
 /** Kept for each socket, because a `BlockList` parses an address at every check. */

@@ -98,7 +98,7 @@ export class PoolAdmin {
       if (found === undefined || found.value.state === 'deleted') return target !== undefined
       if (target?.id !== undefined && found.value.id !== target.id) return true
       target = found.value
-      // Nobody has had a handle on a group that never was ready.
+      // A group that is still being created is empty, because `open` returns no handle before it is ready.
       const after: Placement = force || target.state === 'creating' ? deleted(target) : { ...target, state: 'deleting' }
       if (after.state !== target.state) found = await this.#directory.change(name, found, after, { signal })
       if (found === undefined) return undefined
@@ -214,7 +214,7 @@ export class PoolAdmin {
 
   async #readCandidates (signal: AbortSignal): Promise<Candidates> {
     const read = async (): Promise<Candidates> => {
-      // Without the caller's signal, because other callers share the result.
+      // These reads do not take the caller's signal, because other callers share the result.
       const [settings, records, presence] = await Promise.all([
         this.#directory.read<Settings>(SETTINGS, {}), this.#directory.readAll<NodeRecord>(NODES, {}),
         this.#directory.readAll<Presence>(PRESENCE, {})

@@ -135,7 +135,7 @@ export class Copy {
     return cluster
   }
 
-  /** Connects to the other nodes, so that this one need not find the group through the DHT. */
+  /** Connects to the other nodes, because the namespaces of a pool are not in the DHT. */
   #reach (peers: readonly string[], signal: AbortSignal): void {
     const { ports: { self, reach, log }, directory } = this.init
     for (const peer of without(peers, [self])) {

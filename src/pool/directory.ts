@@ -23,7 +23,7 @@ export interface Placement {
   /** Cluster id of the group. Until it is recorded, the first of `nodes` is to found the group. */
   readonly id?: string
   readonly nodes: readonly string[]
-  /** Those of `nodes` whose arrival the group's leader has not confirmed yet. */
+  /** The part of `nodes` that the group's leader has not confirmed yet. */
   readonly arriving: readonly string[]
   /** Nodes that may have data of this name, and are to drop it. They get no new copy until then. */
   readonly leaving: readonly string[]
@@ -33,7 +33,7 @@ export interface Placement {
 /** A value with the revision of its row, for compare-and-set. */
 export interface Versioned<T> { readonly value: T, readonly revision: number }
 
-/** What the directory knows of a node, also while it is down. */
+/** The directory's record of a node. It stays while the node is down. */
 export interface NodeRecord {
   readonly name?: string
   readonly zone?: string

@@ -14,7 +14,7 @@ export interface PlannedNamespace {
   readonly nodes: readonly string[]
   /** The peers that still have a copy to give up. */
   readonly leaving: readonly string[]
-  /** Those of `nodes` that the group has not confirmed as voters yet. A move is under way if there is one. */
+  /** The part of `nodes` that the group has not confirmed as voters yet. A move is under way unless it is empty. */
   readonly arriving: readonly string[]
 }
 

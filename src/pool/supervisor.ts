@@ -45,7 +45,7 @@ class Supervisor implements Contents {
   readonly records = new Map<string, Versioned<NodeRecord>>()
   readonly presence = new Map<string, Versioned<Presence>>()
   readonly placements = new Map<string, Versioned<Placement>>()
-  /** By this node's own clock. So a new planner counts from the beginning, and an outage of the directory loses no node. */
+  /** The time at which this planner first saw each node down. A new planner counts again, so a directory outage marks no node as lost. */
   readonly #downSince = new Map<string, number>()
   #hasChanged = false
   #seatsAt = -Infinity
@@ -129,8 +129,8 @@ class Supervisor implements Contents {
   }
 
   /**
-   * Gives up a creation that one of its nodes has dropped out of, because its group may need that node for a majority. Nobody has had a
-   * handle on the group, and an `open` that waits begins again with other nodes.
+   * Gives up a creation if one of its nodes is down, because the group may need that node for a majority. The group is still empty. A
+   * waiting `open` begins again with other nodes.
    */
   async #discardStalled (signal: AbortSignal): Promise<void> {
     const stalled = new Map<string, Versioned<Placement>>()

@@ -75,7 +75,7 @@ export class SnapshotBuilder<G extends Buildable> {
       const state = this.#states.get(group)
       const busy = state?.running?.ended ?? state?.queued?.promise
       if (busy === undefined) return await this.#request(group, purpose)
-      // Those who have requested that build get its error.
+      // The error of that build goes to its own callers.
       await Promise.allSettled([busy])
     }
   }

@@ -111,7 +111,7 @@ export class ClockKeeper {
       if (decodeClock(value).term !== this.#ownTerm) this.#restart()
     } else if (this.#ticker !== undefined && equalBytes(key.subarray(0, DUE_ROWS.length), DUE_ROWS) && dueOf(key) < this.#planned) {
       this.#planned = dueOf(key)
-      // Not at once, because an observer must not read or propose in the middle of `apply`.
+      // Deferred, because an observer must not read or propose in the middle of `apply`.
       queueMicrotask(() => { this.#ticker?.kick() })
     }
   }

@@ -26,7 +26,7 @@ export class QuotaCounter {
   readonly #stopObserving: () => void
 
   constructor (private readonly init: QuotaCounterInit) {
-    // Not at once, because an observer must not propose in the middle of `apply`.
+    // The start is deferred, because an observer must not propose in the middle of `apply`.
     this.#stopObserving = init.state.observe({ quotaSet: () => { queueMicrotask(() => { this.#start() }) } })
   }
 

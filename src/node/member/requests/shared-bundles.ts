@@ -22,7 +22,7 @@ export interface SharingOptions<K> {
   readonly signal?: AbortSignal | undefined
 }
 
-/** What one caller has sent: a command or a bundle, and the commands in it. */
+/** One caller's write. `bytes` is a command or a bundle, and `commands` lists the commands in it. */
 interface Write { readonly bytes: Uint8Array, readonly commands: readonly Uint8Array[] }
 
 /** A larger write travels alone, because copying it costs more than sharing saves. */

@@ -9,7 +9,7 @@ import type { RaftStatus } from '../../../../src/raft/types.js'
 let clock: ManualClock
 let status: RaftStatus
 let told: string[]
-/** What happens to the next requests. A lost one never ends. */
+/** The failures of the next requests, in order. A `lost` request never gets a response. */
 let refusals: Array<Error | 'lost'>
 let turnMs: number
 
