@@ -49,7 +49,9 @@ export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOption
       if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
       // If no peer is left because all have failed, the error of the last one says more. So does that of a peer that hosts the namespace.
       const saysLess = error instanceof NoPeerError || (error instanceof UnknownNamespaceError && last instanceof NoLeaderError)
-      if (last === undefined || !saysLess) last = error
+      // The last attempt may have had only a few ms, so its lack of a response says nothing about the peer.
+      const isCutOff = error instanceof RequestLostError && clock.now() >= endsAt
+      if (last === undefined || !(saysLess || isCutOff)) last = error
     },
     // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
     skipsPause: earlierFailures => earlierFailures < 2 && last instanceof NotLeaderError && last.leader !== undefined,

@@ -93,6 +93,14 @@ describe('retryRequest', () => {
     await expect(run(clock, retryAfter(new NoLeaderError('forming'), elsewhere, options))).rejects.toThrow(NoLeaderError)
   })
 
+  it("reports a peer's refusal, even if the timeout cuts off the last attempt", async () => {
+    const { clock, options } = setup({ write: false })
+    const cutOff = async (ms: number): Promise<void> => {
+      await new Promise((_resolve, reject) => { clock.setTimer(ms, () => { reject(new RequestLostError('time is up', true)) }) })
+    }
+    await expect(run(clock, retryAfter(new UnknownNamespaceError('not here'), cutOff, options))).rejects.toThrow('not here')
+  })
+
   it('stops if two members name each other as leader', async () => {
     const { clock, options } = setup()
     const attempt = vi.fn(async () => { throw new NotLeaderError('not me', 'the other') })
