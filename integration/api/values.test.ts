@@ -119,15 +119,19 @@ describe('a running node', () => {
     expect(ttl).toBe(240_000)
   })
 
-  it('refuses options for a recipe that takes none, and says where they belong', () => {
-    const call = (method: keyof Cluster, ...args: unknown[]) => (): unknown => (cluster[method] as (...args: unknown[]) => unknown)(...args)
-    expect(call('queue', 'q', { maxAttempts: 1 })).toThrow(/^queue\(\) takes no options, got maxAttempts: .* configure\(\)/)
-    expect(call('semaphore', 's', 2, { ttl: 1_000 })).toThrow('acquire()')
-    expect(call('election', 'e', { ttl: 1_000 })).toThrow('campaign()')
-    expect(call('doubleBarrier', 'd', 2, { ttl: 1_000 })).toThrow('enter()')
-    expect(call('namedBarrier', 'b', { ttl: 1_000 })).toThrow('takes no options')
-    expect(call('queue', 'q', {})).not.toThrow()
+  it('warns about options for a recipe that takes none, and says where they belong', () => {
+    const call = (method: keyof Cluster, ...args: unknown[]): unknown => (cluster[method] as (...args: unknown[]) => unknown)(...args)
+    expect(call('queue', 'q', { maxAttempts: 1 })).toMatchObject({ name: 'q' })
+    call('semaphore', 's', 2, { ttl: 1_000 })
+    call('election', 'e', { ttl: 1_000 })
+    call('doubleBarrier', 'd', 2, { ttl: 1_000 })
+    call('namedBarrier', 'b', { ttl: 1_000 })
+    call('queue', 'q', {})
     expect(['a', 'b'].map(cluster.queue, cluster).map(({ name }) => name)).toEqual(['a', 'b'])
+    expect(warnings).toEqual([
+      /^queue\(\) ignores the option "maxAttempts".* configure\(\)/, /^semaphore.*"ttl".* acquire\(\)/, /^election.*"ttl".* campaign\(\)/,
+      /^doubleBarrier.*"ttl".* enter\(\)/, /^namedBarrier.*"ttl".* hold\(\)/
+    ].map(pattern => expect.stringMatching(pattern) as string))
   })
 
   it('warns once about an option that a call ignores', async () => {

@@ -29,7 +29,7 @@ export interface ClusterEvents {
   'split': CustomEvent<{ clusterId: string, otherGroups: readonly OtherGroup[] }>
   /** The namespace was deleted, here or through another member. The handle is closed, and the node erases its copy. */
   'deleted': CustomEvent<{ clusterId: string }>
-  /** This member has stopped for good, for this reason. Close the handle. */
+  /** This member has stopped for good, for this reason. Close the handle. If a listener throws or rejects, the process ends. */
   'failed': CustomEvent<Error>
 }
 

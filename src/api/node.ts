@@ -180,7 +180,7 @@ export interface BootstrapStatus {
 export interface RaftEvents {
   /**
    * A write to the data directory has failed, with a StorePoisonedError. All namespaces of the node have stopped, and it can join no other.
-   * Stop the node and end the process, so that a supervisor restarts it.
+   * Stop the node and end the process, so that a supervisor restarts it. If a listener throws or rejects, the process ends.
    */
   'failed': CustomEvent<Error>
   /** This node has learned the name of a node that shares a group with it, or that name has changed. `members()` has it from now on. */

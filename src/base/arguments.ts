@@ -62,13 +62,11 @@ export function warnOfIgnored (options: unknown, what: string, allowed: readonly
 }
 
 /**
- * Refuses options for a call that takes none. `advice` says where they belong.
- *
- * @throws InvalidArgumentError
+ * Warns about the options of a call that takes none. `advice` says where they belong. It does not throw, because earlier releases
+ * ignored them.
  */
-export function refuseOptions (options: unknown, what: string, advice: string): void {
-  const names = namesIn(options)
-  if (names.length > 0) throw new InvalidArgumentError(`${what}() takes no options, got ${names.join(', ')}: ${advice}`)
+export function warnOfMisplaced (options: unknown, what: string, advice: string): void {
+  for (const name of namesIn(options)) warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}", because it takes none: ${advice}`)
 }
 
 /** Returns the names of the options that are set. `Array.map` passes an index and an array, which are no options. */

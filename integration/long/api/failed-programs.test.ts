@@ -32,6 +32,11 @@ describe.skipIf(await diskFaultsMissing() !== undefined)('a full disk', () => {
     await expect.poll(await startAndFill('src/cli/main.js', ['dev', '--port', '0'], 'Ctrl-C'), wait).toEqual(failed)
   })
 
+  it.each([['cluster', 'throws'], ['cluster', 'rejects'], ['node', 'throws']])('ends a program whose %s has a listener of failed that %s', async (...args) => {
+    await expect.poll(await startAndFill('integration/long/api/throwing-listener-process.js', args, 'ready'), wait)
+      .toEqual({ exitCode: 1, output: expect.stringContaining('Error: Restart me: ') as string })
+  })
+
   it('ends an example server with 1', async () => {
     const port = await findFreePorts()
     const settings = { HTTP_ADDR: `127.0.0.1:${port}`, RAFT_BIND_ADDR: '127.0.0.1:0', RAFT_BOOTSTRAP: 'true' }

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, LeaseNotFoundError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
 import { singleUse } from '../../wire/index.js'
-import { checkNumber, checkOptions, checkSignal, refuseOptions, toBytes, withOwnBytes } from '../../base/arguments.js'
+import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
   toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn
@@ -263,29 +263,29 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async tryLock (name: string, options?: LeaseOptions): Promise<Lock | undefined> { return await tryLock(this.recipes, name, options) }
 
   semaphore (name: string, permits: number, options?: never): Semaphore {
-    refuseOptions(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
+    warnOfMisplaced(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
     return semaphore(this.recipes, name, permits)
   }
 
   election (name: string, options?: never): Election {
-    refuseOptions(options, 'election', 'pass ttl, wait and signal to campaign()')
+    warnOfMisplaced(options, 'election', 'pass ttl, wait and signal to campaign()')
     return election(this.recipes, name)
   }
 
   namedBarrier (name: string, options?: never): NamedBarrier {
-    refuseOptions(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
+    warnOfMisplaced(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
     return namedBarrier(this.recipes, name)
   }
 
   doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
-    refuseOptions(options, 'doubleBarrier', 'pass ttl and signal to enter()')
+    warnOfMisplaced(options, 'doubleBarrier', 'pass ttl and signal to enter()')
     return doubleBarrier(this.recipes, name, count)
   }
 
   get cron (): CronApi { return new Cron(this.recipes) }
 
   queue (name: string, options?: never): Queue {
-    refuseOptions(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
+    warnOfMisplaced(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
     return new Queue(this.recipes, name)
   }
 

@@ -6,7 +6,11 @@ import type { EventHandler } from 'main-event'
 type Listener = (event: Event) => unknown
 type ListenerOptions = Parameters<EventTarget['addEventListener']>[2]
 
-/** An emitter that logs the errors of its listeners. EventTarget would end the process with them. */
+/**
+ * An emitter that logs the errors of its listeners. EventTarget would end the process with them.
+ *
+ * The listeners of `failed` have no guard. Programs throw there on purpose, so that a supervisor restarts them.
+ */
 export class GuardedEmitter<Events extends Record<keyof Events, Event>> extends TypedEventEmitter<Events> {
   /** The same listener always has the same guard, so that it can be removed, and is not added twice. */
   readonly #guards = new WeakMap<object, Listener>()
@@ -18,13 +22,13 @@ export class GuardedEmitter<Events extends Record<keyof Events, Event>> extends 
   }
 
   override addEventListener<K extends keyof Events> (type: K, listener: EventHandler<Events[K]> | null, options?: ListenerOptions): void {
-    super.addEventListener(type, this.#guard(listener), options)
+    super.addEventListener(type, type === 'failed' ? listener : this.#guard(listener), options)
   }
 
   override removeEventListener<K extends keyof Events> (
     type: K, listener?: EventHandler<Events[K]> | null, options?: ListenerOptions
   ): void {
-    super.removeEventListener(type, this.#guard(listener), options)
+    super.removeEventListener(type, type === 'failed' ? listener : this.#guard(listener), options)
   }
 
   #guard (listener: object | null | undefined): Listener | null {
