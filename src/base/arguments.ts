@@ -66,7 +66,9 @@ export function warnOfIgnored (options: unknown, what: string, allowed: readonly
  * ignored them.
  */
 export function warnOfMisplaced (options: unknown, what: string, advice: string): void {
-  for (const name of namesIn(options)) warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}", because it takes none: ${advice}`)
+  for (const name of namesIn(options)) {
+    warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}", because it takes none: ${advice}`)
+  }
 }
 
 /** Returns the names of the options that are set. `Array.map` passes an index and an array, which are no options. */
