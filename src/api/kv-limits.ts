@@ -104,7 +104,11 @@ function check (command: KvCommand, limits: Limits): void {
     case 'stamped': case 'tick': throw new InvalidArgumentError('Only a leader can advance the clock: send the command without a time')
     case 'require': throw new InvalidArgumentError('Only a leader can require a version of the members')
     case 'owned': throw new InvalidArgumentError('Only a leader can add the owner of a lease to a command: send the command without it')
-    default: checkName(command.queue)
+    case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':
+    case 'queue-configure': case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
+      checkName(command.queue)
+      return
+    default: command satisfies never
   }
 }
 
@@ -131,10 +135,13 @@ function checkOp (op: TxnOp, limits: Limits): void {
       }
       checkValue(op.value, limits)
       return
-    default:
+    case 'get': checkKey(op.key, limits); return
+    case 'put': case 'delete': case 'increment':
       checkKey(op.key, limits)
-      if (op.type !== 'get') checkNotOfClock(op.key)
+      checkNotOfClock(op.key)
       if (op.type === 'put') checkValue(op.value, limits)
+      return
+    default: op satisfies never
   }
 }
 

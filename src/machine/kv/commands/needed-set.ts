@@ -6,7 +6,7 @@ import type { KvCommand, TxnOp } from './kv-types.js'
  * Returns the first command set that has a command with all its operations and fields. The leader proposes no command that needs a newer
  * set than its group has. See docs/internals/versions.md.
  *
- * Only the commands and operations of set 1 are listed, so a new one cannot pass by mistake. A new field of an old one needs a case here.
+ * There is no default, so the compiler reports a new command or operation. A new field of an old one needs a case here too.
  *
  * @throws KvCommandError if the command contains one that cannot be decoded
  */
@@ -23,7 +23,10 @@ export function neededSet (command: KvCommand): number {
     case 'queue-push': case 'queue-take': case 'queue-ack': case 'queue-release':
     case 'queue-redrive': case 'queue-discard': case 'queue-configure':
       return 1
-    default: return NEEDED_SETS.kvCommands
+    case 'stamped': return Math.max(NEEDED_SETS.kvCommands, neededSet(decodeKvCommand(command.command)))
+    case 'tick': case 'line-join': case 'line-cancel':
+    case 'queue-fail': case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
+      return NEEDED_SETS.kvCommands
   }
 }
 
@@ -31,7 +34,7 @@ function setOfOperation (op: TxnOp): number {
   switch (op.type) {
     case 'put': return op.ttl === undefined ? 1 : NEEDED_SETS.kvCommands
     case 'delete': case 'get': case 'delete-range': case 'append': return 1
-    default: return NEEDED_SETS.kvCommands
+    case 'increment': case 'scan': case 'count': case 'push': case 'ack': return NEEDED_SETS.kvCommands
   }
 }
 

@@ -13,12 +13,20 @@ export function needsTime (command: KvCommand): boolean {
     case 'batch': return command.ops.some(operationNeedsTime)
     case 'txn': return command.then.some(operationNeedsTime) || command.else.some(operationNeedsTime)
     case 'import': return needsTime(command.txn) || command.pushes.some(needsTime)
-    default: return false
+    case 'stamped': case 'delete': case 'grant': case 'revoke': case 'compact': case 'raise': case 'require':
+    case 'line-join': case 'line-cancel': case 'quota-set': case 'quota-count':
+    case 'queue-push': case 'queue-ack': case 'queue-release': case 'queue-redrive': case 'queue-discard': case 'queue-configure':
+    case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
+      return false
   }
 }
 
 function operationNeedsTime (op: TxnOp): boolean {
-  return op.type === 'push' ? op.delay > 0 : 'ttl' in op && op.ttl !== undefined
+  switch (op.type) {
+    case 'push': return op.delay > 0
+    case 'put': case 'increment': return op.ttl !== undefined
+    case 'delete': case 'get': case 'delete-range': case 'scan': case 'count': case 'append': case 'ack': return false
+  }
 }
 
 const isTimed = (command: Uint8Array): boolean => !isPlainWrite(command) && needsTime(decodeKvCommand(command))

@@ -18,7 +18,11 @@ export function takesSpace (command: KvCommand): boolean {
     case 'batch': return branchTakesSpace(command.ops)
     case 'txn': return branchTakesSpace(command.then) || branchTakesSpace(command.else)
     case 'line-join': return command.value.length > SMALL_BYTES
-    default: return false
+    case 'delete': case 'grant': case 'revoke': case 'tick': case 'compact': case 'raise': case 'require':
+    case 'line-cancel': case 'quota-set': case 'quota-count':
+    case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':
+    case 'queue-configure': case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
+      return false
   }
 }
 
@@ -26,7 +30,14 @@ function branchTakesSpace (ops: readonly TxnOp[]): boolean {
   let recipeBytes = 0
   for (const op of ops) {
     if (op.type === 'put' && op.key[0] === 0) recipeBytes += op.key.length + op.value.length
-    else if (op.type === 'put' || op.type === 'append' || op.type === 'push' || op.type === 'increment') return true
+    else if (writesValue(op)) return true
   }
   return recipeBytes > (ops.some(({ type }) => type === 'delete' || type === 'delete-range') ? SMALL_BYTES : 0)
+}
+
+function writesValue ({ type }: TxnOp): boolean {
+  switch (type) {
+    case 'put': case 'append': case 'push': case 'increment': return true
+    case 'delete': case 'delete-range': case 'get': case 'scan': case 'count': case 'ack': return false
+  }
 }
