@@ -27,6 +27,8 @@ export type Consistency = 'linearizable' | 'lease' | 'bounded' | 'stale'
 export type Complete<T> = { [K in keyof T]-?: Exclude<T[K], undefined> }
 /** Some properties of `T`. Those that are missing or undefined stay as they are. */
 export type Changes<T> = { [K in keyof T]?: T[K] | undefined }
+/** The properties of `T`, each of which is removed by `null`. */
+export type Removable<T> = { [K in keyof T]: T[K] | null }
 
 export interface WriteOptions extends AbortOptions {
   /** On a follower: `true` (default) forwards the write to the leader, `false` throws NotLeaderError, which names the leader. */

@@ -49,6 +49,18 @@ export async function limited<T> (clock: Clock, ms: number, signal: AbortSignal,
   return await task(limit.signal)
 }
 
+/** Resolves when `work` has ended in any way, or after `ms`. */
+export async function untilSettled (clock: Clock, ms: number, work: Promise<unknown>): Promise<void> {
+  await new Promise<void>(resolve => {
+    const timer = clock.setTimer(ms, resolve)
+    const end = (): void => {
+      timer.cancel()
+      resolve()
+    }
+    work.then(end, end)
+  })
+}
+
 /** Resolves after `ms`. Rejects with the signal's reason if it aborts first. */
 export async function pause (clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   signal?.throwIfAborted()

@@ -5,7 +5,7 @@ import { consume } from '../../recipes/queue/queue-consumer.js'
 import { checkFunction, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem } from '../../recipes/json-types.js'
-import type { NewItem, PopOptions, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
+import type { NewItem, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
 /** Returns the view of a queue in which items are JSON. */
@@ -67,8 +67,7 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
       const source = `queue ${name}`
       const parsed = new WeakMap<QueueItem, JsonQueueItem<T>>()
       // An invalid item stays taken until its visibility ends. If it were released, it would be the first in the queue again.
-      const popValid = async (popOptions: PopOptions): Promise<QueueItem[]> => {
-        const taken = await queue.pop(popOptions)
+      const select = async <Item extends QueueItem>(taken: Item[]): Promise<Item[]> => {
         for (const [i, item] of (await Promise.all(taken.map(toItem))).entries()) {
           const { error, attempts } = item
           if (error === undefined) parsed.set(taken[i], item)
@@ -77,7 +76,7 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
         return taken.filter(item => parsed.has(item))
       }
       const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
-      await consume({ name, pop: popValid }, context, item => handler(viewOf(item)), {
+      await consume({ name, select }, context, item => handler(viewOf(item)), {
         ...options, onError: onError === undefined ? undefined : (error, item) => onError(error, viewOf(item))
       })
     }

@@ -1,4 +1,5 @@
 import { messageOf, RaftMeshError } from '../../errors.js'
+import { failureText } from '../../base/failure-text.js'
 import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { retryTransient } from '../shared/waiting.js'
@@ -116,7 +117,7 @@ export class Attempt {
     } catch (error) {
       // A handler that gives up because its run was ended from outside has done what it should.
       if (late !== undefined || !limited.signal.aborted) this.#logFailure(run, late ?? error)
-      return late ?? messageOf(error).slice(0, MAX_ERROR)
+      return late ?? failureText(error).slice(0, MAX_ERROR)
     }
   }
 

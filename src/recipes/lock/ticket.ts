@@ -1,6 +1,7 @@
 import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
+import { untilSettled } from '../../base/async/signals.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -117,15 +118,9 @@ export async function revokeSoon (context: Pick<RecipeContext, 'clock' | 'log'>,
 
 /** Waits for the end of something that also ends after its ttl. Waits for a second at most and never rejects. */
 export async function endSoon ({ clock, log }: Pick<RecipeContext, 'clock' | 'log'>, what: string, ending: Promise<void>): Promise<void> {
-  await new Promise<void>(resolve => {
-    const timer = clock.setTimer(REVOKE_TIMEOUT_MS, resolve)
-    ending.catch((error: unknown) => {
-      log('%s was not revoked and ends after its ttl: %s', what, describe(error))
-    }).finally(() => {
-      timer.cancel()
-      resolve()
-    })
-  })
+  await untilSettled(clock, REVOKE_TIMEOUT_MS, ending.catch((error: unknown) => {
+    log('%s was not revoked and ends after its ttl: %s', what, describe(error))
+  }))
 }
 
 /** A ticket whose turn has come. */

@@ -1,14 +1,16 @@
 import { setMaxListeners } from 'node:events'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions } from '../../base/arguments.js'
+import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
 import { checkWorker } from './queue-failures.js'
 import { Handling, MAX_BACKOFF_MS } from './queue-handling.js'
 import { checkVisibility } from './queue-item.js'
 import { checkDelay } from './queue-operations.js'
+import { GIVE_BACK_MS, Taker } from './queue-taker.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { HandlingInit } from './queue-handling.js'
-import type { QueueItem } from './queue-item.js'
+import type { QueueItem, TakenItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
@@ -20,6 +22,8 @@ export interface PopOptions extends AbortOptions {
   wait?: Duration | undefined
   /** Maximum number of items. Default 1, at most 100. Returns fewer if their values exceed 1 MiB together. */
   limit?: number | undefined
+  /** Name under which `list` shows the holder of the items, in at most 128 bytes. Default: the peer id of this node. */
+  worker?: string | undefined
 }
 
 export interface ConsumeOptions extends AbortOptions {
@@ -27,6 +31,11 @@ export interface ConsumeOptions extends AbortOptions {
   concurrency?: number | undefined
   /** Time in ms after which another consumer gets the items if this process dies or cannot reach the group. Default 30,000. */
   visibility?: Duration | undefined
+  /**
+   * Time in ms after which `item.signal` aborts and the attempt has failed. A handler that does not end within the same time again, or
+   * within 10 seconds, is abandoned: it no longer holds its item or counts towards `concurrency`. Default: none.
+   */
+  timeout?: Duration | undefined
   /**
    * Pause in ms before an item whose handler has failed is released for the next attempt. Doubles with each attempt, up to 60,000. Default
    * 1,000; 0 releases at once. The item is held during the pause and counts towards `concurrency`.
@@ -39,7 +48,7 @@ export interface ConsumeOptions extends AbortOptions {
   retry?: RetryOptions | undefined
   /** Called with each error of the handler. The consumer does not wait for it. */
   onError?: ((error: unknown, item: QueueItem) => unknown) | undefined
-  /** Name of this consumer in the failures that items keep, in at most 128 bytes. Default: the peer id of this node. */
+  /** Name of this consumer as the holder of items and in their failures, in at most 128 bytes. Default: the peer id of this node. */
   worker?: string | undefined
 }
 
@@ -54,7 +63,12 @@ export interface RetryOptions {
 }
 
 type Handler = (item: QueueItem) => unknown
-interface Source { readonly name: string, readonly pop: (options: PopOptions) => Promise<QueueItem[]> }
+
+interface Source {
+  readonly name: string
+  /** Returns those of the taken items that are to be handled. The others stay taken until their visibility ends. */
+  readonly select?: (items: TakenItem[]) => Promise<TakenItem[]>
+}
 
 export async function consume (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
   // Without a handler, every item would be acknowledged unread.
@@ -65,27 +79,32 @@ export async function consume (queue: Source, context: RecipeContext, handler: H
   const { signal } = linked
   // Each item that waits for its next attempt adds a listener.
   setMaxListeners(0, signal)
-  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, ending: signal }))
-  const pop = async (limit: number): Promise<QueueItem[]> =>
-    await retryTransient(context, signal, async () => await queue.pop({ limit, visibility: checked.visibility, wait: Infinity, signal }))
+  const taker = new Taker(context, queue.name)
+  const giveBack = async (items: readonly QueueItem[]): Promise<void> => { await taker.giveBack(items) }
+  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, giveBack, ending: signal }))
+  const { visibility, worker } = checked
+  const pop = async (limit: number): Promise<TakenItem[]> => {
+    const items = await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
+    return queue.select === undefined ? items : await queue.select(items)
+  }
   try {
-    // While there are suspects, the consumer takes one item at a time, and only when it holds no other.
+    // Suspects come in a row, because their worker died with all of them. After one, a larger take would mostly be given back.
     for (let isCautious = false; !signal.aborted;) {
-      if (isCautious) await work.untilIdle()
       while (work.handlers >= concurrency) await work.untilHandlerEnds()
       const items = await pop(isCautious ? 1 : concurrency - work.handlers)
-      const isAlone = items.length === 1 && work.isIdle
-      isCautious = concurrency > 1 && items.some(isSuspect)
-      for (const item of items) {
-        if (isCautious && !isAlone && isSuspect(item)) work.skip(item)
-        else work.start(item)
+      const suspect = concurrency > 1 ? items.find(isSuspect) : undefined
+      isCautious = suspect !== undefined
+      if (suspect === undefined) for (const item of items) work.start(item)
+      else {
+        await giveBack(items.filter(item => item !== suspect))
+        await work.runAlone(suspect)
       }
     }
   } catch (error) {
     if (!signal.aborted) throw error
   } finally {
     ending.abort()
-    await work.untilIdle()
+    await Promise.all([work.untilIdle(), taker.untilGivenBack(GIVE_BACK_MS)])
   }
   if (options.signal?.aborted !== true) throw context.signal.reason
 }
@@ -108,9 +127,7 @@ class Work {
 
   constructor (private readonly handling: Handling) {}
 
-  get isIdle (): boolean { return this.#held.size === 0 }
-
-  start (item: QueueItem): void {
+  start (item: TakenItem): void {
     let counts = true
     const free = (): void => {
       if (counts) this.handlers--
@@ -118,26 +135,34 @@ class Work {
       this.#wake?.()
     }
     this.handlers++
-    this.#track(this.handling.handle(item, free).finally(free))
+    const held = this.handling.handle(item, free).finally(() => {
+      this.#held.delete(held)
+      free()
+    })
+    this.#held.add(held)
   }
 
-  skip (item: QueueItem): void { this.#track(this.handling.skip(item)) }
+  /**
+   * Handles an item when all others have ended, and resolves when it has ended too. The item is held meanwhile. If it were given back, it
+   * would stop each consumer that takes it next.
+   */
+  async runAlone (item: TakenItem): Promise<void> {
+    if (this.#held.size > 0) await this.handling.keepUntil(item, this.untilIdle())
+    await this.handling.handle(item, () => {})
+  }
 
   async untilHandlerEnds (): Promise<void> { await new Promise<void>(resolve => { this.#wake = resolve }) }
 
   async untilIdle (): Promise<void> { await Promise.all(this.#held) }
-
-  #track (work: Promise<void>): void {
-    const held = work.finally(() => { this.#held.delete(held) })
-    this.#held.add(held)
-  }
 }
 
-type Checked = Pick<HandlingInit, 'visibility' | 'backoff' | 'retry' | 'onError' | 'worker'> & { readonly concurrency: number }
+type Checked = Pick<HandlingInit, 'visibility' | 'timeout' | 'backoff' | 'retry' | 'onError' | 'worker'> & { readonly concurrency: number }
+
+const CONSUME_OPTIONS = ['concurrency', 'visibility', 'timeout', 'backoff', 'retry', 'onError', 'worker', 'signal']
 
 function checkConsumeOptions (options: ConsumeOptions): Checked {
-  checkOptions(options, ['concurrency', 'visibility', 'backoff', 'retry', 'onError', 'worker', 'signal'], 'the options of consume')
-  const { retry, onError } = options
+  checkOptions(options, CONSUME_OPTIONS, 'the options of consume')
+  const { retry, onError, timeout } = options
   if (onError !== undefined && typeof onError !== 'function') {
     throw new InvalidArgumentError(`onError must be a function, got ${typeof onError}`)
   }
@@ -147,6 +172,7 @@ function checkConsumeOptions (options: ConsumeOptions): Checked {
   return {
     concurrency: checkInteger(options.concurrency ?? 1, 1, 100, 'concurrency'),
     visibility: checkVisibility(options.visibility),
+    timeout: timeout === undefined ? undefined : checkDuration(timeout, 0, 'timeout', { min: 1, max: MAX_QUEUE_DELAY, integer: true }),
     backoff: checkDuration(options.backoff ?? undefined, 1_000, 'backoff', { min: 0, max: MAX_BACKOFF_MS, integer: true }),
     retry: retry === undefined ? undefined : checkRetry(retry),
     worker: checkWorker(options.worker),

@@ -1,5 +1,5 @@
-import { messageOf } from '../../errors.js'
 import { checkBoolean } from '../../base/arguments.js'
+import { failureText } from '../../base/failure-text.js'
 import { checkDelay } from './queue-operations.js'
 import { encodeText } from '../shared/names.js'
 import { MAX_FAILURE_MESSAGE, MAX_WORKER_NAME } from '../../machine/kv/commands/queue-codec.js'
@@ -17,7 +17,7 @@ export class FinalError extends Error {
 /** A failed attempt to handle an item. An item keeps its last five. */
 export interface QueueFailure {
   readonly attempt: number
-  /** The message of the error, cut to 1,024 bytes. */
+  /** The message of the error with its `code`, `errors` and `cause`, cut to 1,024 bytes. */
   readonly message: string
   /** Time in ms since 1970 at which the failure was stored, by the leader's clock. */
   readonly time: number | undefined
@@ -48,7 +48,7 @@ export function toFailure ({ self }: RecipeContext, error: unknown, { final, del
     final: checkBoolean(final, error instanceof FinalError, 'final'),
     delay: checkDelay(delay, 0, 'delay'),
     worker: checkWorker(worker) ?? cut(self ?? '', MAX_WORKER_NAME),
-    message: cut(describeError(error), MAX_FAILURE_MESSAGE)
+    message: cut(failureText(error), MAX_FAILURE_MESSAGE)
   }
 }
 
@@ -60,15 +60,6 @@ export function checkWorker (worker: string | undefined): string | undefined {
 export function readFailure ({ attempt, time, expired, worker, message }: StoredFailure): QueueFailure {
   return {
     attempt, expired, message: expired ? EXPIRED : message, time: time === 0 ? undefined : time, worker: worker === '' ? undefined : worker
-  }
-}
-
-/** A handler can throw anything, even a value that has no text. */
-function describeError (error: unknown): string {
-  try {
-    return `${messageOf(error)}`
-  } catch {
-    return 'An error that cannot be converted to text'
   }
 }
 

@@ -1,26 +1,35 @@
+import { raceSignal } from 'race-signal'
 import { backoffMs } from '../../base/async/backoff.js'
-import { LockLostError, MembershipError, messageOf } from '../../errors.js'
+import { LockLostError, MembershipError, messageOf, RaftMeshError } from '../../errors.js'
 import { FinalError } from './queue-failures.js'
-import { hasEnded } from './queue-item.js'
+import { hasEnded, lossOf, TakenItem } from './queue-item.js'
 import { Rounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
-import { LinkedSignal, pause } from '../../base/async/signals.js'
+import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
 import type { QueueItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
 
 export const MAX_BACKOFF_MS = 60_000
+/** Longest time that a handler gets to end after its timeout. */
+const MAX_WIND_DOWN_MS = 10_000
+
+/** The error of a handler, or undefined if it has succeeded. */
+type Outcome = { readonly error: unknown } | undefined
 
 /** The checked options of a consumer. */
 export interface HandlingInit {
   readonly queue: string
   readonly context: RecipeContext
   readonly visibility: number
+  readonly timeout: number | undefined
   readonly backoff: number
   readonly retry: { readonly minMs: number, readonly maxMs: number, readonly jitter: number } | undefined
   readonly worker: string | undefined
   /** Aborts when no more items are to be taken. */
   readonly ending: AbortSignal
+  /** Returns items to the queue without an attempt. Never rejects. */
+  readonly giveBack: (items: readonly QueueItem[]) => Promise<void>
   readonly handler: (item: QueueItem) => unknown
   readonly onError: ((error: unknown, item: QueueItem) => unknown) | undefined
 }
@@ -35,17 +44,19 @@ export class Handling {
    * Handles one item. Never rejects, because nobody would notice before the last handler has ended. Calls `onDone` when the handler has
    * succeeded and the acknowledgement is on its way.
    */
-  async handle (item: QueueItem, onDone: () => void): Promise<void> {
-    const { context, handler } = this.init
-    // The process was paused after it had taken the item, so another consumer may be handling it.
-    if (item.signal.aborted) {
-      context.log('%s was lost before it was handled', this.#nameOf(item))
+  async handle (item: TakenItem, onDone: () => void): Promise<void> {
+    const { context, ending, giveBack } = this.init
+    // If the process was paused after it had taken the item, another consumer may be handling it. But the group may also still hold it for
+    // this one, and later items would overtake it.
+    if (item.signal.aborted || ending.aborted) {
+      context.log('%s is given back before it was handled', this.#nameOf(item))
+      await giveBack([item])
       return
     }
     const stopExtending = this.#keepExtending(item)
     try {
       this.#rounds.handlerStarted()
-      const failed = await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
+      const failed = await this.#call(item)
       this.#rounds.handlerEnded()
       // The item is extended until this is settled, because an acknowledgement may wait for a new leader.
       if (failed === undefined) await this.#rounds.acknowledge(item, onDone)
@@ -58,22 +69,44 @@ export class Handling {
     }
   }
 
-  /** Returns an item to the queue without an attempt. Never rejects. */
-  async skip (item: QueueItem): Promise<void> {
-    await this.#giveUp(item, async () => { await item.release({ untried: true }) }).catch((error: unknown) => {
-      this.init.context.log('%s: %s', this.#nameOf(item), messageOf(error))
+  /** Holds an item until `turn` resolves, the item is lost, or the consumer ends. */
+  async keepUntil (item: QueueItem, turn: Promise<void>): Promise<void> {
+    const stopExtending = this.#keepExtending(item)
+    using linked = new LinkedSignal([this.init.ending, item.signal])
+    await raceSignal(turn, linked.signal).catch(() => { /* `handle` gives the item back */ })
+    stopExtending()
+    // The next renewal is a third of the visibility away, which could be too late after this pause.
+    if (!linked.signal.aborted) item.extend().catch(() => { /* `handle` goes on extending it */ })
+  }
+
+  /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
+  async #call (item: TakenItem): Promise<Outcome> {
+    const { context: { clock }, handler, timeout } = this.init
+    const run = async (): Promise<Outcome> =>
+      await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
+    if (timeout === undefined) return await run()
+    using own = TakenItem.separateSignal(item)
+    let late: Outcome
+    own.limit(clock, timeout, () => {
+      const error = new RaftMeshError(`The handler of ${this.#nameOf(item)} was aborted: it took more than ${timeout} ms`)
+      late = { error }
+      return error
     })
+    const running = run()
+    await untilSettled(clock, timeout + Math.min(timeout, MAX_WIND_DOWN_MS), running)
+    return late ?? await running
   }
 
   async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {
     // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
     if (error instanceof LockLostError && hasEnded(item)) throw error
-    const { backoff, retry, worker, onError, context: { random } } = this.init
-    this.#warn(`the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`, error)
+    const { backoff, retry, worker, onError, context: { random, signal: closed } } = this.init
+    // A handler that gives up because its node stops has done what it should.
+    if (!closed.aborted) this.#warn(`the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`, error)
     Promise.resolve().then(() => onError?.(error, item)).catch((thrown: unknown) => {
       this.#warn(`onError failed for ${this.#nameOf(item)}`, thrown)
     })
-    if (hasEnded(item)) return
+    if (hasEnded(item) || closed.aborted) return
     const final = error instanceof FinalError
     const waitsHere = retry === undefined && !final
     const wait = retry === undefined
@@ -98,7 +131,7 @@ export class Handling {
    * minute's outage of something that all handlers need would turn the whole queue into dead letters.
    */
   async #hold (item: QueueItem, ms: number): Promise<void> {
-    using linked = new LinkedSignal([this.init.ending, item.signal])
+    using linked = new LinkedSignal([this.init.ending, lossOf(item)])
     await pause(this.init.context.clock, ms, linked.signal).catch(() => { /* stopped or lost: the next consumer need not wait */ })
   }
 
@@ -106,13 +139,13 @@ export class Handling {
    * Sends a request that gives up an item, and repeats it while the item is held. The item shares its lease with those that were taken with
    * it, so it would otherwise stay taken for as long as their handlers run.
    */
-  async #giveUp (item: QueueItem, send: () => Promise<void>, stopExtending?: () => void): Promise<void> {
+  async #giveUp (item: QueueItem, send: () => Promise<void>, stopExtending: () => void): Promise<void> {
     try {
       await send()
     } catch (error) {
       if (!isTransient(error)) throw error
-      stopExtending?.()
-      using linked = new LinkedSignal([this.init.ending, item.signal])
+      stopExtending()
+      using linked = new LinkedSignal([this.init.ending, lossOf(item)])
       await retryTransient(this.init.context, linked.signal, send).catch((last: unknown) => { throw linked.signal.aborted ? error : last })
     }
   }

@@ -4,7 +4,7 @@ import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError }
 import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { isTransient } from '../shared/waiting.js'
-import { pause } from '../../base/async/signals.js'
+import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
@@ -37,7 +37,10 @@ export interface QueueItem extends QueueEntry {
   readonly errors: readonly QueueFailure[]
   /** Fencing token, greater than the tokens of all previous holders of the item. Items that were taken together have the same token. */
   readonly token: number
-  /** Aborts with LockLostError when the visibility has ended or may have ended, so that another consumer may have the item. */
+  /**
+   * Aborts with LockLostError when the visibility has ended or may have ended, so that another consumer may have the item, and when the
+   * handle is closed or its node stops. It also aborts when the `timeout` of `consume` is over.
+   */
   readonly signal: AbortSignal
   /**
    * Acknowledges the item, which deletes it from the queue. If the response is lost, retries while the item is certainly still held, even
@@ -64,6 +67,9 @@ export function noteEnd ({ sequence, signal }: { readonly sequence: number, read
 /** Returns whether an item is known to be acknowledged, released or lost. */
 export function hasEnded ({ sequence, signal }: QueueItem): boolean { return leasesBySignal.get(signal)?.endOf(sequence) !== undefined }
 
+/** Returns the signal that aborts when an item is lost, but not at the timeout of its handler. */
+export function lossOf ({ signal }: QueueItem): AbortSignal { return leasesBySignal.get(signal)?.signal ?? signal }
+
 type End = 'acked' | 'released' | 'lost'
 
 /**
@@ -88,6 +94,8 @@ export class VisibilityLease {
     setMaxListeners(0, this.#lost.signal)
     leasesBySignal.set(this.#lost.signal, this)
     this.#arm()
+    if (context.signal.aborted) this.#onClosed()
+    else context.signal.addEventListener('abort', this.#onClosed, { once: true })
   }
 
   /** Checks the clock, because after a pause of the process the timer may not have fired yet. */
@@ -106,7 +114,7 @@ export class VisibilityLease {
   settle (sequence: number, end: End): void {
     this.#ends.set(sequence, end)
     this.#open.delete(sequence)
-    if (this.#open.size === 0) this.#timer?.cancel()
+    if (this.#open.size === 0) this.#stopWatching()
   }
 
   /** Renews the lease for all its items. Concurrent calls share one keep-alive. */
@@ -116,10 +124,16 @@ export class VisibilityLease {
     await raceSignal(this.#extending, options?.signal)
   }
 
-  lose (cause?: unknown): void {
+  lose (cause?: unknown, why = 'their visibility has ended'): void {
+    this.#stopWatching()
+    this.#lost.abort(new LockLostError(`The items taken from queue ${this.queue} may be lost: ${why}`, { cause }))
+  }
+
+  readonly #onClosed = (): void => { this.lose(this.context.signal.reason, 'the handle is closed, so they cannot be acknowledged') }
+
+  #stopWatching (): void {
     this.#timer?.cancel()
-    const message = `The items taken from queue ${this.queue} may be lost: their visibility has ended`
-    this.#lost.abort(new LockLostError(message, { cause }))
+    this.context.signal.removeEventListener('abort', this.#onClosed)
   }
 
   async #extendOnce (): Promise<void> {
@@ -150,6 +164,7 @@ export class TakenItem implements QueueItem {
   #acking: Promise<void> | undefined
   /** Whether an acknowledgement was sent whose outcome is unknown. */
   #isOutcomeUnknown = false
+  #ownSignal: AbortSignal | undefined
 
   constructor (
     visibility: VisibilityLease, readonly sequence: number, readonly id: string | undefined, readonly value: Uint8Array,
@@ -163,7 +178,21 @@ export class TakenItem implements QueueItem {
   get #end (): End | undefined { return this.#visibility.endOf(this.sequence) }
   get queue (): string { return this.#visibility.queue }
   get token (): number { return this.#visibility.lease }
-  get signal (): AbortSignal { return this.#visibility.signal }
+
+  get signal (): AbortSignal {
+    // Read in any case, because that checks the clock.
+    const shared = this.#visibility.signal
+    return this.#ownSignal ?? shared
+  }
+
+  /** Gives an item a signal of its own, which can abort without those of the items that were taken with it. */
+  static separateSignal (item: TakenItem): LinkedSignal {
+    const linked = new LinkedSignal([item.signal])
+    setMaxListeners(0, linked.signal)
+    leasesBySignal.set(linked.signal, item.#visibility)
+    item.#ownSignal = linked.signal
+    return linked
+  }
 
   /**
    * Acknowledges those of the items that have not ended, with one command for each take. Returns the outcome for each item. If only some

@@ -1,30 +1,27 @@
-import { raceSignal } from 'race-signal'
-import { setMaxListeners } from 'node:events'
-import { backoffMs } from '../../base/async/backoff.js'
 import { ITEM_TABLES, MAX_QUEUE_PERIOD } from '../../machine/kv/commands/queue-codec.js'
-import { decodeExtras, decodeLimits, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeExtras, decodeLimits, NO_LIMITS } from '../../machine/kv/rules/queue-extras.js'
 import {
-  decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys
+  decodeCounters, decodeSequence, decodeSettings, DEFAULT_QUEUE_SETTINGS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID,
+  MAX_QUEUE_ITEMS, queueKeys
 } from '../../machine/kv/rules/queue-rows.js'
-import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
+import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
-import { copyOf } from '../../base/bytes.js'
 import { checkName, encodeText } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
-import { FAIL_OPTIONS, readFailure, toFailure } from './queue-failures.js'
-import { idText, listDetails, listEntries, searchId } from './queue-listing.js'
+import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
+import { listDetails, listEntries, searchId } from './queue-listing.js'
 import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS } from './queue-operations.js'
-import { startOfLease } from '../shared/late-grant.js'
-import { checkVisibility, TakenItem, VisibilityLease } from './queue-item.js'
-import { watchUntil } from '../shared/waiting.js'
-import { LinkedSignal, pause } from '../../base/async/signals.js'
-import type { KvAnswer, QueueCommand, QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
+import { checkVisibility } from './queue-item.js'
+import { runExpecting } from './queue-requests.js'
+import { Taker } from './queue-taker.js'
+import { LinkedSignal } from '../../base/async/signals.js'
+import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
-import type { Changes, ItemOptions, Value, WriteOptions } from '../key-value.js'
+import type { Changes, ItemOptions, Removable, Value, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
@@ -93,8 +90,8 @@ export interface TakenItems {
 }
 
 const WRITE = ['signal', 'forward']
-/** Back-off of a consumer that lost the race for an item several times in a row. */
-const CONTENTION = { minMs: 8, maxMs: 256 }
+/** How long an aborted `pop` waits until its items are given back. The caller may stop its node next, but may also be in a hurry. */
+const ABORTED_POP_MS = 1_000
 
 /**
  * A first-in, first-out queue. Each item is handed to one consumer at a time, and deleted when that consumer acknowledges it. If the
@@ -106,13 +103,13 @@ export class Queue {
   readonly taken: TakenItems
   readonly #context: RecipeContext
   readonly #keys: QueueKeys
-  /** Number of times in a row that other consumers were faster. */
-  #missedTakes = 0
+  readonly #taker: Taker
 
   constructor (context: RecipeContext, name: string) {
     this.name = checkName(name, 'The name of a queue')
     this.#context = context
     this.#keys = queueKeys(name)
+    this.#taker = new Taker(context, name)
     this.deadLetters = {
       list: async options => await listEntries(context, this.#keys, 'dead', options),
       retry: async (sequences, options) => await this.#retry(sequences, options),
@@ -168,24 +165,32 @@ export class Queue {
     return results.filter(result => result.type === 'push').map(({ sequence, fresh }) => ({ sequence, fresh }))
   }
 
-  /** Takes the first ready items. Returns an empty array if none is ready before `wait` is over. */
+  /**
+   * Takes the first ready items. Returns an empty array if none is ready before `wait` is over. If `signal` aborts while a take is on its
+   * way, its items are given back untried, and the call waits up to a second for that.
+   */
   async pop (options: PopOptions = {}): Promise<QueueItem[]> {
-    checkOptions(options, ['visibility', 'wait', 'limit', 'signal'], 'the options of pop')
+    checkOptions(options, ['visibility', 'wait', 'limit', 'worker', 'signal'], 'the options of pop')
     const visibility = checkVisibility(options.visibility)
     const limit = checkInteger(options.limit ?? 1, 1, MAX_QUEUE_ITEMS, 'limit')
     const wait = checkWait(options.wait ?? 0, 'wait')
+    const worker = checkWorker(options.worker)
     using linked = new LinkedSignal([options.signal, this.#context.signal])
-    const { items, revision } = await this.#take(limit, visibility, linked.signal)
-    return items.length > 0 || wait === 0 ? items : await this.#waitAndTake({ limit, visibility, wait, revision }, linked.signal)
+    try {
+      return await this.#taker.pop({ limit, visibility, wait, worker }, linked.signal)
+    } catch (error) {
+      if (linked.signal.aborted) await this.#taker.untilGivenBack(ABORTED_POP_MS)
+      throw error
+    }
   }
 
   /**
    * Handles items until `signal` aborts, up to `concurrency` of them at a time. An item is held while its handler runs, acknowledged when
-   * the handler succeeds, and released when it throws. Resolves when the last handler has ended. Transient errors are retried, others are
-   * thrown.
+   * the handler succeeds, and released when it throws. Resolves when the last handler has ended, and the items that no handler has seen
+   * are given back untried. Transient errors are retried, others are thrown.
    */
   async consume (handler: (item: QueueItem) => unknown, options: ConsumeOptions = {}): Promise<void> {
-    await consume(this, this.#context, handler, options)
+    await consume({ name: this.name }, this.#context, handler, options)
   }
 
   /** Returns ready items without taking them, in the order of their pushes. */
@@ -218,12 +223,12 @@ export class Queue {
     return decodeSettings(await this.#context.kv.get(this.#keys.settings, options))
   }
 
-  /** Changes the given settings for all users of the queue. They apply to existing items, too. */
-  async configure (settings: Changes<QueueSettings>, options?: WriteOptions): Promise<void> {
+  /** Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. */
+  async configure (settings: Changes<Removable<QueueSettings>>, options?: WriteOptions): Promise<void> {
     checkOptions(settings, ['maxAttempts', 'maxLength', 'dedupe'], 'the options of a queue')
     checkOptions(options, WRITE, 'the options of configure')
     const given = (name: keyof QueueSettings, min: number, max: number): number | undefined => {
-      const value = settings[name]
+      const value = settings[name] === null ? DEFAULT_QUEUE_SETTINGS[name] : settings[name]
       return value === undefined ? undefined : checkInteger(value, min, max, name)
     }
     // Only the changes are sent. Writing back all settings could undo a concurrent change of another one.
@@ -242,14 +247,14 @@ export class Queue {
     return { concurrency, rate, period }
   }
 
-  /** Changes the given limits for all consumers together. Items that are already taken stay taken. */
-  async setLimits (limits: Changes<Omit<QueueLimits, 'period'> & { period: Duration }>, options?: WriteOptions): Promise<void> {
+  /** Changes the given limits for all consumers together. `null` removes one. Items that are already taken stay taken. */
+  async setLimits (limits: Changes<Removable<Omit<QueueLimits, 'period'> & { period: Duration }>>, options?: WriteOptions): Promise<void> {
     checkOptions(limits, ['concurrency', 'rate', 'period'], 'the limits of a queue')
     checkOptions(options, WRITE, 'the options of setLimits')
     const count = (name: 'concurrency' | 'rate'): number | undefined =>
-      limits[name] === undefined ? undefined : checkInteger(limits[name], 0, Number.MAX_SAFE_INTEGER, name)
+      limits[name] === undefined ? undefined : checkInteger(limits[name] ?? NO_LIMITS[name], 0, Number.MAX_SAFE_INTEGER, name)
     const range = { min: 1, max: MAX_QUEUE_PERIOD, integer: true }
-    const period = limits.period === undefined ? undefined : checkDuration(limits.period, 0, 'period', range)
+    const period = limits.period === undefined ? undefined : checkDuration(limits.period ?? NO_LIMITS.period, 0, 'period', range)
     const changes = { concurrency: count('concurrency'), rate: count('rate'), period }
     await this.#run('written', { type: 'queue-limit', queue: this.name, ...changes }, options)
   }
@@ -320,97 +325,6 @@ export class Queue {
     return known === undefined ? await searchId(this.#context, this.#keys, id, signal) : decodeSequence(known)
   }
 
-  async #waitAndTake (
-    want: { limit: number, visibility: number, wait: number, revision: number }, signal: AbortSignal
-  ): Promise<QueueItem[]> {
-    const { clock } = this.#context
-    const late = new Error('no item came')
-    using waiting = new LinkedSignal([signal])
-    if (want.wait !== Infinity) waiting.limit(clock, want.wait, () => late)
-    let { revision } = want
-    try {
-      for (;;) {
-        revision = await this.#untilReady(revision, waiting.signal)
-        const taken = await this.#take(want.limit, want.visibility, signal)
-        if (taken.items.length > 0) {
-          this.#missedTakes = 0
-          return taken.items
-        }
-        this.#missedTakes = Math.min(this.#missedTakes + 1, 16)
-        revision = taken.revision
-      }
-    } catch (error) {
-      if (error === late) return []
-      throw error
-    }
-  }
-
-  /**
-   * Waits until an item is probably ready, and returns the revision at which that was so. It watches the counters, because watching the
-   * items would send their values to every waiting consumer. All waiting consumers notice a new item, but only one gets it. A consumer that
-   * lost that race recently first waits for a random time, like a sender on an Ethernet, and checks that the item is still there before it
-   * writes to the log.
-   */
-  async #untilReady (after: number, signal: AbortSignal): Promise<number> {
-    const { kv, clock, random } = this.#context
-    for (let seen = after; ;) {
-      const heard = await watchUntil(this.#context, { key: this.#keys.counters }, seen, signal, batch => {
-        const last = batch[batch.length - 1]
-        seen = last.revision
-        return decodeCounters(last.row?.value).ready > 0
-      })
-      if (!heard || this.#missedTakes === 0) return seen
-      await pause(clock, random() * backoffMs(this.#missedTakes, CONTENTION), signal)
-      const { row, revision } = await kv.read(this.#keys.counters, { consistency: 'stale', signal })
-      // The read may come from a member that has not applied the change yet.
-      if (revision < seen || decodeCounters(row?.value).ready > 0) return seen
-      seen = revision
-    }
-  }
-
-  /** Takes items. The request itself is not cancelled by the signal: nobody would know which items it took. */
-  async #take (limit: number, visibility: number, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
-    signal.throwIfAborted()
-    const { clock, log, kv: { leases } } = this.#context
-    const sentAt = clock.now()
-    const taking = this.#run('taken', { type: 'queue-take', queue: this.name, limit, visibility }, {}).then(async ({ items, revision }) => {
-      const sent = items.length === 0 ? sentAt : await startOfLease({ clock, log, leases }, { id: revision, ttl: visibility, sentAt })
-      const held = new VisibilityLease(this.#context, this.name, revision, visibility, sent, items)
-      // The items are taken, so they are handed out even if their failures cannot be read.
-      const errors = items.some(({ attempts }) => attempts > 1) ? await this.#failuresOf(items, visibility / 4) : []
-      // Copied, because the values are views of one result, and each item may go to another handler.
-      const toItem = ({ sequence, id, value, attempts }: StoredItem, i: number): TakenItem =>
-        new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? [])
-      return { revision, items: items.map(toItem) }
-    })
-    try {
-      return await raceSignal(taking, signal)
-    } catch (error) {
-      if (signal.aborted) void taking.then(({ items }) => { this.#giveBack(items) }, () => { /* nothing to give back */ })
-      throw error
-    }
-  }
-
-  #giveBack (items: readonly TakenItem[]): void {
-    for (const item of items) item.release({ untried: true }).catch(() => { /* it becomes ready when its visibility ends */ })
-  }
-
-  /** Reads the failures of taken items. Returns none if that fails or takes longer than `timeout` ms. */
-  async #failuresOf (items: readonly StoredItem[], timeout: number): Promise<QueueFailure[][]> {
-    const { kv, clock, log } = this.#context
-    using linked = new LinkedSignal([this.#context.signal])
-    setMaxListeners(0, linked.signal)
-    linked.limit(clock, timeout, () => new Error('no response in time'))
-    try {
-      return await Promise.all(items.map(async ({ sequence, attempts }) => attempts === 1
-        ? []
-        : decodeNotes(await kv.get(this.#keys.notes(sequence), { signal: linked.signal })).failures.map(readFailure)))
-    } catch (error) {
-      log('the failures of items of queue %s were not read: %s', this.name, messageOf(error))
-      return []
-    }
-  }
-
   async #redrive ({ limit = Infinity, ...options }: { limit?: number } & WriteOptions = {}): Promise<number> {
     checkOptions(options, ['limit', ...WRITE], 'the options of redrive')
     if (limit !== Infinity) checkInteger(limit, 1, Number.MAX_SAFE_INTEGER, 'limit')
@@ -451,11 +365,7 @@ export class Queue {
   async #run<T extends KvAnswer['type']> (
     type: T, command: QueueCommand, options: WriteOptions | undefined
   ): Promise<Extract<KvAnswer, { type: T }>> {
-    const answer = await this.#context.run(command, options)
-    if (answer.type !== type) {
-      throw new UnknownOutcomeError(`The response to ${command.type} is not readable: the peer may run an incompatible version of raftmesh`)
-    }
-    return answer as Extract<KvAnswer, { type: T }>
+    return await runExpecting(this.#context, type, command, options)
   }
 }
 

@@ -21,6 +21,13 @@ describe('a handler', () => {
     expect(await states()).toEqual(['failed', 'failed', 'failed'])
   })
 
+  it('that fails leaves the reason in its run', async () => {
+    await world.run(leader.cron.add(job()))
+    await world.run(world.work(world.client(), 'j', () => { throw new AggregateError([{ message: 'no route', code: 'EHOSTUNREACH' }]) }))
+    await world.advance(10_500)
+    expect(await world.run(leader.cron.history('j'))).toMatchObject([{ error: 'AggregateError [no route (EHOSTUNREACH)]' }])
+  })
+
   it('whose result cannot be written ends its lease, and the next tick is run', async () => {
     const client = world.client()
     const txn = client.txn.bind(client)

@@ -228,7 +228,7 @@ describe('queue', () => {
     popping.catch(() => {})
     await world.until(() => client.sent.has('queue-take'))
     stop.abort(new Error('enough'))
-    await expect(popping).rejects.toThrow('enough')
+    await expect(world.run(popping)).rejects.toThrow('enough')
     await world.until(() => client.sent.has('queue-release'))
     await world.advance(1_000)
     expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })

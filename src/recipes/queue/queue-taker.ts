@@ -1,0 +1,168 @@
+import { raceSignal } from 'race-signal'
+import { setMaxListeners } from 'node:events'
+import { backoffMs } from '../../base/async/backoff.js'
+import { copyOf } from '../../base/bytes.js'
+import { LockLostError, messageOf } from '../../errors.js'
+import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { readFailure } from './queue-failures.js'
+import { TakenItem, VisibilityLease } from './queue-item.js'
+import { idText } from './queue-listing.js'
+import { sendTake } from './queue-requests.js'
+import { startOfLease } from '../shared/late-grant.js'
+import { retryTransient, watchUntil } from '../shared/waiting.js'
+import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
+import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
+import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { QueueFailure } from './queue-failures.js'
+import type { QueueItem } from './queue-item.js'
+import type { Take, TakeRequest } from './queue-requests.js'
+import type { RecipeContext } from '../shared/context.js'
+
+/** Back-off of a consumer that lost the race for an item several times in a row. */
+const CONTENTION = { minMs: 8, maxMs: 256 }
+/** How long a taker tries to give back items that nobody wants. After that, they return when their visibility ends. */
+export const GIVE_BACK_MS = 10_000
+
+/** The checked options of a `pop`. */
+export interface Wanted extends Pick<TakeRequest, 'limit' | 'visibility' | 'worker'> { readonly wait: number }
+
+/** Takes items from one queue, waits for them, and gives back those that arrive after their caller has given up. */
+export class Taker {
+  readonly #keys: QueueKeys
+  readonly #givingBack = new Set<Promise<void>>()
+  /** Number of times in a row that other consumers were faster. */
+  #missedTakes = 0
+
+  constructor (private readonly context: RecipeContext, private readonly queue: string) { this.#keys = queueKeys(queue) }
+
+  /** Returns no items if none is ready within `wait`. Rejects at once if the signal aborts: see {@link untilGivenBack}. */
+  async pop (wanted: Wanted, signal: AbortSignal): Promise<TakenItem[]> {
+    const { items, revision } = await this.#take(wanted, signal)
+    return items.length > 0 || wanted.wait === 0 ? items : await this.#waitAndTake(wanted, revision, signal)
+  }
+
+  /** Resolves when the takes of aborted calls have ended and their items are back in the queue, or after `ms`. */
+  async untilGivenBack (ms: number): Promise<void> {
+    await untilSettled(this.context.clock, ms, Promise.all(this.#givingBack))
+  }
+
+  /** Returns items of one take to the queue, without an attempt. Never rejects. */
+  async giveBack (items: readonly QueueItem[]): Promise<void> {
+    using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
+    await Promise.all(items.map(async item => {
+      await this.#release(linked.signal, async () => { await item.release({ untried: true, signal: linked.signal }) })
+    }))
+  }
+
+  async #waitAndTake (wanted: Wanted, after: number, signal: AbortSignal): Promise<TakenItem[]> {
+    const late = new Error('no item came')
+    using waiting = new LinkedSignal([signal])
+    if (wanted.wait !== Infinity) waiting.limit(this.context.clock, wanted.wait, () => late)
+    try {
+      for (let revision = after; ;) {
+        await this.#untilReady(revision, waiting.signal)
+        const taken = await this.#take(wanted, signal)
+        if (taken.items.length > 0) {
+          this.#missedTakes = 0
+          return taken.items
+        }
+        this.#missedTakes = Math.min(this.#missedTakes + 1, 16)
+        revision = taken.revision
+      }
+    } catch (error) {
+      if (error === late) return []
+      throw error
+    }
+  }
+
+  /**
+   * Waits until an item is probably ready. It watches the counters, because watching the items would send their values to every waiting
+   * consumer. All waiting consumers notice a new item, but only one gets it. A consumer that lost that race recently first waits for a
+   * random time, like a sender on an Ethernet, and checks that the item is still there before it writes to the log.
+   */
+  async #untilReady (after: number, signal: AbortSignal): Promise<void> {
+    const { kv, clock, random } = this.context
+    for (let seen = after; ;) {
+      const heard = await watchUntil(this.context, { key: this.#keys.counters }, seen, signal, batch => {
+        const last = batch[batch.length - 1]
+        seen = last.revision
+        return decodeCounters(last.row?.value).ready > 0
+      })
+      if (!heard || this.#missedTakes === 0) return
+      await pause(clock, random() * backoffMs(this.#missedTakes, CONTENTION), signal)
+      const { row, revision } = await kv.read(this.#keys.counters, { consistency: 'stale', signal })
+      // The read may come from a member that has not applied the change yet.
+      if (revision < seen || decodeCounters(row?.value).ready > 0) return
+      seen = revision
+    }
+  }
+
+  /** Takes items. The request itself is not cancelled by the signal: nobody would know which items it took. */
+  async #take ({ wait, ...wanted }: Wanted, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
+    signal.throwIfAborted()
+    const taking = sendTake(this.context, { ...wanted, queue: this.queue, insists: () => wait === Infinity && !signal.aborted })
+    try {
+      const take = await raceSignal(taking, signal)
+      return { revision: take.revision, items: take.items.length === 0 ? [] : await this.#hold(take, wanted.visibility, signal) }
+    } catch (error) {
+      if (signal.aborted) this.#abandon(taking)
+      throw error
+    }
+  }
+
+  async #hold ({ items, lease, sentAt }: Take, visibility: number, signal: AbortSignal): Promise<TakenItem[]> {
+    const { clock, log, kv: { leases } } = this.context
+    const sent = await startOfLease({ clock, log, leases }, { id: lease, ttl: visibility, sentAt }, signal)
+    // The items are taken, so they are handed out even if their failures cannot be read.
+    const errors = items.some(({ attempts }) => attempts > 1) ? await this.#failuresOf(items, visibility / 4, signal) : []
+    signal.throwIfAborted()
+    const held = new VisibilityLease(this.context, this.queue, lease, visibility, sent, items)
+    // Copied, because the values are views of one result, and each item may go to another handler.
+    return items.map(({ sequence, id, value, attempts }, i) =>
+      new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? []))
+  }
+
+  /** Gives back the items of a take as soon as they are known. */
+  #abandon (taking: Promise<Take>): void {
+    const giving = taking.then(async ({ items, lease }) => {
+      if (items.length === 0) return
+      using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
+      const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
+      await this.#release(linked.signal, async () => await this.context.run(command, { signal: linked.signal }))
+    }, (error: unknown) => {
+      this.context.log('an aborted take from queue %s has failed: %s', this.queue, messageOf(error))
+    }).finally(() => { this.#givingBack.delete(giving) })
+    this.#givingBack.add(giving)
+  }
+
+  async #release (signal: AbortSignal, send: () => Promise<unknown>): Promise<void> {
+    await retryTransient(this.context, signal, send).catch((error: unknown) => {
+      // An earlier request has succeeded, or the visibility has ended.
+      if (error instanceof LockLostError) return
+      this.context.log('items of queue %s were not given back, and return after their visibility: %s', this.queue, messageOf(error))
+    })
+  }
+
+  /** Returns a signal for any number of requests, which aborts after `ms` at the latest. */
+  #limit (signal: AbortSignal, ms: number): LinkedSignal {
+    const linked = new LinkedSignal([signal])
+    setMaxListeners(0, linked.signal)
+    linked.limit(this.context.clock, ms, () => new Error('no response in time'))
+    return linked
+  }
+
+  /** Reads the failures of taken items. Returns none if that fails or takes longer than `timeout` ms. */
+  async #failuresOf (items: readonly StoredItem[], timeout: number, signal: AbortSignal): Promise<QueueFailure[][]> {
+    const { kv, log } = this.context
+    using linked = this.#limit(signal, timeout)
+    try {
+      return await Promise.all(items.map(async ({ sequence, attempts }) => attempts === 1
+        ? []
+        : decodeNotes(await kv.get(this.#keys.notes(sequence), { signal: linked.signal })).failures.map(readFailure)))
+    } catch (error) {
+      log('the failures of items of queue %s were not read: %s', this.queue, messageOf(error))
+      return []
+    }
+  }
+}
