@@ -3,7 +3,7 @@ import { concatAll } from '../base/bytes.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
 import { checkJsonShape } from '../base/json-limits.js'
 import type { JsonShape } from '../base/json-limits.js'
-import type { Exchange } from './exchange.js'
+import type { Exchange, RequestHead } from './exchange.js'
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
@@ -14,7 +14,7 @@ export const BODY_SHAPE = { depth: 8, values: 1_000, fields: 32 } as const satis
  * Reads the body of a request.
  *
  * @param count - gets the size of each part before it is kept. It may throw, to refuse the request
- * @throws HttpError as soon as it is longer than `most`, without reading the rest
+ * @throws HttpError as soon as it is longer than `most`, without reading the rest, and if it is compressed
  */
 export async function readBody (exchange: Exchange, most: number, count: (bytes: number) => void = () => {}): Promise<Uint8Array> {
   if (Number(exchange.request.headers.get('content-length') ?? 0) > most) throw tooLarge(most)
@@ -26,7 +26,26 @@ export async function readBody (exchange: Exchange, most: number, count: (bytes:
     count(part.byteLength)
     parts.push(part)
   })
+  if (size > 0) checkCodings(exchange.request)
   return parts.length === 1 ? parts[0] : concatAll(parts)
+}
+
+/** Codings that leave the bytes as they are. Some clients name their character set in `Content-Encoding` by mistake. */
+const PLAIN_CONTENT = /^(?:identity|utf-?8|[\s,])*$/i
+/** Node removes `chunked`, and passes on the bytes of any other transfer coding. */
+const PLAIN_TRANSFER = /^(?:identity|chunked|[\s,])*$/i
+
+/** Refuses packed bytes, which would be stored as the value (RFC 9110, section 15.5.16, and RFC 9112, section 6.1). */
+function checkCodings ({ headers }: RequestHead): void {
+  const [content, transfer] = [headers.get('content-encoding'), headers.get('transfer-encoding')]
+  if (content !== null && !PLAIN_CONTENT.test(content)) {
+    throw new HttpError(415, InvalidArgumentError.name, `The gateway does not decode the Content-Encoding "${content.slice(0, 40)}": ` +
+      'send the body uncompressed, or leave out that header to store the bytes as they are', { 'Accept-Encoding': 'identity' })
+  }
+  if (transfer !== null && !PLAIN_TRANSFER.test(transfer)) {
+    throw new HttpError(501, InvalidArgumentError.name, `The gateway does not decode the Transfer-Encoding "${transfer.slice(0, 40)}": ` +
+      'use only chunked')
+  }
 }
 
 function tooLarge (most: number): HttpError {

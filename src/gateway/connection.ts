@@ -22,7 +22,7 @@ export interface Connection {
 }
 
 /** The parts of a request that tell how it came. */
-type Incoming = Pick<IncomingMessage, 'headers'> & {
+type Incoming = Pick<IncomingMessage, 'headers' | 'url'> & {
   readonly socket: { readonly remoteAddress?: string | undefined, readonly localAddress?: string | undefined, readonly encrypted?: boolean }
 }
 
@@ -40,7 +40,7 @@ export function describeConnection (incoming: Incoming | undefined, proxies: Blo
       isHttps,
       // Each proxy appends the address that it has seen. Only the last one is from the proxy that is trusted.
       client: last(headers['x-forwarded-for']) ?? remote,
-      host: last(headers['x-forwarded-host']) ?? headers.host ?? ''
+      host: last(headers['x-forwarded-host']) ?? hostOf(incoming)
     }
   }
   const isForwarded = FORWARDING_HEADERS.some(name => headers[name] !== undefined)
@@ -49,8 +49,13 @@ export function describeConnection (incoming: Incoming | undefined, proxies: Blo
     isPrivate: isNearby || encrypted,
     isHttps: encrypted,
     client: remote,
-    host: headers.host ?? ''
+    host: hostOf(incoming)
   }
+}
+
+/** A request that names a whole URL means the host in it, whatever its header says (RFC 9112, section 3.2.2). */
+function hostOf ({ url = '/', headers }: Incoming): string {
+  return !url.startsWith('/') && URL.canParse(url) ? new URL(url).host : headers.host ?? ''
 }
 
 /** Cached facts about the addresses of a socket. They are valid only for a gateway with the same `proxies`. */

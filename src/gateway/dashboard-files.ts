@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { readPackageFile } from './package-files.js'
 import { Reply } from './reply.js'
 
@@ -17,16 +18,19 @@ const files = [
 ] as const
 
 /**
- * The browser loads only files of this server, runs no script in the page itself, and creates no element from text. So a stored value can
- * do nothing in the dashboard.
+ * Returns the content security policy. The browser loads only files of this server, runs no other script than the one in `index.html`, and
+ * creates no element from text. So a stored value can do nothing in the dashboard.
  */
-const POLICY = [
-  "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'", "connect-src 'self'", "form-action 'none'",
-  "base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'"
-].join('; ')
+function securityPolicy (): string {
+  const [, script = ''] = /<script>(.*)<\/script>/.exec(Buffer.from(readPackageFile(`${FOLDER}index.html`)).toString()) ?? []
+  return [
+    "default-src 'none'", `script-src 'self' 'sha256-${hash('sha256', script, 'base64')}'`, "style-src 'self'", "img-src 'self'",
+    "connect-src 'self'", "form-action 'none'", "base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'",
+    "trusted-types 'none'"
+  ].join('; ')
+}
 
 const headers = {
-  'content-security-policy': POLICY,
   'cross-origin-opener-policy': 'same-origin',
   'cross-origin-resource-policy': 'same-origin',
   'referrer-policy': 'no-referrer',
@@ -38,12 +42,13 @@ const headers = {
 export interface DashboardFile { readonly path: string, readonly respond: () => Reply }
 
 export function dashboardFiles (): DashboardFile[] {
+  const policy = securityPolicy()
   return files.map(name => {
     const content = readPackageFile(`${FOLDER}${name}`)
     const type = types[name.slice(name.lastIndexOf('.') + 1) as keyof typeof types]
     return {
       path: name === 'index.html' ? '/' : `/${name}`,
-      respond: () => new Reply(200, { ...headers, 'content-type': type }, content)
+      respond: () => new Reply(200, { ...headers, 'content-security-policy': policy, 'content-type': type }, content)
     }
   })
 }

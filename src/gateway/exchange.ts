@@ -1,5 +1,6 @@
 import type { Connection } from './connection.js'
 import type { Reply } from './reply.js'
+import type { IncomingMessage } from 'node:http'
 
 /** The parts of a request that are cheap to get. For `node:http`, its `body` and `signal` would each cost more than a write. */
 export type RequestHead = Pick<Request, 'method' | 'url' | 'headers'>
@@ -8,6 +9,8 @@ export type RequestHead = Pick<Request, 'method' | 'url' | 'headers'>
 export interface Exchange {
   readonly request: RequestHead
   readonly connection: Connection
+  /** Node's own request, if the server has passed it on. */
+  readonly incoming?: IncomingMessage | undefined
   /** Returns a signal that aborts when the client has closed the connection. All requests of a connection may share it. */
   signal: () => AbortSignal
   /**
@@ -17,5 +20,8 @@ export interface Exchange {
    */
   read: (take: (part: Uint8Array) => void) => Promise<void>
 }
+
+/** Returns whether a request changes nothing. */
+export const isRead = ({ method }: RequestHead): boolean => method === 'GET' || method === 'HEAD'
 
 export type Responder = (exchange: Exchange) => Reply | Promise<Reply>

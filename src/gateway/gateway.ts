@@ -16,6 +16,7 @@ import { describeApi } from './openapi.js'
 import { resolveGatewayOptions } from './options.js'
 import { packageVersion } from './package-files.js'
 import { PoolTokens } from './pool-tokens.js'
+import { checkWriteWithoutEtag } from './preconditions.js'
 import { json, toResponse } from './reply.js'
 import { RequestServer } from './request-server.js'
 import { Routes } from './routes.js'
@@ -58,7 +59,7 @@ export interface Gateway extends AsyncDisposable {
  */
 export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
   const context = makeContext(node, options)
-  const routes = new Routes(report)
+  const routes = new Routes(report, context.options.limits.requests)
   const requests = new RequestServer(context)
   for (const endpoint of endpoints) {
     for (const path of [endpoint.path, ...endpoint.aliases ?? []]) routes.add(endpoint.method, path, requests.responderOf(endpoint, path))
@@ -69,8 +70,8 @@ export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
   if (context.options.dashboard) for (const { path, respond } of dashboardFiles()) routes.add('GET', path, respond)
 
   const { proxies } = context.options
-  const fetch: Gateway['fetch'] = async (request, bindings = {}) => {
-    return toResponse(await routes.respond(new WebExchange(request, describeConnection(bindings.incoming, proxies))))
+  const fetch: Gateway['fetch'] = async (request, { incoming } = {}) => {
+    return toResponse(await routes.respond(new WebExchange(request, describeConnection(incoming, proxies), incoming)))
   }
   const close = startRefresh(context)
   return { fetch, listener: nodeListener(routes.respond, proxies), close, [Symbol.asyncDispose]: async () => { close() } }
@@ -80,9 +81,13 @@ export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
 function addSessions (routes: Routes, { callers }: GatewayContext, requests: RequestServer): void {
   const withCookie = (cookie: string): Reply => json({}, 200, { 'set-cookie': cookie })
   routes.add('POST', '/v1/session', async exchange => {
+    checkWriteWithoutEtag(exchange.request)
     return withCookie(callers.login(await requests.readSecret(exchange), exchange.request, exchange.connection))
   })
-  routes.add('DELETE', '/v1/session', ({ request, connection }) => withCookie(callers.logout(request, connection)))
+  routes.add('DELETE', '/v1/session', ({ request, connection }) => {
+    checkWriteWithoutEtag(request)
+    return withCookie(callers.logout(request, connection))
+  })
 }
 
 /** Public, because the programs that ask (systemd, Kubernetes, load balancers) have no secret. So they learn no reasons. */

@@ -15,6 +15,15 @@ import type { ServerResponse } from 'node:http'
 import type { BlockList } from 'node:net'
 
 /**
+ * Tells the adapter that the response is sent. Hono's `serve()` replaces the global `Response`. If it has run before this module is loaded,
+ * the constant has that class, and the adapter would send it as a second response. A clone always has Node's own class.
+ */
+const ALREADY_SENT = RESPONSE_ALREADY_SENT.clone()
+
+/** For the URL of a request without `Host`, which HTTP/1.0 allows. Health checks of load balancers send these. It gives no rights. */
+const DEFAULT_HOST = 'gateway.invalid'
+
+/**
  * Returns a handler for `node:http`. Hono's adapter checks the URL and the host, sends event streams, and drains bodies that nobody has
  * read. Other bodies go directly from and to Node's own objects.
  */
@@ -24,14 +33,10 @@ export function nodeListener (
   const listen = getRequestListener(async (request, bindings) => {
     const { incoming, outgoing } = bindings as HttpBindings
     const connection = describeConnection(incoming, proxies)
-    if (!isUntouched(incoming)) return toResponse(await respond(new WebExchange(request, connection)))
+    if (!isUntouched(incoming)) return toResponse(await respond(new WebExchange(request, connection, incoming)))
     return send(await respond(new NodeExchange(request, connection, incoming)), outgoing)
-  }, { overrideGlobalObjects: false })
-  return (request, response) => {
-    const folder = folderWithoutSlash(request)
-    if (folder === undefined) void listen(request, response)
-    else response.writeHead(308, { Location: `./${folder}/` }).end()
-  }
+  }, { overrideGlobalObjects: false, hostname: DEFAULT_HOST })
+  return (request, response) => { void listen(request, response) }
 }
 
 /** Returns false for HTTP/2, for imitations of a request, and if a framework has read the body. The adapter knows all of these. */
@@ -46,13 +51,13 @@ function send (reply: Reply, outgoing: ServerResponse): Response {
   if (body !== null) headers['content-length'] = String(Buffer.byteLength(body))
   outgoing.writeHead(status, headers)
   outgoing.end(body ?? undefined)
-  return RESPONSE_ALREADY_SENT
+  return ALREADY_SENT
 }
 
 class NodeExchange implements Exchange {
   readonly #socket: Socket
 
-  constructor (readonly request: RequestHead, readonly connection: Connection, private readonly incoming: IncomingMessage) {
+  constructor (readonly request: RequestHead, readonly connection: Connection, readonly incoming: IncomingMessage) {
     this.#socket = incoming.socket
   }
 
@@ -87,12 +92,4 @@ function addSignal (socket: Socket): AbortSignal {
   else socket.once('close', abort)
   signals.set(socket, closing.signal)
   return closing.signal
-}
-
-/**
- * Returns the last part of the path under which a framework has mounted the gateway, if the request names it without a slash at its end.
- * The files of the dashboard have relative paths, so a browser would not find them from there.
- */
-function folderWithoutSlash ({ url, originalUrl }: IncomingMessage & { originalUrl?: string }): string | undefined {
-  return url === '/' ? /\/([^/?]+)$/.exec(originalUrl ?? '')?.[1] : undefined
 }

@@ -31,6 +31,8 @@ export function describeApi (endpoints: readonly Endpoint[], version: string): o
   return {
     openapi: '3.1.0',
     info: { title: 'raftmesh', version, description: 'HTTP API of a raftmesh node. Any member of a namespace answers' },
+    // Relative to this document. The default is `/`, which is wrong under a path prefix.
+    servers: [{ url: '.' }],
     security: [{ token: [] }],
     tags: [...new Set(endpoints.map(({ tag }) => tag))].map(name => ({ name })),
     paths,

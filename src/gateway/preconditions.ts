@@ -1,6 +1,6 @@
 import { ConflictError } from '../errors.js'
 import { HttpError } from './http-errors.js'
-import { Reply } from './reply.js'
+import { discard, Reply } from './reply.js'
 import type { RequestHead } from './exchange.js'
 
 /** An ETag is the revision of a key, or the version of a configuration value. */
@@ -62,6 +62,39 @@ export function respondToRead ({ headers }: RequestHead, current: number, respon
   const response = noneMatch !== 'malformed' && matches(noneMatch, current) ? new Reply(304) : respond()
   response.headers['etag'] = etag
   return response
+}
+
+/**
+ * Judges the conditions of a write to a target that has no ETag. No ETag matches it, and `*` does: a write to a missing target does
+ * nothing, unless it creates that.
+ *
+ * @param mayCreate - whether the write creates a missing target. A look before the write could be outdated, so `*` is refused then
+ * @throws HttpError
+ */
+export function checkWriteWithoutEtag (request: RequestHead, mayCreate = false): void {
+  const { match, noneMatch } = preconditionsOf(request)
+  if (match !== undefined && match !== '*') throw noEtag()
+  if (mayCreate && (match === '*' || noneMatch === '*')) {
+    throw new HttpError(400, 'InvalidArgumentError', 'This request cannot depend on whether its target exists, so nothing was changed: ' +
+      `leave out ${match === '*' ? 'If-Match' : 'If-None-Match'}`)
+  }
+  if (noneMatch === '*') {
+    throw new HttpError(412, ConflictError.name, 'This request cannot create its target, so nothing was changed: leave out If-None-Match')
+  }
+}
+
+/** Returns the response to a read that has succeeded and has no ETag: `reply`, unless a condition fails. */
+export function judgeReadWithoutEtag ({ headers }: RequestHead, reply: Reply): Reply {
+  const isMismatch = Array.isArray(parseTags(headers, 'If-Match'))
+  if (!isMismatch && parseTags(headers, 'If-None-Match') !== '*') return reply
+  discard(reply)
+  if (isMismatch) throw noEtag()
+  delete reply.headers['content-type']
+  return new Reply(304, reply.headers)
+}
+
+function noEtag (): HttpError {
+  return new HttpError(412, ConflictError.name, 'This path has no ETag, so If-Match fails and nothing was changed: leave out that header')
 }
 
 function matches (tags: Tags | undefined, current: number | undefined): boolean {

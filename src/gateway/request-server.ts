@@ -6,15 +6,17 @@ import { accepts } from './accepts.js'
 import { parseJsonBody, readBody } from './body.js'
 import { bearerOf } from './callers.js'
 import { retryLater } from './event-stream.js'
+import { isRead } from './exchange.js'
 import { describeTemporary, HttpError } from './http-errors.js'
 import { accessOf, servingMember, tokenAccess } from './namespace-access.js'
+import { checkWriteWithoutEtag } from './preconditions.js'
 import { json, Reply } from './reply.js'
 import { SharedLimit } from './shared-limit.js'
 import { UrlParser } from './url-parser.js'
 import type { Caller } from './callers.js'
 import type { Endpoint } from './endpoint.js'
 import type { EventSource } from './event-stream.js'
-import type { Exchange, Responder } from './exchange.js'
+import type { Exchange, RequestHead, Responder } from './exchange.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { NamespaceAccess } from './namespace-access.js'
 import type { JsonShape } from '../base/json-limits.js'
@@ -114,12 +116,14 @@ export class RequestServer {
     const { ns, params, query } = urls.parse(request.url)
     if (endpoint.scope === 'node') {
       if (endpoint.admin === true) await this.#checkAdmin(() => caller.isOperator, 'use the secret of the gateway')
+      checkConditions(endpoint, request)
       const stream = (source: EventSource): Reply => this.#stream(caller, source)
       const body = await this.#bodyOf(endpoint, running)
       return await endpoint.handle({ caller, request, context, body, signal: exchange.signal(), params, query, stream })
     }
     const { namespace, cluster, share, connect, isAdmin } = running.access ?? accessOf(context, caller, ns)
     if (endpoint.admin === true) await this.#checkAdmin(isAdmin)
+    checkConditions(endpoint, request)
     const sharing = endpoint.ownClient === true ? undefined : share()
     const shared = sharing instanceof Promise ? await sharing : sharing
     const client = shared?.client ?? await connect()
@@ -170,4 +174,9 @@ export class RequestServer {
       return source(signal)
     })
   }
+}
+
+/** Keeps a write from ignoring its conditions, if its handler does not judge them. */
+function checkConditions ({ method, headers, neverCreates }: Endpoint, request: RequestHead): void {
+  if (headers?.['If-Match'] === undefined && !isRead(request)) checkWriteWithoutEtag(request, method === 'PUT' && neverCreates !== true)
 }

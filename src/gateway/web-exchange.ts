@@ -2,10 +2,11 @@ import { messageOf } from '../errors.js'
 import { incompleteBody } from './http-errors.js'
 import type { Connection } from './connection.js'
 import type { Exchange } from './exchange.js'
+import type { IncomingMessage } from 'node:http'
 
 /** A request that has come as the web's own `Request`. */
 export class WebExchange implements Exchange {
-  constructor (readonly request: Request, readonly connection: Connection) {}
+  constructor (readonly request: Request, readonly connection: Connection, readonly incoming?: IncomingMessage) {}
 
   signal (): AbortSignal { return this.request.signal }
 

@@ -10,10 +10,12 @@ import {
   writtenSchema
 } from '../schemas.js'
 import { showKey } from '../../api/validate.js'
+import { unreadableResult } from '../../node/protocol/kv-results.js'
 import { json, Reply } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'
-import type { Comparison, Row, TxnOperation, TxnResult } from '../../api/api.js'
+import type { Comparison, Incremented, Row, TxnOperation, TxnResult } from '../../api/api.js'
+import type { Duration } from '../../base/values.js'
 import type { RequestHead } from '../exchange.js'
 import type { ReplyHeaders } from '../reply.js'
 
@@ -60,6 +62,15 @@ async function writeIf (
     if (!allowsWrite(conditions, current)) throw failedWrite(showKey(key), 'revision', current)
     revision = current ?? 0
   }
+}
+
+async function increment (call: NamespaceCall, by: number, ttl: Duration | undefined): Promise<Incremented> {
+  const key = keyOf(call)
+  const conditions = preconditionsOf(call.request)
+  if (isUnconditional(conditions)) return await call.client.increment(key, by, { ttl, signal: call.signal })
+  const { revision, results: [result] } = await writeIf(call, conditions, key, { type: 'increment', key, by, ttl })
+  if (result?.type !== 'increment') throw unreadableResult('it has no number')
+  return { revision, value: result.value }
 }
 
 function respondWithValue (row: Row, request: RequestHead): Reply {
@@ -115,8 +126,15 @@ export const kvEndpoints: readonly Endpoint[] = [
       increment: queryNumber(-Number.MAX_SAFE_INTEGER).describe('The amount, which may be negative'),
       ttl: ttl.describe('Delete the key after this time, unless it already has a ttl or a lease')
     }),
-    answers: { 200: { description: 'The key is written', body: writtenSchema.extend({ value: z.int().describe('The new number') }) } },
-    handle: async call => await call.client.increment(keyOf(call), call.query.increment, { ttl: call.query.ttl, signal: call.signal })
+    headers: writeConditions,
+    answers: {
+      200: { description: 'The key is written', body: writtenSchema.extend({ value: z.int().describe('The new number') }) },
+      412: conflict
+    },
+    handle: async call => {
+      const done = await increment(call, call.query.increment, call.query.ttl)
+      return json(done, 200, { etag: etagOf(done.revision) })
+    }
   }),
   namespaceEndpoint({
     method: 'DELETE',

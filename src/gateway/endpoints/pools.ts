@@ -86,6 +86,7 @@ function drainEndpoint (method: 'PUT' | 'DELETE', summary: string): Endpoint {
     path: '/v1/pool/nodes/{node}/drain',
     tag,
     summary,
+    neverCreates: true,
     admin: true,
     query: inPool,
     answers: { 204: { description: 'The change is stored. GET /v1/pool shows how many copies the node has' } },
