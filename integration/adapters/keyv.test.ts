@@ -1,5 +1,6 @@
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite'
 import Keyv from 'keyv'
+import { Keyv as Keyv6, KeyvBridgeAdapter } from 'keyv6'
 import * as vitest from 'vitest'
 import { ClosedError, InvalidArgumentError } from '../../src/index.js'
 import { RaftmeshStore } from '../../src/keyv/index.js'
@@ -18,6 +19,24 @@ beforeAll(async () => {
 afterAll(async () => { await mesh[Symbol.asyncDispose]() })
 
 const store = (): KeyvStoreAdapter => new RaftmeshStore(client)
+
+async function closedClient (): Promise<Client> {
+  const closed = await mesh.client()
+  await closed.close()
+  return closed
+}
+
+/** Every call of Keyv 5 and 6 that reaches the store. */
+function callsOf (keyv: Keyv | Keyv6): Array<() => Promise<unknown>> {
+  const common = keyv as Keyv
+  return [
+    async () => await common.get('a'), async () => await common.get(['a', 'b']), async () => await common.getMany(['a', 'b']),
+    async () => await common.getRaw('a'), async () => await common.getManyRaw(['a']), async () => await common.has('a'),
+    async () => await common.hasMany(['a']), async () => await common.set('a', 1), async () => await common.setMany([{ key: 'a', value: 1 }]),
+    async () => await common.delete('a'), async () => await common.deleteMany(['a']), async () => { await common.clear() },
+    async () => await common.iterator?.(undefined).next()
+  ]
+}
 
 describe('the test suite of Keyv', () => { keyvTestSuite(vitest, Keyv, store) })
 describe('the tests of Keyv for iterators', () => { keyvIteratorTests(vitest, Keyv, store) })
@@ -46,21 +65,83 @@ describe('RaftmeshStore', () => {
   })
 
   it('reports a failed read, which Keyv treats as a miss', async () => {
-    const closed = await mesh.client()
-    await closed.close()
     const errors: unknown[] = []
-    const keyv = new Keyv(new RaftmeshStore(closed))
+    const keyv = new Keyv(new RaftmeshStore(await closedClient()))
     keyv.on('error', error => errors.push(error))
     expect(await keyv.get('a')).toBeUndefined()
     expect(errors).toEqual([expect.any(ClosedError)])
+  })
+
+  it('lets every call fail with throwOnErrors', async () => {
+    const keyv = new Keyv(new RaftmeshStore(await closedClient()), { throwOnErrors: true })
+    for (const call of callsOf(keyv)) await expect(call(), String(call)).rejects.toThrow(ClosedError)
+  })
+
+  it('turns the failed reads of getMany into misses if its own option says so', async () => {
+    const errors: unknown[] = []
+    const keyv = new Keyv(new RaftmeshStore(await closedClient(), { throwOnErrors: false }))
+    keyv.on('error', error => errors.push(error))
+    expect(await keyv.getMany(['a', 'b'])).toEqual([undefined, undefined])
+    expect(errors).toEqual([expect.any(ClosedError), expect.any(ClosedError)])
+  })
+
+  it('reads many keys in their order', async () => {
+    const keyv = open('many')
+    const keys = Array.from({ length: 250 }, (_, i) => String(i))
+    await keyv.setMany(['0', '100', '249'].map(key => ({ key, value: key })))
+    expect(await keyv.getMany(keys)).toEqual(keys.map(key => ['0', '100', '249'].includes(key) ? key : undefined))
   })
 
   it('refuses wrong arguments', () => {
     for (const wrong of [undefined, Promise.resolve(client), client.json()]) {
       expect(() => new RaftmeshStore(wrong as never)).toThrow(/needs a Cluster or a Client/)
     }
-    for (const wrong of [{ prefix: '' }, { prefix: '\0lock/' }, { ttl: 5 }]) {
+    for (const wrong of [{ prefix: '' }, { prefix: '\0lock/' }, { ttl: 5 }, { throwOnErrors: 'maybe' }]) {
       expect(() => new RaftmeshStore(client, wrong as never)).toThrow(InvalidArgumentError)
     }
+  })
+})
+
+describe('RaftmeshStore with Keyv 6', () => {
+  const open = (namespace: string): Keyv6 => new Keyv6(new RaftmeshStore(client, { prefix: 'six/' }), { namespace })
+
+  it('stores, lists and deletes values, and keeps namespaces apart', async () => {
+    const [keyv, other] = [open('a'), open('ab')]
+    await other.set('x', 'other')
+    expect(await keyv.setMany<unknown>([{ key: 'x', value: { n: 1 } }, { key: 'é/y', value: Buffer.from([0, 255]) }])).toEqual([true, true])
+    expect(await keyv.getMany(['x', 'none', 'é/y'])).toEqual([{ n: 1 }, undefined, Buffer.from([0, 255])])
+    expect(await keyv.hasMany(['x', 'none'])).toEqual([true, false])
+    const listed: unknown[] = []
+    for await (const [key] of keyv.iterator()) listed.push(key)
+    expect(listed).toEqual(['x', 'é/y'])
+    expect(await keyv.deleteMany(['x', 'none'])).toEqual([true, false])
+    await keyv.clear()
+    expect(await client.keys({ prefix: 'six/' })).toEqual(['six//ab::x'])
+  })
+
+  it('lets the group delete expired values that nobody reads', async () => {
+    const keyv = open('expiring')
+    for (const [key, ttl] of Object.entries({ short: 20.5, long: 3_600_000, zero: 0 })) await keyv.set(key, 1, ttl)
+    await expect.poll(async () => await client.keys({ prefix: 'six//expiring' }), { timeout: 30_000 })
+      .toEqual(['six//expiring::long', 'six//expiring::zero'])
+  })
+
+  it('lets every call fail, or reports its error to a listener', async () => {
+    const keyv = new Keyv6(new RaftmeshStore(await closedClient()), { namespace: 'a' })
+    for (const call of callsOf(keyv)) await expect(call(), String(call)).rejects.toThrow(ClosedError)
+    const errors: unknown[] = []
+    keyv.on('error', error => errors.push(error))
+    for (const call of callsOf(keyv)) {
+      await call()
+      expect(errors.splice(0), String(call)).toContainEqual(expect.any(ClosedError))
+    }
+  })
+
+  it('shares the values of Keyv 5 in the way that the guide shows', async () => {
+    const old = new Keyv(store(), { namespace: 'shared' })
+    const shared = Object.assign(new RaftmeshStore(client), { namespace: 'shared' })
+    const keyv = new Keyv6(new KeyvBridgeAdapter(shared, { namespace: 'shared', namespaceSeparator: ':' }))
+    await Promise.all([old.set('five', { n: 5 }), keyv.set('six', { n: 6 })])
+    expect([await keyv.get('five'), await old.get('six')]).toEqual([{ n: 5 }, { n: 6 }])
   })
 })

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { checkOptions } from '../base/arguments.js'
+import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
 import type { KeyValue } from '../recipes/key-value.js'
@@ -7,25 +7,36 @@ import type { KeyValue } from '../recipes/key-value.js'
 export interface RaftmeshStoreOptions {
   /** Beginning of all keys of the store. Default `keyv/`. */
   readonly prefix?: string | undefined
+  /**
+   * Whether `getMany` fails if a read fails. With `false`, that key is a miss, and the store only emits `error`. Default true. Keyv 5 does
+   * not apply its own option of this name to `getMany`.
+   */
+  readonly throwOnErrors?: boolean | undefined
 }
 
 /** Maximum number of keys that `clear` deletes in one write. */
 const CLEAR_STEP = 1_000
+/** Maximum number of keys that `getMany` reads at the same time. A member refuses a client that has too many requests. */
+const READ_STEP = 100
 
-/** A store for Keyv 5 on a member or a client. Each Keyv needs a store of its own. The store never closes the handle. */
+/** A store for Keyv 5 or 6 on a member or a client. Each Keyv needs a store of its own. The store never closes the handle. */
 export class RaftmeshStore extends EventEmitter {
+  // Do not add all of has, hasMany, setMany and deleteMany: Keyv 6 would name its keys differently, and miss the stored ones.
+
   /** Keyv offers `iterator()` only for the dialects on its list. It uses the dialect for nothing else. */
   readonly opts: { dialect: string } = { dialect: 'etcd' }
-  /** Keyv sets this to its own namespace, which is not the namespace of the group. */
+  /** Keyv 5 sets this to its own namespace, which is not the namespace of the group. */
   namespace: string | undefined
   readonly #handle: KeyValue
   readonly #prefix: string
+  readonly #throwOnErrors: boolean
 
   constructor (handle: KeyValue, options: RaftmeshStoreOptions = {}) {
     super()
-    checkOptions(options, ['prefix'], 'the options of RaftmeshStore')
+    checkOptions(options, ['prefix', 'throwOnErrors'], 'the options of RaftmeshStore')
     this.#handle = checkHandle(handle, 'RaftmeshStore')
     this.#prefix = checkName(options.prefix ?? 'keyv/', 'prefix')
+    this.#throwOnErrors = checkBoolean(options.throwOnErrors, true, 'throwOnErrors')
   }
 
   /** Returns the text that Keyv has stored, or undefined. The read is linearizable. */
@@ -37,6 +48,18 @@ export class RaftmeshStore extends EventEmitter {
       if (this.listenerCount('error') > 0) this.emit('error', error)
       throw error
     }
+  }
+
+  /** Returns the stored text of each key, or undefined. Without this method, Keyv 5 would turn every failed read into a miss. */
+  async getMany<Value = string> (keys: readonly string[]): Promise<Array<Value | undefined>> {
+    const values: Array<Value | undefined> = []
+    for (let start = 0; start < keys.length; start += READ_STEP) {
+      for (const read of await Promise.allSettled(keys.slice(start, start + READ_STEP).map(async key => await this.get<Value>(key)))) {
+        if (read.status === 'rejected' && this.#throwOnErrors) throw read.reason
+        values.push(read.status === 'fulfilled' ? read.value : undefined)
+      }
+    }
+    return values
   }
 
   /** Writes a value. The group deletes it after `ttl` ms. */
