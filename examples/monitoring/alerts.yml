@@ -1,28 +1,32 @@
 # Alert rules for Prometheus. Add this file to `rule_files`.
+#
+# A scraper in Kubernetes puts the namespace of the pod into the label `namespace`, and renames that of raftmesh to `exported_namespace`.
+# The rules use both labels, so they work with either kind of scraper.
 groups:
   - name: raftmesh
     rules:
       - alert: RaftNoLeader
-        expr: max by (namespace) (raft_has_leader) == 0
+        expr: max by (namespace, exported_namespace) (raft_has_leader) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.namespace }} has no leader'
+          summary: '{{ or $labels.exported_namespace $labels.namespace }} has no leader'
           description: Nothing can be written. A majority of the voters is down, or cannot reach each other.
 
       - alert: RaftNoFaultTolerance
-        expr: min by (namespace) (raft_fault_tolerance) < 1 and max by (namespace) (raft_voters) > 2
+        expr: min by (namespace, exported_namespace) (raft_fault_tolerance >= 0) == 0 and max by (namespace, exported_namespace) (raft_voters) > 2
+        # A value below 0 may be only the view of a node that is cut off. RaftNoLeader reports a lost majority.
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: No more voter of {{ $labels.namespace }} may fail
+          summary: No more voter of {{ or $labels.exported_namespace $labels.namespace }} may fail
           description: Start the missing nodes again, or add new ones. Do not stop any other node before that.
 
       - alert: RaftGroupFailed
         expr: raft_failed == 1
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.namespace }} has failed on {{ $labels.instance }}'
+          summary: '{{ or $labels.exported_namespace $labels.namespace }} has failed on {{ $labels.instance }}'
           description: The log of the node has the cause. Remove the cause, and restart the node.
 
       - alert: RaftDamage
@@ -30,14 +34,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.namespace }} is damaged on {{ $labels.instance }}, and is not repaired'
+          summary: '{{ or $labels.exported_namespace $labels.namespace }} is damaged on {{ $labels.instance }}, and is not repaired'
           description: '"raftmesh status" on that node says what the repair waits for. See docs/guide/damage.md.'
 
       - alert: RaftRepaired
         expr: increase(raft_repairs_total[60m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has repaired damaged data of {{ $labels.namespace }}'
+          summary: '{{ $labels.instance }} has repaired damaged data of {{ or $labels.exported_namespace $labels.namespace }}'
           description: Nothing is lost. Check the disk and the memory of that machine.
 
       - alert: RaftDiskShort
@@ -49,34 +53,34 @@ groups:
           description: Groups that need this node refuse writes. Delete data, or enlarge the disk. See docs/guide/disk-space.md.
 
       - alert: RaftTwoGroups
-        expr: max by (namespace) (raft_other_groups) > 0
+        expr: max by (namespace, exported_namespace) (raft_other_groups) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: There are two groups with the name {{ $labels.namespace }}
+          summary: There are two groups with the name {{ or $labels.exported_namespace $labels.namespace }}
           description: They share no data. See docs/guide/two-groups.md.
 
       - alert: RaftManyLeaderChanges
-        expr: max by (namespace) (increase(raft_leadership_changes_total[15m])) > 5
+        expr: max by (namespace, exported_namespace) (increase(raft_leadership_changes_total[15m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.namespace }} changes its leader again and again'
+          summary: '{{ or $labels.exported_namespace $labels.namespace }} changes its leader again and again'
           description: The nodes or the network between them may be overloaded. Compare the latencies with the preset of timeouts.
 
       - alert: RaftMemberFarBehind
-        expr: max by (namespace) (raft_commit_index) - on (namespace) group_right () raft_applied_index > 10000
+        expr: max by (namespace, exported_namespace) (raft_commit_index) - on (namespace, exported_namespace) group_right () raft_applied_index > 10000
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is far behind in {{ $labels.namespace }}'
+          summary: '{{ $labels.instance }} is far behind in {{ or $labels.exported_namespace $labels.namespace }}'
           description: Its disk or CPU may be too slow for the writes of this namespace.
 
       - alert: RaftQuotaNearlyUsed
-        expr: max by (namespace) (raft_quota_used_ratio) > 0.9
+        expr: max by (namespace, exported_namespace) (raft_quota_used_ratio) > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.namespace }} has used {{ $value | humanizePercentage }} of its quota'
+          summary: '{{ or $labels.exported_namespace $labels.namespace }} has used {{ $value | humanizePercentage }} of its quota'
           description: At the quota, writes that add data are refused. Delete data, or raise it with "raftmesh quota".
 
       - alert: RaftPoolLacksCopies

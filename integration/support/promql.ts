@@ -1,4 +1,8 @@
 /** Evaluates the part of Prometheus' query language that the shipped alert rules use. Throws for everything else. */
+import { readFileSync } from 'node:fs'
+
+export const alertsFile = readFileSync(new URL('../../examples/monitoring/alerts.yml', import.meta.url), 'utf8')
+export const alertRules = [...alertsFile.matchAll(/- alert: (\w+)\n +expr: (.+)/g)].map(([, name, expression]) => ({ name, expression }))
 
 export type Labels = Readonly<Record<string, string>>
 export interface Sample { readonly labels: Labels, readonly value: number }
@@ -6,30 +10,45 @@ export interface Sample { readonly labels: Labels, readonly value: number }
 export type Scrape = readonly Sample[]
 
 const COMPARISONS: Readonly<Record<string, (a: number, b: number) => boolean>> = {
-  '==': (a, b) => a === b, '<': (a, b) => a < b, '>': (a, b) => a > b
+  '==': (a, b) => a === b, '<': (a, b) => a < b, '>': (a, b) => a > b, '>=': (a, b) => a >= b
 }
 
 const labelsOf = (text = ''): Labels => Object.fromEntries([...text.matchAll(/(\w+)="([^"]*)"/g)].map(([, name, value]) => [name, value]))
 const keyOf = ({ labels }: Sample): string => JSON.stringify(Object.entries(labels).sort())
 
-/** Parses the text format of metrics, and adds the labels of the target. */
+/** Parses the text format of metrics, and adds the labels of the target. Like Prometheus, it renames a label that the target has too. */
 export function parseMetrics (text: string, target: Labels): Sample[] {
   return [...text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/mg)].map(([, name, labels, value]) => {
-    return { labels: { __name__: name, ...labelsOf(labels), ...target }, value: Number(value) }
+    const own = Object.entries(labelsOf(labels)).map(([label, text]) => [label in target ? `exported_${label}` : label, text])
+    return { labels: { __name__: name, ...Object.fromEntries(own) as Labels, ...target }, value: Number(value) }
   })
 }
 
+/** Returns each shipped rule whose expression has a result, with the labels of that. It does not wait `for`. */
+export function firingAlerts (scrapes: readonly Scrape[]): string[] {
+  return alertRules.flatMap(({ name, expression }) => evaluate(expression, scrapes).map(({ labels }) => {
+    return [name, labels['exported_namespace'] ?? labels['namespace'], labels['pool'], labels['instance']].filter(Boolean).join(' ')
+  }))
+}
+
 /** Returns the result at the last scrape. A range covers all scrapes, and `increase` does not extrapolate. */
-export function evaluate (expression: string, scrapes: readonly Scrape[]): Sample[] {
+function evaluate (expression: string, scrapes: readonly Scrape[]): Sample[] {
   const of = (part: string): Sample[] => evaluate(part, scrapes)
   // From the operator that binds least.
   const forms: ReadonlyArray<[RegExp, (...parts: string[]) => Sample[]]> = [
-    [/^(.+) and (.+)$/, (left, right) => of(left).filter(sample => of(right).map(keyOf).includes(keyOf(sample)))],
-    [/^(.+) (==|<|>) (-?[\d.]+)$/, (left, operator, limit) => of(left).filter(({ value }) => COMPARISONS[operator](value, Number(limit)))],
-    [/^(.+) - on \((\w+)\) group_right \(\) (.+)$/, (left, label, right) => of(right).flatMap(({ labels, value }) => {
-      return of(left).filter(one => one.labels[label] === labels[label]).map(one => ({ labels, value: one.value - value }))
-    })],
-    [/^(min|max) by \((\w+)\) \((.+)\)$/, (name, label, inner) => aggregate(of(inner), label, name === 'min' ? Math.min : Math.max)],
+    [/^(.+) and (.+)$/, (left, right) => {
+      const keys = new Set(of(right).map(keyOf))
+      return of(left).filter(sample => keys.has(keyOf(sample)))
+    }],
+    [/^(.+) (==|<|>|>=) (-?[\d.]+)$/, (left, operator, limit) => of(left).filter(({ value }) => COMPARISONS[operator](value, Number(limit)))],
+    [/^(.+) - on \(([\w, ]+)\) group_right \(\) (.+)$/, (left, names, right) => {
+      const ones = new Map(of(left).map(one => [keyOf(keep(one, names)), one.value]))
+      return of(right).flatMap(sample => {
+        const one = ones.get(keyOf(keep(sample, names)))
+        return one === undefined ? [] : [{ labels: sample.labels, value: one - sample.value }]
+      })
+    }],
+    [/^(min|max) by \(([\w, ]+)\) \((.+)\)$/, (name, names, inner) => aggregate(of(inner), names, name === 'min' ? Math.min : Math.max)],
     [/^increase\((\w+)\[\d+m\]\)$/, name => increase(scrapes.flatMap(scrape => select(scrape, { __name__: name })))],
     [/^(\w+)(?:\{(\w+="[^"]*")\})?$/, (name, labels) => select(scrapes.at(-1) ?? [], { __name__: name, ...labelsOf(labels) })]
   ]
@@ -45,10 +64,17 @@ function select (scrape: Scrape, wanted: Labels): Sample[] {
     .map(({ labels: { __name__: _name, ...labels }, value }) => ({ labels, value }))
 }
 
-function aggregate (samples: readonly Sample[], label: string, combine: (...values: number[]) => number): Sample[] {
-  return [...new Set(samples.map(({ labels }) => labels[label]))].map(key => {
-    return { labels: { [label]: key }, value: combine(...samples.filter(({ labels }) => labels[label] === key).map(({ value }) => value)) }
-  })
+/** Returns a sample with only the labels in a list such as `a, b`. */
+function keep ({ labels, value }: Sample, names: string): Sample {
+  return { labels: Object.fromEntries(Object.entries(labels).filter(([name]) => names.split(', ').includes(name))), value }
+}
+
+function aggregate (samples: readonly Sample[], names: string, combine: (...values: number[]) => number): Sample[] {
+  const groups = new Map<string, Sample>()
+  for (const sample of samples.map(each => keep(each, names))) {
+    groups.set(keyOf(sample), { labels: sample.labels, value: combine(sample.value, (groups.get(keyOf(sample)) ?? sample).value) })
+  }
+  return [...groups.values()]
 }
 
 /** `samples`: oldest first. A counter that falls has started again at 0. */

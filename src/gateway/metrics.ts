@@ -5,16 +5,25 @@ import { whyNotServing } from './health.js'
 import { addPoolMetrics } from './pool-metrics.js'
 import type { PoolReading } from './pool-metrics.js'
 import type { ServedNamespaces } from './served-namespaces.js'
-import type { ClusterStats, Raft } from '../api/api.js'
+import type { Cluster, ClusterStats, Raft } from '../api/api.js'
 import type { Metric } from 'prom-client'
 
 /**
- * Number of namespaces that always have metrics of their own. Each is a time series, and a node can have thousands of namespaces. As many
- * again have them while they do not serve, and as many while they are near their quota, so that the alerts see them.
+ * Number of namespaces that always have all metrics. Each is a time series, and a node can have thousands of namespaces. As many again have
+ * them for each kind of trouble, so that the alerts see them.
  */
 const MOST = 100
 /** Share of its quota from which on a namespace counts as near it. */
 const NEAR_QUOTA = 0.8
+/** All namespaces have this metric. Otherwise a node that is cut off would be the only one to report on a group that is well. */
+const OF_ALL = 'raft_has_leader'
+
+const troubles: ReadonlyArray<(stats: ClusterStats, cluster: Cluster) => boolean> = [
+  (_stats, cluster) => whyNotServing(cluster) !== undefined,
+  ({ quota }) => (quotaShare(quota) ?? 0) >= NEAR_QUOTA,
+  ({ faultTolerance, configuration }) => faultTolerance === 0 && configuration.voters.length > 2,
+  ({ state, damage, dispute, otherGroups }) => state === 'failed' || damage !== undefined || dispute !== undefined || otherGroups.length > 0
+]
 
 /**
  * Returns a function that writes the metrics of a node in Prometheus' text format. They are the same that libp2p's metrics components get,
@@ -27,17 +36,18 @@ export function prometheusMetrics (
     // A registry for each request: its readers may see different namespaces, and it keeps no time series of namespaces that are gone.
     const registry = new Registry()
     const open = served.all().filter(({ namespace }) => isOpen(namespace))
-    const ill = open.slice(MOST).filter(cluster => whyNotServing(cluster) !== undefined)
-    const full = open.slice(MOST).filter(cluster => (quotaShare(cluster.localQuota()) ?? 0) >= NEAR_QUOTA)
-    const stats = [...new Set([...open.slice(0, MOST), ...ill.slice(0, MOST), ...full.slice(0, MOST)])].map(cluster => cluster.stats())
-    for (const { name, label, help, isCounter, read } of raftMetrics({ node: () => raft.stats(), namespaces: () => stats })) {
+    const all = open.map(cluster => cluster.stats())
+    const troubled = troubles.flatMap(isTroubled => all.filter((one, i) => i >= MOST && isTroubled(one, open[i])).slice(0, MOST))
+    const stats = [...new Set([...all.slice(0, MOST), ...troubled])]
+    const namespaces = (metric: string): readonly ClusterStats[] => metric === OF_ALL ? all : stats
+    for (const { name, label, help, isCounter, read } of raftMetrics({ node: () => raft.stats(), namespaces })) {
       const options = { name, help, labelNames: [label], registers: [registry] }
       const metric = isCounter ? new Counter(options) : new Gauge(options)
       for (const [key, value] of Object.entries(read())) metric.inc({ [label]: key }, value)
     }
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency_seconds', 1_000))
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency', 1))
-    const help = `Number of namespaces on this node. The first ${MOST} have metrics of their own, and more that need attention`
+    const help = `Number of namespaces on this node. The first ${MOST} have all metrics, and more that need attention`
     new Gauge({ name: 'raft_namespaces', help, registers: [registry] }).set(open.length)
     addPoolMetrics(registry, pools)
     return await registry.metrics()

@@ -1,11 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { firingAlerts, parseMetrics } from '../../integration/support/promql.js'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
 import { emptyStats } from '../../src/node/protocol/group-view.js'
 import { root } from '../docs/program.js'
 import { poolReading } from './pool-reading.js'
+import type { PoolReading } from '../../src/gateway/pool-metrics.js'
 import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
-import type { Cluster, ClusterStats, NodeStats } from '../../src/index.js'
+import type { ClusterStats, NodeStats } from '../../src/index.js'
 
 const folder = `${root}examples/monitoring/`
 const node = { commands: { streams: 0, inflight: 2 }, links: { queuedBytes: 3 }, used: { watches: 4 }, disk: { state: 'ok', reserveBytes: 5, directoryBytes: 6 } } as unknown as NodeStats
@@ -13,10 +15,14 @@ const node = { commands: { streams: 0, inflight: 2 }, links: { queuedBytes: 3 },
 async function metrics (namespaces: readonly string[], isOpen: (namespace: string) => boolean = () => true, failed?: string): Promise<string> {
   const all = namespaces.map(namespace => {
     const quota = { limits: { bytes: 100, keys: 10 }, usage: { bytes: namespace === '/raft/full' ? 95 : 0, keys: 1 }, counting: false }
-    const stats: ClusterStats = { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1, quota }
-    return { namespace, stats: () => stats, localQuota: () => quota, state: () => stats.state, leader: () => stats.leader } as unknown as Cluster
+    return { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1, quota }
   })
-  return await prometheusMetrics({ stats: () => node }, { all: () => all } as unknown as ServedNamespaces)(isOpen, [poolReading, { pool: '/raft/silent', status: undefined }])
+  return await metricsOf(all, isOpen, [poolReading, { pool: '/raft/silent', status: undefined }])
+}
+
+async function metricsOf (all: readonly ClusterStats[], isOpen: (namespace: string) => boolean, pools: readonly PoolReading[]): Promise<string> {
+  const clusters = all.map(stats => ({ namespace: stats.namespace, stats: () => stats, state: () => stats.state, leader: () => stats.leader }))
+  return await prometheusMetrics({ stats: () => node }, { all: () => clusters } as unknown as ServedNamespaces)(isOpen, pools)
 }
 
 /** Returns the series of the text format: each name with its labels. */
@@ -31,7 +37,7 @@ function seriesOf (text: string): Map<string, Set<string>> {
 /** Returns what the expressions of Prometheus use: names of metrics, each with the labels that it is selected by. */
 function usedBy (expressions: readonly string[]): Array<[name: string, labels: string[]]> {
   return expressions.flatMap(expression => [...expression.matchAll(/\b(raft_\w+)(?:\{([^}]*)\})?/g)].map(([, name = '', selector = '']): [string, string[]] => {
-    return [name, [...selector.matchAll(/(\w+)=/g)].map(([, label = '']) => label)]
+    return [name, [...selector.matchAll(/(?:exported_)?(\w+)=/g)].map(([, label = '']) => label)]
   }))
 }
 
@@ -45,6 +51,50 @@ describe('the examples for monitoring', () => {
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
+    // A scraper in Kubernetes renames the label.
+    for (const expression of [...alerts, ...panels]) {
+      expect(expression.match(/\bexported_namespace[,)=]/g)?.length, expression).toBe(expression.match(/\bnamespace[,)=]/g)?.length)
+    }
+  })
+})
+
+describe.each([['outside of Kubernetes', {}], ['in Kubernetes', { namespace: 'production' }]])('the alerts %s', (_where, target) => {
+  const names = Array.from({ length: 250 }, (_, i) => `/raft/${i}`)
+  const well = { state: 'follower', leader: 'a', faultTolerance: 1 } as const
+  const leaderless = { leader: undefined, faultTolerance: -2 }
+
+  /** Returns the alerts for nodes with five voters in each group. Each view says how a node's namespace differs from one that is well. */
+  async function alertsOf (...views: Array<(namespace: string) => Partial<ClusterStats>>): Promise<string[]> {
+    const scrape = await Promise.all(views.map(async (view, i) => {
+      const all = names.map(namespace => {
+        const empty = emptyStats(namespace, 'follower')
+        return { ...empty, configuration: { ...empty.configuration, voters: ['a', 'b', 'c', 'd', 'e'] }, ...well, ...view(namespace) } as ClusterStats
+      })
+      return parseMetrics(await metricsOf(all, () => true, []), { ...target, instance: `node${i}` })
+    }))
+    return firingAlerts([scrape.flat()])
+  }
+
+  it('do not believe a node that is cut off', async () => {
+    expect(await alertsOf(() => ({}), () => leaderless)).toEqual([])
+  })
+
+  it('name every group that has lost its majority', async () => {
+    expect(await alertsOf(() => leaderless)).toEqual(names.map(name => `RaftNoLeader ${name}`))
+  })
+
+  it.each([
+    ['RaftNoLeader /raft/240', leaderless],
+    ['RaftNoFaultTolerance /raft/240', { faultTolerance: 0 }],
+    ['RaftTwoGroups /raft/240', { otherGroups: [{}] }],
+    ['RaftDamage /raft/240 node0', { dispute: {} }]
+  ])('find %s among groups that are well', async (alert, trouble) => {
+    expect(await alertsOf(namespace => namespace === '/raft/240' ? trouble as Partial<ClusterStats> : {})).toEqual([alert])
+  })
+
+  it('compare a member only with its own group', async () => {
+    const busy = (namespace: string): Partial<ClusterStats> => namespace === '/raft/1' ? { commitIndex: 50_000, appliedIndex: 50_000 } : {}
+    expect(await alertsOf(busy, () => ({}))).toEqual(['RaftMemberFarBehind /raft/1 node1'])
   })
 })
 
@@ -72,6 +122,7 @@ describe('the metrics', () => {
     const text = await metrics(Array.from({ length: 1_000 }, (_, i) => `/raft/${i}`))
     expect(text).toContain('raft_namespaces 1000\n')
     expect(text.match(/^raft_term\{/mg)).toHaveLength(100)
+    expect(text.match(/^.*"\/raft\/999".*$/mg)).toEqual(['raft_has_leader{namespace="/raft/999"} 1'])
   })
 
   it('show a namespace near its quota beyond that number', async () => {

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,14 +5,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode } from '../../../src/index.js'
-import { evaluate, parseMetrics } from '../../support/promql.js'
+import { alertRules, alertsFile, firingAlerts, parseMetrics } from '../../support/promql.js'
 import type { HttpServer } from '../../../src/gateway/index.js'
 import type { Cluster, JoinOptions, Pool, RaftNode, StateMachine } from '../../../src/index.js'
 import type { Scrape } from '../../support/promql.js'
 
 const wait = { timeout: 60_000, interval: 100 }
-const file = readFileSync(new URL('../../../examples/monitoring/alerts.yml', import.meta.url), 'utf8')
-const rules = [...file.matchAll(/- alert: (\w+)\n +expr: (.+)/g)].map(([, name, expression]) => ({ name, expression }))
 
 interface Target { readonly instance: string, readonly node: RaftNode, readonly web: HttpServer }
 
@@ -43,15 +40,13 @@ async function stop ({ node, web }: Target): Promise<void> {
   await node.stop()
 }
 
-/** Scrapes all nodes as Prometheus does. Returns each rule whose expression has a result, with the labels of that. It does not wait `for`. */
+/** Scrapes all nodes as Prometheus does. Returns the alerts that fire. */
 async function alerts (): Promise<string[]> {
   scrapes.push((await Promise.all(targets.map(async ({ instance, web }) => {
     const text = await fetch(`${web.url}/metrics`).then(async response => `up 1\n${await response.text()}`, () => 'up 0')
     return parseMetrics(text, { job: 'raftmesh', instance })
   }))).flat())
-  return rules.flatMap(({ name, expression }) => evaluate(expression, scrapes).map(({ labels }) => {
-    return [name, labels['namespace'], labels['pool'], labels['instance']].filter(Boolean).join(' ')
-  }))
+  return firingAlerts(scrapes)
 }
 
 /** Forms a group of all three nodes, which the first one leads. No alert fires for it. */
@@ -176,7 +171,7 @@ const situations: Record<string, () => Promise<void>> = {
     const [alone, ...others] = await form('/raft/left')
     // Their nodes stay connected, so only the failing elections show that the votes are missing.
     await Promise.all(others.map(async cluster => { await cluster.close() }))
-    await expect.poll(alerts, wait).toEqual(['RaftNoLeader /raft/left', 'RaftNoFaultTolerance /raft/left'])
+    await expect.poll(alerts, wait).toEqual(['RaftNoLeader /raft/left'])
     expect(alone.stats().faultTolerance).toBe(-1)
   },
 
@@ -214,8 +209,8 @@ describe('the shipped alert rules', () => {
   })
 
   it('have a situation each', () => {
-    expect(rules).toHaveLength(file.split('- alert:').length - 1)
-    expect(Object.keys(situations).sort()).toEqual(rules.map(({ name }) => name).sort())
+    expect(alertRules).toHaveLength(alertsFile.split('- alert:').length - 1)
+    expect(Object.keys(situations).sort()).toEqual(alertRules.map(({ name }) => name).sort())
   })
 
   it.each(Object.entries(situations))('%s fires in its situation', async (_name, cause) => { await cause() })

@@ -51,7 +51,8 @@ const isCounter = (name: string): boolean => name.endsWith('_total') || name ===
 export interface MetricSource {
   /** Returns undefined while the node is stopped. */
   readonly node: () => NodeStats | undefined
-  readonly namespaces: () => readonly ClusterStats[]
+  /** Returns the namespaces that have a series of a metric. */
+  readonly namespaces: (metric: string) => readonly ClusterStats[]
 }
 
 /** A metric with one label. */
@@ -88,7 +89,7 @@ export function raftMetrics (source: MetricSource): RaftMetric[] {
       label: 'namespace',
       help,
       isCounter: isCounter(name),
-      read: () => numbers(Object.fromEntries(source.namespaces().map(stats => [stats.namespace, read(stats)])))
+      read: () => numbers(Object.fromEntries(source.namespaces(name).map(stats => [stats.namespace, read(stats)])))
     }))
   ]
 }
