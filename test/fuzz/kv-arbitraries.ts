@@ -37,6 +37,7 @@ const items = fc.array(count, { maxLength: 6 })
 const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   fc.record({ type: type('queue-push'), queue, id: bytesUpTo(20), value }, { requiredKeys: ['type', 'queue', 'value'] }),
   fc.record({ type: type('queue-take'), queue, limit: count, visibility: count }),
+  fc.record({ type: type('queue-take'), queue, limit: count, visibility: count, taker: fc.record({ claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), repeated: fc.boolean(), worker: fc.string() }) }),
   fc.record({ type: fc.constantFrom('queue-ack', 'queue-release'), queue, lease: count, items }),
   fc.record({ type: type('queue-release'), queue, lease: count, items, untried: fc.constant(true) }),
   fc.record({ type: type('queue-redrive'), queue, limit: count }),
@@ -103,6 +104,7 @@ export const kvResult: fc.Arbitrary<KvResult> = fc.oneof(
   fc.record({ ok, type: type('txn'), revision: count, succeeded: fc.boolean(), results: fc.array(opResult, { maxLength: 6 }) }),
   fc.record({ ok, type: type('pushed'), revision: count, sequence: count, fresh: fc.boolean() }),
   fc.record({ ok, type: type('purged'), revision: count, count, next: count }),
+  fc.record({ ok, type: type('taken'), revision: count, lease: count, items: fc.array(item, { maxLength: 5 }) }),
   fc.record({ ok, type: type('taken'), revision: count, items: fc.array(item, { maxLength: 5 }) }),
   fc.constantFrom(...refusals).map((reason): KvResult => ({ ok: false, reason })))
 

@@ -42,7 +42,7 @@ function log (seed: number, length: number): Entry[] {
     if (d === 10) return { type: 'batch', ops: Array.from({ length: pick(5) }, () => ({ type: 'put' as const, key: key(), value: bytes('b'), lease: lease() })) }
     if (d === 11) return next() < 0.3 ? { type: 'compact', revision: Math.max(0, kv.revision - pick(60)) } : grant
     if (d === 12) return { type: 'queue-push', queue: 'q', value: bytes('x'), ...(next() < 0.5 ? { id: bytes('i' + String(pick(6))) } : {}) }
-    if (d === 13) return { type: 'queue-take', queue: 'q', limit: 1 + pick(4), visibility: 1000 }
+    if (d === 13) return { type: 'queue-take', queue: 'q', limit: 1 + pick(4), visibility: 1000, ...(i % 3 === 0 ? {} : { taker: { claim: new Uint8Array(16).fill(i % 4), repeated: i % 5 < 2, worker: 'w' } }) }
     if (d === 14) return { type: next() < 0.5 ? 'queue-ack' : 'queue-release', queue: 'q', lease: Math.max(1, kv.revision - pick(10)), items: [] }
     if (d === 15) return next() < 0.5 ? { type: 'queue-redrive', queue: 'q', limit: 3 } : { type: 'queue-configure', queue: 'q', maxAttempts: 2, maxLength: 20, dedupe: pick(5) }
     if (d === 16) return { type: 'revoke', leases: Array.from({ length: 5 }, () => Math.max(1, kv.revision - pick(20))), expired: true }

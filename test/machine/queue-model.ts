@@ -1,20 +1,24 @@
 import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/kv/rules/queue-rows.js'
-import type { KvCommand, KvResult, QueueItem } from '../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand, KvResult, QueueItem, TakeClaim } from '../../src/machine/kv/commands/kv-types.js'
 
 interface ModelItem { state: 'ready' | 'taken' | 'dead', attempts: number, lease: number, readonly id?: Uint8Array, readonly value: Uint8Array }
+
+const toItem = ([sequence, { attempts, value, id }]: [number, ModelItem]): QueueItem => ({ sequence, attempts, value, ...(id === undefined ? {} : { id }) })
 
 /** A simple model of a queue, with one map of items that is searched from the start. */
 export class QueueModel {
   readonly items = new Map<number, ModelItem>()
   /** The ids in the order of their pushes. */
   readonly ids = new Map<string, number>()
+  /** The takes with a claim whose leases live, by their leases. */
+  readonly claims = new Map<number, { readonly claim: string, repeated: boolean }>()
   settings = DEFAULT_QUEUE_SETTINGS
   next = 1
 
   run (command: KvCommand, revision: number): KvResult {
     switch (command.type) {
       case 'queue-push': return this.push(command.id, command.value, revision)
-      case 'queue-take': return this.take(command.limit, revision)
+      case 'queue-take': return command.taker === undefined ? this.take(command.limit, revision) : this.takeOnce(command.taker, command.limit, revision)
       case 'queue-ack': return this.end(command.lease, command.items, revision, sequence => { this.items.delete(sequence) })
       case 'queue-release': return this.end(command.lease, command.items, revision, sequence => { this.back(sequence, command.untried) })
       case 'queue-redrive': {
@@ -33,6 +37,7 @@ export class QueueModel {
       case 'revoke': {
         const there = this.leases().includes(command.leases[0])
         for (const [sequence] of this.where(item => item.state === 'taken' && item.lease === command.leases[0])) this.back(sequence)
+        this.claims.delete(command.leases[0])
         return { ok: true, type: 'counted', revision, count: there ? 1 : 0 }
       }
       default: throw new Error(`no command of queues: ${command.type}`)
@@ -45,7 +50,7 @@ export class QueueModel {
   }
 
   leases (): number[] {
-    return [...new Set(this.where(item => item.state === 'taken').map(([, item]) => item.lease))].sort((a, b) => a - b)
+    return [...new Set([...this.claims.keys(), ...this.where(item => item.state === 'taken').map(([, item]) => item.lease)])].sort((a, b) => a - b)
   }
 
   private push (id: Uint8Array | undefined, value: Uint8Array, revision: number): KvResult {
@@ -68,17 +73,27 @@ export class QueueModel {
   }
 
   private take (limit: number, revision: number): KvResult {
-    const items = this.where(item => item.state === 'ready').slice(0, limit).map(([sequence, item]): QueueItem => {
-      Object.assign(item, { state: 'taken', attempts: item.attempts + 1, lease: revision })
-      return { sequence, attempts: item.attempts, value: item.value, ...(item.id === undefined ? {} : { id: item.id }) }
-    })
-    return { ok: true, type: 'taken', revision, items }
+    const ready = this.where(item => item.state === 'ready').slice(0, limit)
+    for (const [, item] of ready) Object.assign(item, { state: 'taken', attempts: item.attempts + 1, lease: revision })
+    return { ok: true, type: 'taken', revision, items: ready.map(toItem) }
+  }
+
+  private takeOnce ({ claim, repeated }: TakeClaim, limit: number, revision: number): KvResult {
+    const [lease, known] = [...this.claims].find(([, take]) => take.claim === String(claim)) ?? []
+    if (known === undefined) {
+      if (repeated || this.all().ready.length > 0) this.claims.set(revision, { claim: String(claim), repeated })
+      return this.take(limit, revision)
+    }
+    known.repeated ||= repeated
+    return { ok: true, type: 'taken', revision, lease, items: this.where(item => item.state === 'taken' && item.lease === lease).map(toItem) }
   }
 
   private end (lease: number, wanted: readonly number[], revision: number, how: (sequence: number) => void): KvResult {
     const held = this.where((item, sequence) => item.state === 'taken' && item.lease === lease && (wanted.length === 0 || wanted.includes(sequence)))
     if (held.length === 0) return { ok: false, reason: 'not-held' }
     for (const [sequence] of held) how(sequence)
+    const isEmpty = this.where(item => item.state === 'taken' && item.lease === lease).length === 0
+    if (isEmpty && this.claims.get(lease)?.repeated === false) this.claims.delete(lease)
     return { ok: true, type: 'counted', revision, count: held.length }
   }
 

@@ -8,6 +8,7 @@ import { parseNumber } from '../../base/values.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { timeOption, withTime } from '../times.js'
+import { unsetOptions } from '../unset-options.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -64,14 +65,15 @@ export async function listItems (
 ): Promise<number> {
   const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
   const items = await client.queue(name).list(toState(state, parsed.command), page)
-  const cells = ({ sequence, id, attempts, priority, dueIn, errors, value }: QueueEntryDetails): string[] => [
-    String(sequence), id ?? '', String(attempts), String(priority), dueIn === undefined ? '' : `${Math.ceil(dueIn / 1_000)} s`,
+  const seconds = (ms: number | undefined): string => ms === undefined ? '' : `${Math.ceil(ms / 1_000)} s`
+  const isTaken = state === 'taken'
+  const heads = ['ITEM', 'ID', 'ATTEMPTS', 'PRIORITY', ...isTaken ? ['HOLDER', 'AGE'] : ['DUE IN'], 'LAST ERROR', 'VALUE']
+  const cells = ({ sequence, id, attempts, priority, dueIn, holder, age, errors, value }: QueueEntryDetails): string[] => [
+    String(sequence), id ?? '', String(attempts), String(priority), ...isTaken ? [holder ?? '', seconds(age)] : [seconds(dueIn)],
     errors.at(-1)?.message ?? '', Buffer.from(value).toString()
   ]
   if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
-  else if (items.length > 0) {
-    printLines(output, table([['ITEM', 'ID', 'ATTEMPTS', 'PRIORITY', 'DUE IN', 'LAST ERROR', 'VALUE'], ...items.map(cells)]))
-  }
+  else if (items.length > 0) printLines(output, table([heads, ...items.map(cells)]))
   return 0
 }
 
@@ -112,7 +114,9 @@ export async function limitQueue (
   client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const queue = client.queue(name)
-  const changes = { concurrency: parsed.number('concurrency'), rate: parsed.number('rate'), period: parsed.number('period') }
+  const unset = unsetOptions(parsed, ['concurrency', 'rate', 'period'])
+  const number = (flag: string): number | null | undefined => unset.includes(flag) ? null : parsed.number(flag)
+  const changes = { concurrency: number('concurrency'), rate: number('rate'), period: number('period') }
   if (Object.values(changes).some(value => value !== undefined)) await queue.setLimits(changes, { signal })
   const limits = await queue.limits({ signal })
   const parts = [
@@ -209,6 +213,7 @@ export async function runWorker (
     throw new (code === finalCode ? FinalError : Error)(`the command ended with ${code}`)
   }, {
     concurrency: parsed.number('concurrency'), visibility: parsed.number('visibility'),
+    timeout: parsed.number('timeout-run'),
     backoff: parsed.number('backoff'), retry: (delay ?? maxDelay) === undefined ? undefined : { delay, maxDelay },
     worker: parsed.text('worker'), signal: stopped.signal
   })
@@ -217,7 +222,7 @@ export async function runWorker (
 
 interface Run { readonly command: readonly string[], readonly output: Output, readonly onMissing: () => void }
 
-/** Runs the command for one item. Ends it if the item is lost, because another consumer may have it, but not because of a stop signal. */
+/** Runs the command for one item. Ends it at its timeout or if the item is lost, but not because of a stop signal. */
 async function runFor (queue: string, item: QueueItem, { command, output, onMissing }: Run): Promise<number> {
   const env = {
     RAFTMESH_QUEUE_NAME: queue,
@@ -256,11 +261,12 @@ export const queueCommands = {
     options: {
       concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
       visibility: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get its items after this many ms (default 30000)' },
+      'timeout-run': { type: 'string', value: 'MS', least: 1, help: 'end a command that takes longer; its attempt has then failed' },
       backoff: { type: 'string', value: 'MS', help: 'pause before a failed item is tried again, doubled for each attempt (default 1000)' },
       retry: { type: 'string', value: 'MS', help: 'instead of --backoff: a failed item waits this long in the group, not in the worker' },
       'max-retry': { type: 'string', value: 'MS', help: 'the wait of --retry doubles for each attempt, up to this (default 3600000)' },
       'final-code': { type: 'string', value: 'N', least: 1, help: 'this exit code makes the item a dead letter at once' },
-      worker: { type: 'string', value: 'NAME', help: 'name of this worker in the errors that the queue keeps (default: its peer id)' },
+      worker: { type: 'string', value: 'NAME', help: 'name of this worker as the holder of items and in errors (default: its peer id)' },
       ...reach
     },
     run: withClient(runWorker)
@@ -301,7 +307,7 @@ export const queueCommands = {
   },
   'queue list': {
     positionals: ['NS', 'NAME', 'STATE'],
-    summary: 'list the items that are ready, delayed, taken or dead, with their errors',
+    summary: 'list the items that are ready, delayed, taken or dead, with their errors and holders',
     options: {
       limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
       after: { type: 'string', value: 'N', help: 'only items with a higher number' },
@@ -328,6 +334,7 @@ export const queueCommands = {
       concurrency: { type: 'string', value: 'N', help: 'at most N items are taken at a time (0: no limit)' },
       rate: { type: 'string', value: 'N', help: 'at most N items are taken in one period (0: no limit)' },
       period: { type: 'string', value: 'MS', help: 'length of that period (default 1000)' },
+      unset: { type: 'string', value: 'NAME', multiple: true, help: 'remove one of these three, such as rate (repeatable)' },
       ...reach
     },
     run: withClient(limitQueue)

@@ -114,7 +114,7 @@ function drawList (app, open, page) {
 }
 
 function drawItem (app, name, item) {
-  const { sequence, id, attempts, priority, dueIn, errors } = item
+  const { sequence, id, attempts, priority, dueIn, holder, age, errors } = item
   const value = item.value ?? `base64:${item.valueBase64}`
   const earlier = errors.slice(0, -1).reverse()
   return el('li', { 'data-key': sequence },
@@ -124,6 +124,8 @@ function drawItem (app, name, item) {
       priority > 0 && el('span', { class: 'pill' }, `priority ${priority}`),
       attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
       dueIn !== undefined && el('span', { class: 'pill warn' }, `due in ${duration(dueIn)}`),
+      age !== undefined && el('span', { class: 'pill' }, `in work for ${duration(age)}`),
+      holder !== undefined && el('span', { class: 'note', title: holder }, `held by ${workerText(holder)}`),
       app.mayChange && item.state !== 'taken' && drawItemMenu(app, name, item)),
     value.length <= SHORT_VALUE
       ? el('code', null, value)

@@ -41,7 +41,12 @@ const item = z.object({
 })
 const errors = z.array(failure).describe('The last failures, oldest first')
 const details = item.extend({
-  state, priority: z.int(), errors, dueIn: z.number().optional().describe('Time in ms until a delayed item is ready')
+  state,
+  priority: z.int(),
+  errors,
+  dueIn: z.number().optional().describe('Time in ms until a delayed item is ready'),
+  holder: z.string().optional().describe('Name of the consumer that holds a taken item'),
+  age: z.number().optional().describe('Time in ms since a taken item was taken')
 })
 const held = z.strictObject({ token: z.int().min(1), items: z.array(z.int().min(0)).min(1).max(100).describe('Sequences of the items') })
 
@@ -52,7 +57,8 @@ const toFailureJson = ({ time, ...rest }: QueueFailure): z.output<typeof failure
   return { ...rest, time: time === undefined ? undefined : new Date(time).toISOString() }
 }
 const toDetailsJson = (entry: QueueEntryDetails): z.output<typeof details> => {
-  return { ...toItemJson(entry), state: entry.state, priority: entry.priority, errors: entry.errors.map(toFailureJson), dueIn: entry.dueIn }
+  const { state, priority, dueIn, holder, age } = entry
+  return { ...toItemJson(entry), state, priority, errors: entry.errors.map(toFailureJson), dueIn, holder, age }
 }
 
 /** Returns the queue that a call changes. Throws NotAuthorizedError if the caller may not change it. */
@@ -145,7 +151,8 @@ export const queueEndpoints: readonly Endpoint[] = [
     body: z.strictObject({
       limit: z.int().min(1).max(100).default(1),
       visibility: durationSchema().prefault(30_000).describe('How long the items are yours, in ms'),
-      wait: waitSchema.describe('How long to wait if the queue is empty, in ms')
+      wait: waitSchema.describe('How long to wait if the queue is empty, in ms'),
+      worker: z.string().optional().describe('Name under which the holder of the items is shown. Default: the peer id of this node')
     }),
     answers: {
       200: {
@@ -267,8 +274,12 @@ export const queueEndpoints: readonly Endpoint[] = [
     method: 'POST',
     path: '/v1/queues/{name}/limits',
     tag,
-    summary: 'Change the given limits for all consumers of a queue together',
-    body: limits.extend({ period: durationSchema().describe('In ms') }).partial().strict(),
+    summary: 'Change the given limits for all consumers of a queue together. null removes one',
+    body: z.strictObject({
+      concurrency: limits.shape.concurrency.nullish(),
+      rate: limits.shape.rate.nullish(),
+      period: durationSchema().describe('In ms').nullish()
+    }),
     needsBody: true,
     answers: { 200: { description: 'The limits as they are now', body: limits } },
     handle: async call => {

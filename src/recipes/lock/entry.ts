@@ -2,6 +2,7 @@ import { MembershipError, NotAuthorizedError, RaftMeshError, UnknownOutcomeError
 import { backoffMs } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
 import { resolveTtl } from '../shared/lease-ttl.js'
+import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
 import { endSoon } from './ticket.js'
 import type { LineView } from './ticket.js'
@@ -15,11 +16,8 @@ const TRIES = 3
 const RETRY = { minMs: 20, maxMs: 1_000 }
 /** How long the group refuses a delayed copy of a join that was cancelled. A later copy leaves a ticket, which ends after its ttl. */
 export const CANCELLED_MS = 60_000
-/** How long a handle uses the old commands after its group has refused the new one. */
-export const OLD_WAY_MS = 60_000
 
-/** For each handle whose group lacks the command: the time from which it is tried again. */
-const refusedUntil = new WeakMap<RecipeContext['kv'], number>()
+const lineJoin = new NewerCommand()
 
 export interface EntryRequest { readonly prefix: Uint8Array, readonly value: Uint8Array, readonly withValues: boolean }
 
@@ -38,9 +36,9 @@ export interface Entry {
  * lost, a copy may still be on its way when the ticket ends. So such a ticket ends with a cancellation, which keeps the claim for a while.
  */
 export async function enterLine (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<Entry | undefined> {
-  const { kv, clock } = context
+  const { kv } = context
   const ttl = resolveTtl(options.ttl)
-  if (clock.now() < (refusedUntil.get(kv) ?? -Infinity)) return undefined
+  if (lineJoin.isRefused(context)) return undefined
   const join = new Join(context, request, ttl)
   try {
     return await join.run(options.signal)
@@ -48,7 +46,7 @@ export async function enterLine (context: RecipeContext, request: EntryRequest, 
     if (join.mayHaveTicket) await endSoon(context, `a ticket of ${kv.namespace}`, join.cancel())
     options.signal?.throwIfAborted()
     if (!(error instanceof MembershipError)) throw error
-    refusedUntil.set(kv, clock.now() + OLD_WAY_MS)
+    lineJoin.noteRefusal(context)
     return undefined
   }
 }

@@ -42,15 +42,17 @@ const EXPIRED = 'The visibility ended before the item was acknowledged: its cons
 type Failure = Pick<Extract<QueueCommand, { type: 'queue-fail' }>, 'type' | 'final' | 'delay' | 'worker' | 'message'>
 
 /** Checks the options, and returns the fields of the command that reports a failure. */
-export function toFailure ({ self }: RecipeContext, error: unknown, { final, delay, worker }: FailOptions): Failure {
+export function toFailure (context: RecipeContext, error: unknown, { final, delay, worker }: FailOptions): Failure {
   return {
     type: 'queue-fail',
     final: checkBoolean(final, error instanceof FinalError, 'final'),
     delay: checkDelay(delay, 0, 'delay'),
-    worker: checkWorker(worker) ?? cut(self ?? '', MAX_WORKER_NAME),
+    worker: workerName(context, checkWorker(worker)),
     message: cut(failureText(error), MAX_FAILURE_MESSAGE)
   }
 }
+
+export function workerName ({ self = '' }: RecipeContext, given: string | undefined): string { return given ?? cut(self, MAX_WORKER_NAME) }
 
 export function checkWorker (worker: string | undefined): string | undefined {
   if (worker !== undefined) encodeText(worker, MAX_WORKER_NAME, 'worker')

@@ -1,10 +1,12 @@
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeHolder } from '../../machine/kv/rules/queue-holder.js'
 import { decodeItem, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { readFailure } from './queue-failures.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { QueueFailure } from './queue-failures.js'
 import type { QueueEntry } from './queue-item.js'
+import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -26,12 +28,20 @@ export interface QueueEntryDetails extends QueueEntry {
   readonly errors: readonly QueueFailure[]
   /** Time in ms until a delayed item is ready. It is an estimate, by the time of day of this machine and of the leader. */
   readonly dueIn: number | undefined
+  /** Name of the consumer that holds a taken item: its `worker`, or its peer id. Missing if it was taken without command set 6. */
+  readonly holder?: string | undefined
+  /** Time in ms since a taken item was taken, by the time of day of this machine and of the leader. Missing like `holder`. */
+  readonly age?: number | undefined
 }
 
 /** Returns the items of a state in the order of their sequences. */
 export async function listEntries (
-  { kv }: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
+  context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
 ): Promise<QueueEntry[]> {
+  return (await readRows(context, keys, state, options)).map(toEntry)
+}
+
+async function readRows ({ kv }: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions): Promise<readonly Row[]> {
   checkOptions(options, ['limit', 'after', 'signal'], 'the options of a list of items')
   const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
   const { rows } = await kv.scan({
@@ -40,23 +50,35 @@ export async function listEntries (
     ...(after === undefined ? {} : { after: keys.item(state, after) }),
     signal: options.signal
   })
-  return rows.map(({ key, value: stored }) => {
-    const { id, value, attempts } = decodeItem(stored)
-    return { sequence: sequenceOf(key) ?? 0, id: idText(id), value, attempts }
-  })
+  return rows
 }
 
-/** Like {@link listEntries}, with the notes of each item. */
+function toEntry ({ key, value: stored }: Row): QueueEntry {
+  const { id, value, attempts } = decodeItem(stored)
+  return { sequence: sequenceOf(key) ?? 0, id: idText(id), value, attempts }
+}
+
+/** Like {@link listEntries}, with the notes and the holder of each item. */
 export async function listDetails (
   context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
 ): Promise<QueueEntryDetails[]> {
-  const entries = await listEntries(context, keys, state, options)
+  const rows = await readRows(context, keys, state, options)
   const { signal } = options
-  return await Promise.all(entries.map(async entry => {
+  const leases = state === 'taken' ? [...new Set(rows.map(({ lease }) => lease))] : []
+  const holders = new Map(await Promise.all(leases.map(async lease => [lease, await readHolder(context, keys, lease, signal)] as const)))
+  return await Promise.all(rows.map(async row => {
+    const entry = toEntry(row)
     const { priority, failures, dueWall } = decodeNotes(await context.kv.get(keys.notes(entry.sequence), { signal }))
     const dueIn = state === 'delayed' ? Math.max(0, dueWall - context.clock.wall()) : undefined
-    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn }
+    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...holders.get(row.lease) }
   }))
+}
+
+async function readHolder (
+  { kv, clock }: RecipeContext, keys: QueueKeys, lease: number, signal: AbortSignal | undefined
+): Promise<Pick<QueueEntryDetails, 'holder' | 'age'>> {
+  const { worker = '', since = 0 } = decodeHolder(await kv.get(keys.holder(lease), { signal })) ?? {}
+  return { holder: worker === '' ? undefined : worker, age: since === 0 ? undefined : Math.max(0, clock.wall() - since) }
 }
 
 /** Searches the items that wait for the first one with this id. It reads them all, so it is only for ids that the group has forgotten. */

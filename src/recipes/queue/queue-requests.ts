@@ -1,14 +1,25 @@
-import { UnknownOutcomeError } from '../../errors.js'
+import { backoffMs } from '../../base/async/backoff.js'
+import { pause } from '../../base/async/signals.js'
+import { MembershipError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
+import { workerName } from './queue-failures.js'
+import { NewerCommand } from '../shared/newer-command.js'
+import { isTransient } from '../shared/waiting.js'
 import type { KvAnswer, QueueCommand, QueueItem } from '../../machine/kv/commands/kv-types.js'
 import type { WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
+
+/** Number of attempts of a take whose response is lost, unless the caller insists. */
+const TRIES = 3
+const RETRY = { minMs: 20, maxMs: 1_000 }
+
+const claimedTake = new NewerCommand()
 
 export interface TakeRequest {
   readonly queue: string
   readonly limit: number
   readonly visibility: number
   readonly worker: string | undefined
-  /** Returns whether the caller would wait for the outcome without a limit. */
+  /** Returns whether the caller still wants to know the outcome, however many attempts that takes. */
   readonly insists: () => boolean
 }
 
@@ -20,6 +31,8 @@ export interface Take {
   readonly revision: number
   /** A time before the lease was granted. */
   readonly sentAt: number
+  /** The take found no items because of an earlier copy, so the queue may have some. */
+  readonly isOutdated?: boolean
 }
 
 /** Runs a command of a queue, and returns its result, which must have this type. */
@@ -33,8 +46,38 @@ export async function runExpecting<T extends KvAnswer['type']> (
   return answer as Extract<KvAnswer, { type: T }>
 }
 
-export async function sendTake (context: RecipeContext, { queue, limit, visibility }: TakeRequest): Promise<Take> {
+/** Takes items. If the response is lost, repeats the take with the same claim. A group without command set 6 gets one plain take. */
+export async function sendTake (context: RecipeContext, request: TakeRequest): Promise<Take> {
+  if (!claimedTake.isRefused(context)) {
+    try {
+      return await sendClaimed(context, request)
+    } catch (error) {
+      if (!(error instanceof MembershipError)) throw error
+      claimedTake.noteRefusal(context)
+    }
+  }
+  const { queue, limit, visibility } = request
   const sentAt = context.clock.now()
   const { items, revision } = await runExpecting(context, 'taken', { type: 'queue-take', queue, limit, visibility })
   return { items, revision, lease: revision, sentAt }
+}
+
+async function sendClaimed (context: RecipeContext, { queue, limit, visibility, worker, insists }: TakeRequest): Promise<Take> {
+  const { clock, random, log, newId, signal } = context
+  const claim = Buffer.from(newId() + newId(), 'hex')
+  const sentAt = clock.now()
+  let lost: RaftMeshError | undefined
+  for (let tries = 1; ; tries++) {
+    try {
+      const taker = { claim, repeated: lost !== undefined, worker: workerName(context, worker) }
+      const { items, revision, lease } = await runExpecting(context, 'taken', { type: 'queue-take', queue, limit, visibility, taker })
+      return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0 }
+    } catch (error) {
+      if (error instanceof RaftMeshError && error.outcome === 'unknown') lost = error
+      if (lost === undefined || !isTransient(error)) throw error
+      if (tries >= TRIES && !insists()) throw lost
+      log('repeats a take from queue %s after: %s', queue, error.message)
+      await pause(clock, backoffMs(tries - 1, RETRY, random), signal)
+    }
+  }
 }

@@ -99,15 +99,25 @@ export class Taker {
   }
 
   /** Takes items. The request itself is not cancelled by the signal: nobody would know which items it took. */
-  async #take ({ wait, ...wanted }: Wanted, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
-    signal.throwIfAborted()
-    const taking = sendTake(this.context, { ...wanted, queue: this.queue, insists: () => wait === Infinity && !signal.aborted })
-    try {
-      const take = await raceSignal(taking, signal)
-      return { revision: take.revision, items: take.items.length === 0 ? [] : await this.#hold(take, wanted.visibility, signal) }
-    } catch (error) {
-      if (signal.aborted) this.#abandon(taking)
-      throw error
+  async #take (wanted: Wanted, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
+    const { clock } = this.context
+    const { limit, visibility, worker, wait } = wanted
+    let repeatUntil = wait === Infinity ? Infinity : -Infinity
+    const insists = (): boolean => clock.now() < repeatUntil
+    for (;;) {
+      signal.throwIfAborted()
+      const taking = sendTake(this.context, { queue: this.queue, limit, visibility, worker, insists })
+      try {
+        const take = await raceSignal(taking, signal)
+        if (take.isOutdated === true) continue
+        return { revision: take.revision, items: take.items.length === 0 ? [] : await this.#hold(take, visibility, signal) }
+      } catch (error) {
+        if (signal.aborted) {
+          repeatUntil = clock.now() + GIVE_BACK_MS
+          this.#abandon(taking)
+        }
+        throw error
+      }
     }
   }
 

@@ -198,7 +198,7 @@ export class Queue {
     return await listEntries(this.#context, this.#keys, 'ready', options)
   }
 
-  /** Returns the items in a state with their priorities and failures, in the order of their pushes. */
+  /** Returns the items in a state with their priorities, failures and holders, in the order of their pushes. */
   async list (state: QueueState, options?: PeekOptions): Promise<QueueEntryDetails[]> {
     return await listDetails(this.#context, this.#keys, checkState(state), options)
   }

@@ -14,6 +14,7 @@ export type { KvResult } from './kv-types.js'
  *   pushed   4, revision, sequence, 1 if fresh or else 0
  *   taken    5, revision, number of items, items
  *   purged   32, revision, count, next
+ *   taken    33, lease, revision, number of items, items: the items of an earlier copy of the take
  *
  * Results of sessions are part of the state, so all members must encode a result to the same bytes. That is why there is no text in it, and
  * why the number of a reason never changes.
@@ -25,6 +26,7 @@ const TXN = 3
 const PUSHED = 4
 const TAKEN = 5
 const PURGED = 32
+const TAKEN_BEFORE = 33
 
 /** The numbers of the reasons, from 1. Add new ones at the end. */
 const REASONS: readonly RefusalReason[] = [
@@ -67,7 +69,10 @@ export function encodeKvResult (result: KvResult): Uint8Array {
       return out.list(result.results, one => { writeOpResult(out, one) }).finish()
     case 'pushed': return out.byte(PUSHED).number(result.revision).number(result.sequence).byte(result.fresh ? 1 : 0).finish()
     case 'purged': return out.byte(PURGED).number(result.revision).number(result.count).number(result.next).finish()
-    case 'taken': return out.byte(TAKEN).number(result.revision).list(result.items, item => { writeItem(out, item) }).finish()
+    case 'taken':
+      if (result.lease === undefined) out.byte(TAKEN)
+      else out.byte(TAKEN_BEFORE).number(result.lease)
+      return out.number(result.revision).list(result.items, item => { writeItem(out, item) }).finish()
   }
 }
 
@@ -101,11 +106,12 @@ function readShort (bytes: Uint8Array): KvResult {
 
 function readLong (input: Input, kind: number): KvResult {
   if (kind === PURGED) return { ok: true, type: 'purged', revision: input.number(), count: input.number(), next: input.number() }
+  if (kind === TAKEN_BEFORE) return { ok: true, type: 'taken', lease: input.number(), revision: input.number(), items: readItems(input) }
   if (kind > TAKEN) throw new CodecError(`a result has the unknown type ${kind}`)
   const revision = input.number()
   if (kind === COUNTED) return { ok: true, type: 'counted', revision, count: input.number() }
   if (kind === PUSHED) return { ok: true, type: 'pushed', revision, sequence: input.number(), fresh: input.flag() }
-  if (kind === TAKEN) return { ok: true, type: 'taken', revision, items: input.list(LEAST_ITEM, () => readItem(input)) }
+  if (kind === TAKEN) return { ok: true, type: 'taken', revision, items: readItems(input) }
   return { ok: true, type: 'txn', revision, succeeded: input.flag(), results: input.list(1, () => readOpResult(input)) }
 }
 
@@ -171,6 +177,8 @@ function writeItem (out: Output, { sequence, attempts, id, value }: QueueItem): 
   if (id !== undefined) out.bytes(id)
   out.bytes(value)
 }
+
+function readItems (input: Input): QueueItem[] { return input.list(LEAST_ITEM, () => readItem(input)) }
 
 function readItem (input: Input): QueueItem {
   const [sequence, attempts] = [input.number(), input.number()]

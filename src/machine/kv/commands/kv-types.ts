@@ -169,11 +169,20 @@ export type LineCommand =
 
 export type QueuePush = Extract<QueueCommand, { type: 'queue-push' }>
 
+/** Makes a take safe to repeat. If a lease has this `claim` already, the take returns the items of that lease, and takes no others. */
+export interface TakeClaim {
+  readonly claim: Uint8Array
+  /** An earlier copy of the take was sent, and its outcome is unknown. */
+  readonly repeated: boolean
+  /** What the consumer calls itself, or empty. */
+  readonly worker: string
+}
+
 /** A command of the queue with the name `queue`. See rules/queue.ts. */
 export type QueueCommand =
   | { readonly type: 'queue-push', readonly queue: string, readonly id?: Uint8Array, readonly value: Uint8Array }
   /** Takes up to `limit` items. They are attached to a new lease of `visibility` milliseconds, whose id is the revision. */
-  | { readonly type: 'queue-take', readonly queue: string, readonly limit: number, readonly visibility: number }
+  | { readonly type: 'queue-take', readonly queue: string, readonly limit: number, readonly visibility: number, readonly taker?: TakeClaim }
   /** Deletes items that are done: those of `items` that `lease` still holds, or all that it holds if `items` is empty. */
   | { readonly type: 'queue-ack', readonly queue: string, readonly lease: number, readonly items: readonly number[] }
   /**
@@ -267,7 +276,8 @@ export type KvResult =
   | { readonly ok: true, readonly type: 'pushed', readonly revision: number, readonly sequence: number, readonly fresh: boolean }
   /** `count` items were deleted. The purge goes on at the sequence `next`. */
   | { readonly ok: true, readonly type: 'purged', readonly revision: number, readonly count: number, readonly next: number }
-  | { readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[] }
+  /** `lease`: only if an earlier copy of the take has granted it. */
+  | { readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[], readonly lease?: number }
   /** `excess`: only for `quota-exceeded`. */
   | { readonly ok: false, readonly reason: RefusalReason, readonly excess?: QuotaExcess }
 
@@ -283,6 +293,7 @@ export const RESERVED_LEASES = 10_000
  * reserve. So it can have a quarter of what others have left: 22,500 if there are no others.
  */
 export const OWNER_SHARE = 3
+export const CLAIM_BYTES = 16
 export const MAX_OWNER_BYTES = 128
 export const MAX_LEASE_KEYS = 10_000
 /** Maximum number of leases in one revoke command. */

@@ -1,4 +1,4 @@
-import { MAX_OWNER_BYTES } from './kv-types.js'
+import { CLAIM_BYTES, MAX_OWNER_BYTES } from './kv-types.js'
 import type { Input, Output } from './kv-bytes.js'
 import type { LineCommand } from './kv-types.js'
 
@@ -12,11 +12,13 @@ export const LINE = 64
 const JOIN = 0
 const CANCEL = 1
 
-const CLAIM_BYTES = 16
+export function writeClaim (out: Output, claim: Uint8Array): Output {
+  if (claim.length !== CLAIM_BYTES) throw new RangeError(`a claim has ${claim.length} bytes, not ${CLAIM_BYTES}`)
+  return out.raw(claim)
+}
 
 export function writeLineCommand (out: Output, command: LineCommand): Output {
-  if (command.claim.length !== CLAIM_BYTES) throw new RangeError(`a claim has ${command.claim.length} bytes, not ${CLAIM_BYTES}`)
-  out.byte(LINE).byte(command.type === 'line-join' ? JOIN : CANCEL).raw(command.claim).number(command.ttl)
+  writeClaim(out.byte(LINE).byte(command.type === 'line-join' ? JOIN : CANCEL), command.claim).number(command.ttl)
   if (command.type === 'line-cancel') return out
   return out.byte(command.withValues ? 1 : 0).text(command.peer).bytes(command.prefix).raw(command.value)
 }

@@ -18,9 +18,10 @@ export function neededSet (command: KvCommand): number {
     case 'txn': return highest([...command.then, ...command.else], setOfOperation)
     case 'import': return highest([command.txn, ...command.pushes], neededSet)
     case 'revoke': return command.noted === true ? NEEDED_SETS.kvCommands : 1
+    case 'queue-take': return command.taker === undefined ? 1 : NEEDED_SETS.claimedTakes
     case 'quota-set': case 'quota-count': return NEEDED_SETS.quotas
     case 'grant': case 'compact': case 'raise': case 'require':
-    case 'queue-push': case 'queue-take': case 'queue-ack': case 'queue-release':
+    case 'queue-push': case 'queue-ack': case 'queue-release':
     case 'queue-redrive': case 'queue-discard': case 'queue-configure':
       return 1
     case 'stamped': return Math.max(NEEDED_SETS.kvCommands, neededSet(decodeKvCommand(command.command)))

@@ -1,3 +1,5 @@
+import { CLAIM_BYTES } from './kv-types.js'
+import { writeClaim } from './line-codec.js'
 import type { Input, Output } from './kv-bytes.js'
 import type { ItemTable, QueueCommand, QueueOp, TxnOp } from './kv-types.js'
 
@@ -19,6 +21,7 @@ import type { ItemTable, QueueCommand, QueueOp, TxnOp } from './kv-types.js'
  *   delete     28, to
  *   remove     29, number of items, items
  *   retry      30, like remove
+ *   take       31, limit, visibility, claim (16 bytes), 1 if repeated or else 0, worker length, worker: a take with a claim
  *
  * Operations of a transaction also begin with the tag and the name:
  *
@@ -40,6 +43,7 @@ const PURGE = 27
 const DELETE = 28
 const REMOVE = 29
 const RETRY = 30
+const TAKE_CLAIMED = 31
 
 const PUSH_OP = 32
 const ACK_OP = 33
@@ -58,7 +62,7 @@ export const MAX_TXN_QUEUES = 32
 export const ITEM_TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
 const NO_ID = new Uint8Array(0)
 
-export const isQueueTag = (tag: number): boolean => tag >= PUSH && tag <= RETRY
+export const isQueueTag = (tag: number): boolean => tag >= PUSH && tag <= TAKE_CLAIMED
 export const isQueueOpTag = (tag: number): boolean => tag === PUSH_OP || tag === ACK_OP
 export const isQueueOp = (op: TxnOp): op is QueueOp => op.type === 'push' || op.type === 'ack'
 
@@ -69,7 +73,11 @@ export function writeQueueCommand (out: Output, command: QueueCommand): Output {
     case 'queue-push':
       if (command.id === undefined) return out.byte(PUSH).text(queue).raw(command.value)
       return out.byte(PUSH_ID).text(queue).bytes(command.id).raw(command.value)
-    case 'queue-take': return out.byte(TAKE).text(queue).number(command.limit).number(command.visibility)
+    case 'queue-take': {
+      const { limit, visibility, taker } = command
+      out.byte(taker === undefined ? TAKE : TAKE_CLAIMED).text(queue).number(limit).number(visibility)
+      return taker === undefined ? out : writeClaim(out, taker.claim).byte(taker.repeated ? 1 : 0).text(taker.worker)
+    }
     case 'queue-ack':
     case 'queue-release':
       out.byte(command.type === 'queue-ack' ? ACK : command.untried === true ? RELEASE_UNTRIED : RELEASE).text(queue).number(command.lease)
@@ -99,6 +107,10 @@ export function readQueueCommand (input: Input, tag: number): QueueCommand {
     case PUSH: return { type: 'queue-push', queue, value: input.rest() }
     case PUSH_ID: return { type: 'queue-push', queue, id: input.bytes(), value: input.rest() }
     case TAKE: return { type: 'queue-take', queue, limit: input.number(), visibility: input.number() }
+    case TAKE_CLAIMED: return {
+      type: 'queue-take', queue, limit: input.number(), visibility: input.number(),
+      taker: { claim: input.raw(CLAIM_BYTES), repeated: input.flag(), worker: input.text(MAX_WORKER_NAME) }
+    }
     case ACK: return { type: 'queue-ack', queue, lease: input.number(), items: items() }
     case RELEASE: return { type: 'queue-release', queue, lease: input.number(), items: items() }
     case RELEASE_UNTRIED: return { type: 'queue-release', queue, lease: input.number(), items: items(), untried: true }

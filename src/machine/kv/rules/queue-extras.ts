@@ -69,7 +69,7 @@ export function encodeLimits ({ paused, concurrency, rate, period }: StoredLimit
 }
 
 export function decodeLimits (value: Uint8Array | undefined): StoredLimits {
-  return decode(value, input => ({
+  return decodeRow(value, input => ({
     paused: input.flag(), concurrency: input.number(), rate: input.number(), period: Math.max(1, upTo(input, MAX_QUEUE_PERIOD))
   })) ?? NO_LIMITS
 }
@@ -83,7 +83,7 @@ export function encodeExtras ({ delayed, notes, levels, takes }: QueueExtras): U
 }
 
 export function decodeExtras (value: Uint8Array | undefined): QueueExtras {
-  return decode(value, input => ({
+  return decodeRow(value, input => ({
     delayed: upTo(input),
     notes: upTo(input),
     levels: input.list(3, () => ({ priority: upTo(input, MAX_QUEUE_PRIORITY), head: upTo(input), count: upTo(input) })),
@@ -101,7 +101,7 @@ export function encodeNotes ({ priority, due, dueWall, failures }: ItemNotes): U
 }
 
 export function decodeNotes (value: Uint8Array | undefined): ItemNotes {
-  return decode(value, input => ({
+  return decodeRow(value, input => ({
     priority: upTo(input, MAX_QUEUE_PRIORITY),
     due: upTo(input),
     dueWall: input.number(),
@@ -129,7 +129,8 @@ function upTo (input: Input, most = MAX_NUMBER): number {
   return value
 }
 
-function decode<T> (value: Uint8Array | undefined, read: (input: Input) => T): T | undefined {
+/** Returns undefined if the row is missing or cannot be read. */
+export function decodeRow<T> (value: Uint8Array | undefined, read: (input: Input) => T): T | undefined {
   if (value === undefined) return undefined
   const input = new Input(value, what => new CodecError(`a row of a queue is not valid: ${what}`))
   try {

@@ -21,6 +21,10 @@ import type { ItemTable } from '../commands/kv-types.js'
  *   m<sequence>            the notes of an item: priority, due time and failures
  *   p<priority><sequence>  an empty row for each ready item with a priority above 0, or below the head
  *
+ * Only a take with a claim creates this one (see queue-holder.ts):
+ *
+ *   h<lease>   the holder of the items that are taken under this lease
+ *
  * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
  * the group.
  */
@@ -31,6 +35,7 @@ export interface QueueKeys {
   readonly limits: Uint8Array
   readonly extras: Uint8Array
   readonly notes: (sequence: number) => Uint8Array
+  readonly holder: (lease: number) => Uint8Array
   readonly priority: (priority: number, sequence: number) => Uint8Array
   /** Returns the prefix of the keys of a table's items. */
   readonly items: (table: ItemTable) => Uint8Array
@@ -87,7 +92,7 @@ const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
-  notes: 0x6d, priority: 0x70
+  notes: 0x6d, priority: 0x70, holder: 0x68
 } as const
 
 /** The keys that were asked for last. Commands come in runs for one queue, and making the keys is a large part of a push. */
@@ -141,6 +146,7 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     limits: under(tags.limits, NOTHING),
     extras: under(tags.extras, NOTHING),
     notes: sequence => numbered(tags.notes, sequence),
+    holder: lease => numbered(tags.holder, lease),
     priority: (priority, sequence) => under(tags.priority, concat(Uint8Array.of(priority), u64(sequence))),
     items: table => under(tags[table], NOTHING),
     item: (table, sequence) => numbered(tags[table], sequence),

@@ -2,8 +2,11 @@ import { keyAfter } from '../../../base/bytes.js'
 import { COMMAND_SET, NEEDED_SETS } from '../../../base/command-set.js'
 import { equalBytes, u64 } from '../../../storage/index.js'
 import { DueKind, schedule, unschedule } from './clock.js'
+import { attachedKey } from './leases.js'
 import { decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
-import { decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, sequenceOf, withoutRowsOfSet4 } from './queue-rows.js'
+import {
+  decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, sequenceOf, withoutRowsOfSet4
+} from './queue-rows.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { CommandContext, ItemTable, KvRow, View } from '../commands/kv-types.js'
 import type { DueEntry } from './clock.js'
@@ -64,6 +67,14 @@ export class QueueState {
       if (page.length < pageSize) return
       next = keyAfter(page[page.length - 1].key)
     }
+  }
+
+  /** Returns the sequences of this queue's items that the lease holds. A lease that a program granted itself may hold other keys, too. */
+  attached (lease: number): number[] {
+    const from = attachedKey(lease, this.keys.item('taken', 0))
+    const to = attachedKey(lease, this.keys.item('taken', Number.MAX_SAFE_INTEGER))
+    const records = this.view.records('attached', { from, to, limit: MAX_QUEUE_ITEMS })
+    return records.map(({ key }) => sequenceOf(key)).filter(sequence => sequence !== undefined)
   }
 
   /** Adds an item to a table. The notes of the item must be written before. */
@@ -173,7 +184,7 @@ export class QueueState {
   }
 
   write (key: Uint8Array, value: Uint8Array, lease = 0): void {
-    // This is never refused: the only lease written here was granted by this command, and holds few keys.
+    // This is never refused: a row gets a lease only if this command has granted it, or if the row has it already.
     putKey(this.view, { key, value, lease }, this.context)
   }
 

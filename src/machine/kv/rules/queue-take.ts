@@ -1,13 +1,46 @@
+import { hex } from '../../../base/bytes.js'
 import { dueKey, DueKind, schedule, timeOf } from './clock.js'
 import { grant } from './leases.js'
 import { decodeLimits, withTake } from './queue-extras.js'
+import { encodeHolder, holderOf } from './queue-holder.js'
 import { decodeItem, MAX_TAKE_BYTES } from './queue-rows.js'
-import type { KvResult, QueueItem } from '../commands/kv-types.js'
+import type { KvResult, QueueCommand, QueueItem } from '../commands/kv-types.js'
 import type { StoredLimits } from './queue-extras.js'
 import type { Found, QueueState } from './queue-state.js'
 
+type Take = Extract<QueueCommand, { type: 'queue-take' }>
+
+/** Runs a take. All copies of a take with a claim take items once, if they arrive while its lease lives. */
+export function take (queue: QueueState, command: Take): KvResult {
+  const { view, context, keys } = queue
+  const { visibility, taker } = command
+  if (taker === undefined) return takeReady(queue, command)
+  const claim = hex(taker.claim)
+  const known = view.leaseOfClaim(claim)
+  if (known !== undefined) return takenBefore(queue, known, taker.repeated)
+  const result = takeReady(queue, command, claim)
+  if (result.ok && result.type === 'taken' && result.items.length > 0) {
+    queue.write(keys.holder(context.revision), encodeHolder({ ...taker, since: context.time ?? 0 }), context.revision)
+  } else if (result.ok && taker.repeated) {
+    // A delayed copy must find nothing either, because nobody waits for its result. Without room for a lease, it can take nothing now.
+    grant(view, visibility, context, { claim })
+  }
+  return result
+}
+
+/** Returns the items that an earlier copy of a take still holds, in the order in which they were taken. */
+function takenBefore (queue: QueueState, lease: number, repeated: boolean): KvResult {
+  const items = queue.attached(lease).flatMap(sequence => {
+    const row = queue.row('taken', sequence)
+    return row?.lease === lease ? [{ sequence, ...decodeItem(row.value) }] : []
+  }).sort((a, b) => queue.notes(b.sequence).priority - queue.notes(a.sequence).priority)
+  const holder = holderOf(queue, lease)
+  if (repeated && holder?.repeated === false) queue.write(queue.keys.holder(lease), encodeHolder({ ...holder, repeated }), lease)
+  return { ok: true, type: 'taken', revision: queue.context.revision, lease, items }
+}
+
 /** Takes the first ready items that the limits of the queue allow: the highest priority first, and then in the order of their pushes. */
-export function take (queue: QueueState, limit: number, visibility: number): KvResult {
+function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: string): KvResult {
   const { view, context, counters, extras } = queue
   const { revision } = context
   const none: KvResult = { ok: true, type: 'taken', revision, items: [] }
@@ -20,7 +53,7 @@ export function take (queue: QueueState, limit: number, visibility: number): KvR
   for (const { sequence, row } of readyItems(queue, allowed)) {
     bytes += row.value.length
     if (items.length > 0 && bytes > MAX_TAKE_BYTES) break
-    const refused = items.length === 0 ? grant(view, visibility, context) : undefined
+    const refused = items.length === 0 ? grant(view, visibility, context, { claim }) : undefined
     if (refused !== undefined) return { ok: false, reason: refused }
     const { attempts, ...item } = decodeItem(row.value)
     queue.remove('ready', sequence)

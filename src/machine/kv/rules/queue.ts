@@ -3,8 +3,8 @@ import { equalBytes } from '../../../storage/index.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { dueIn } from './clock.js'
-import { attachedKey, deleteLease, leaseAt } from './leases.js'
 import { decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
+import { endTakeIfEmpty } from './queue-holder.js'
 import {
   decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
   MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
@@ -36,7 +36,7 @@ export function runQueueCommand (view: View, command: QueueCommand, context: Com
   const queue = new Queue(view, queueKeys(command.queue), context)
   switch (command.type) {
     case 'queue-push': return queue.push(command)
-    case 'queue-take': return take(queue, command.limit, command.visibility)
+    case 'queue-take': return take(queue, command)
     case 'queue-ack': return queue.settle(command.lease, command.items, 'done')
     case 'queue-release': return queue.settle(command.lease, command.items, command.untried === true ? 'not tried' : 'not done')
     case 'queue-fail': return queue.settle(command.lease, [command.sequence], command)
@@ -171,7 +171,7 @@ class Queue extends QueueState {
       if (typeof why === 'object') this.#fail(sequence, item, why)
       else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
     }
-    this.#endIfEmpty(lease)
+    endTakeIfEmpty(this, lease)
     return this.#counted(taken.length)
   }
 
@@ -257,7 +257,7 @@ class Queue extends QueueState {
       next = Math.min(sequence + 1, to)
       if (!equalBytes(key, this.keys.item(table, sequence))) continue
       this.delete(table, sequence)
-      if (table === 'taken') this.#endIfEmpty(lease)
+      if (table === 'taken') endTakeIfEmpty(this, lease)
       count++
     }
     if (rows.length < MAX_PURGED_ITEMS) next = to
@@ -286,20 +286,8 @@ class Queue extends QueueState {
   }
 
   #takenBy (lease: number, items: readonly number[]): number[] {
-    const sequences = items.length > 0 ? [...new Set(items)] : this.#attached(lease)
+    const sequences = items.length > 0 ? [...new Set(items)] : this.attached(lease)
     return sequences.filter(sequence => lease !== 0 && this.view.rowMetadata(this.keys.item('taken', sequence))?.lease === lease)
-  }
-
-  /** Returns the sequences of this queue's items that the lease holds. A lease that a program granted itself may hold other keys, too. */
-  #attached (lease: number): number[] {
-    const from = attachedKey(lease, this.keys.item('taken', 0))
-    const to = attachedKey(lease, this.keys.item('taken', Number.MAX_SAFE_INTEGER))
-    const records = this.view.records('attached', { from, to, limit: MAX_QUEUE_ITEMS })
-    return records.map(({ key }) => sequenceOf(key)).filter(sequence => sequence !== undefined)
-  }
-
-  #endIfEmpty (lease: number): void {
-    if (leaseAt(this.view, lease)?.keys === 0) deleteLease(this.view, lease)
   }
 
   #fail (sequence: number, item: StoredItem, { final, delay, worker, message }: Command<'queue-fail'>): void {

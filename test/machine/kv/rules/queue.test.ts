@@ -337,7 +337,7 @@ describe('queues', () => {
         const { result } = q.kv.apply(command)
         expect(result).toEqual(model.run(command, q.kv.revision))
         if (!result.ok) expect(q.kv.view.state()).toBe(before)
-        if (result.ok && result.type === 'taken' && result.items.length > 0) leases.push(result.revision)
+        if (result.ok && result.type === 'taken' && q.kv.leases().has(result.revision)) leases.push(result.revision)
         const { ready, taken, dead, ids } = q.counters()
         expect({ ready, taken, dead, ids }).toEqual({ ready: q.rows('ready').length, taken: q.rows('taken').length, dead: q.rows('dead').length, ids: model.ids.size })
         expect(q.all()).toEqual(model.all())
@@ -366,7 +366,7 @@ describe('queues', () => {
   })
 })
 
-const step = fc.record({ kind: fc.constantFrom('push', 'push', 'push-id', 'take', 'take', 'ack', 'ack-all', 'release', 'untried', 'expire', 'redrive', 'discard', 'configure'), a: fc.nat(11), b: fc.nat(3) })
+const step = fc.record({ kind: fc.constantFrom('push', 'push', 'push-id', 'take', 'claim', 'claim', 'ack', 'ack-all', 'release', 'untried', 'expire', 'redrive', 'discard', 'configure'), a: fc.nat(11), b: fc.nat(3) })
 
 function commandOf (kind: string, a: number, b: number, leases: readonly number[]): QueueCommand | { type: 'revoke', leases: number[], expired: boolean } {
   const lease = leases[Math.max(0, leases.length - 1 - b)]
@@ -375,6 +375,7 @@ function commandOf (kind: string, a: number, b: number, leases: readonly number[
     case 'push': return { type: 'queue-push', queue: 'q', value: Uint8Array.of(a) }
     case 'push-id': return { type: 'queue-push', queue: 'q', id: Uint8Array.of(a), value: Uint8Array.of(b) }
     case 'take': return { type: 'queue-take', queue: 'q', limit: b + 1, visibility: 500 }
+    case 'claim': return { type: 'queue-take', queue: 'q', limit: b + 1, visibility: 500, taker: { claim: new Uint8Array(16).fill(a % 3), repeated: a > 7, worker: 'w' } }
     case 'ack': return { type: 'queue-ack', queue: 'q', lease, items }
     case 'ack-all': return { type: 'queue-ack', queue: 'q', lease, items: [] }
     case 'release': return { type: 'queue-release', queue: 'q', lease, items: b === 0 ? items : [] }

@@ -1,0 +1,84 @@
+import { once } from 'node:events'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { Mesh } from '../../../test/support/mesh.js'
+import { ClosedError, createNode, LockLostError } from '../../../src/index.js'
+import type { Client, QueueItem, RaftNode } from '../../../src/index.js'
+
+const NS = '/raft/workers'
+const JOIN = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
+
+let mesh: Mesh
+let outsider: RaftNode
+let client: Client
+
+const newNode = async (): Promise<RaftNode> => await createNode({ bootstrap: mesh.nodes.map(node => node.address) })
+const items = (count: number): Array<{ value: string }> => Array.from({ length: count }, () => ({ value: 'x' }))
+
+beforeAll(async () => {
+  mesh = await Mesh.create({ prefix: 'raftmesh-workers-' })
+  await mesh.startAll(['a', 'b', 'c'])
+  await mesh.joinAll(NS, JOIN)
+  await mesh.leader(NS)
+  outsider = await newNode()
+  client = outsider.client(NS)
+})
+afterAll(async () => {
+  await outsider?.stop()
+  await mesh?.[Symbol.asyncDispose]()
+})
+
+describe('a worker with a node of its own', () => {
+  it('leaves no item taken when it aborts, awaits consume and stops its node', async () => {
+    const queue = client.queue('stops')
+    await queue.configure({ maxAttempts: 1 })
+    await queue.pushMany(items(1_000))
+    let handled = 0
+    for (let round = 0; round < 8; round++) {
+      const [node, stop, end] = [await newNode(), new AbortController(), handled + 40]
+      await node.client(NS).queue('stops').consume(() => {
+        // In the next turn, the next take is on its way.
+        if (++handled === end) setImmediate(() => { stop.abort() })
+      }, { concurrency: 8, signal: stop.signal })
+      await node.stop()
+      expect(await queue.length()).toEqual({ ready: 1_000 - handled, taken: 0, dead: 0 })
+    }
+  })
+
+  it.each(['client', 'member'])('sees the signal of its item abort when the node of its %s stops', async kind => {
+    const node = await newNode()
+    const handle = kind === 'client' ? node.client(NS) : await node.join('/raft/alone', { bootstrap: { mode: 'force' } })
+    const queue = handle.queue('signal')
+    await queue.push('x')
+    const seen: QueueItem[] = []
+    const working = queue.consume(async item => {
+      seen.push(item)
+      await once(item.signal, 'abort')
+    }, { visibility: '1h' }).catch((error: unknown) => error)
+    await vi.waitUntil(() => seen.length > 0, { timeout: 60_000 })
+    await node.stop()
+    expect(seen[0].signal.reason).toBeInstanceOf(LockLostError)
+    expect(await working).toBeInstanceOf(ClosedError)
+  })
+})
+
+it('one consumer handles its items in strict order while leaders are killed', async () => {
+  const [queue, stop, seen] = [client.queue('order'), new AbortController(), [] as number[]]
+  await queue.pushMany(items(10_000))
+  const working = queue.consume(({ sequence }) => { seen.push(sequence) }, { visibility: '1m', signal: stop.signal })
+  const progress = async (): Promise<void> => {
+    const end = seen.length + 20
+    await vi.waitUntil(() => seen.length >= end, { timeout: 60_000, interval: 5 })
+  }
+  for (let kills = 0; kills < 6; kills++) {
+    const leader = await mesh.leader(NS)
+    await progress()
+    await leader.kill()
+    await progress()
+    await mesh.start(leader.name)
+    await mesh.joinAll(NS, JOIN)
+  }
+  stop.abort()
+  await working
+  expect(seen.filter((sequence, i) => sequence !== (seen[i - 1] ?? 0) + 1)).toEqual([])
+  expect(await queue.length()).toEqual({ ready: 10_000 - seen.length, taken: 0, dead: 0 })
+})
