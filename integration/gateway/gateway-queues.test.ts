@@ -85,6 +85,20 @@ describe('a queue over HTTP', () => {
     expect(await post('queues/held/purge', { states: ['taken'] })).toEqual({ deleted: 1 })
   })
 
+  it('removes the limits that are null', async () => {
+    await post('queues/freed/limits', { concurrency: 1, rate: 5, period: '1m' })
+    expect(await post('queues/freed/limits', { concurrency: null, period: null })).toEqual({ concurrency: 0, rate: 5, period: 1_000 })
+  })
+
+  it('shows the holder and the age of taken items', async () => {
+    await post('queues/holders/batch', { items: [{ value: 'a' }, { value: 'b' }] })
+    await take('holders', { worker: 'mailer' })
+    await take('holders')
+    expect(await http.json('/v1/queues/holders?state=taken')).toMatchObject({
+      items: ['mailer', nodes.all[0].peerId.toString()].map(holder => ({ holder, age: expect.any(Number) }))
+    })
+  })
+
   it('changes in one step with keys', async () => {
     const pushed = await post('txn', { then: [{ type: 'set', key: 'order', value: 'v' }, { type: 'push', queue: 'mail', value: 'v', id: 'm' }] })
     expect(pushed).toMatchObject({ results: [{ type: 'set' }, { type: 'push', sequence: 1, fresh: true }] })

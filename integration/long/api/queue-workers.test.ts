@@ -11,7 +11,7 @@ let mesh: Mesh
 let outsider: RaftNode
 let client: Client
 
-const newNode = async (): Promise<RaftNode> => await createNode({ bootstrap: mesh.nodes.map(node => node.address) })
+const newNode = async (dataDir?: string): Promise<RaftNode> => await createNode({ dataDir, bootstrap: mesh.nodes.map(node => node.address) })
 const items = (count: number): Array<{ value: string }> => Array.from({ length: count }, () => ({ value: 'x' }))
 
 beforeAll(async () => {
@@ -45,7 +45,7 @@ describe('a worker with a node of its own', () => {
   })
 
   it.each(['client', 'member'])('sees the signal of its item abort when the node of its %s stops', async kind => {
-    const node = await newNode()
+    const node = await newNode(mesh.dataDir(kind))
     const handle = kind === 'client' ? node.client(NS) : await node.join('/raft/alone', { bootstrap: { mode: 'force' } })
     const queue = handle.queue('signal')
     await queue.push('x')
@@ -63,7 +63,6 @@ describe('a worker with a node of its own', () => {
 
 it('one consumer handles its items in strict order while leaders are killed', async () => {
   const [queue, stop, seen] = [client.queue('order'), new AbortController(), [] as number[]]
-  await queue.pushMany(items(10_000))
   const working = queue.consume(({ sequence }) => { seen.push(sequence) }, { visibility: '1m', signal: stop.signal })
   const progress = async (): Promise<void> => {
     const end = seen.length + 20
@@ -71,14 +70,15 @@ it('one consumer handles its items in strict order while leaders are killed', as
   }
   for (let kills = 0; kills < 6; kills++) {
     const leader = await mesh.leader(NS)
+    await queue.pushMany(items(1_000))
     await progress()
     await leader.kill()
     await progress()
-    await mesh.start(leader.name)
-    await mesh.joinAll(NS, JOIN)
+    const restarted = await mesh.start(leader.name)
+    await restarted.call('join', { namespace: NS, options: JOIN })
   }
   stop.abort()
   await working
   expect(seen.filter((sequence, i) => sequence !== (seen[i - 1] ?? 0) + 1)).toEqual([])
-  expect(await queue.length()).toEqual({ ready: 10_000 - seen.length, taken: 0, dead: 0 })
+  expect(await queue.length()).toEqual({ ready: 6_000 - seen.length, taken: 0, dead: 0 })
 })

@@ -45,6 +45,19 @@ async function dead (...values: string[]): Promise<void> {
 }
 
 describe('queue work', () => {
+  it('ends a command at its timeout, and keeps that as the error', async () => {
+    const [q, stop] = [client.queue('q'), new AbortController()]
+    await world.run(q.configure({ maxAttempts: 1 }))
+    await world.run(q.push('x'))
+    client.fate = what => {
+      if (what === 'queue-fail') stop.abort()
+      return 'done'
+    }
+    const hangs = [process.execPath, '-e', 'setInterval(() => {}, 1000)']
+    await type(runWorker, ['queue', 'work', '/raft/a', 'q', '--timeout-run', '2s', '--', ...hangs], stop.signal)
+    expect(await world.run(q.list('dead'))).toMatchObject([{ errors: [{ message: expect.stringContaining('more than 2000 ms') }] }])
+  })
+
   it('ends with exit code 127 if the command does not exist, and counts no attempts', async () => {
     const q = client.queue('q')
     for (let i = 0; i < 20; i++) await world.run(q.push('x'))
@@ -137,6 +150,20 @@ describe('a queue', () => {
     expect((await run(limitQueue, 'limits')).lines).toEqual(['no limits'])
     await run(limitQueue, 'limits', '--concurrency', '1')
     expect((await run(limitQueue, 'limits', '--rate', '5', '--period', '1m')).lines).toEqual(['at most 1 item at a time, at most 5 items in 60000 ms'])
+  })
+
+  it('loses the limits that are unset', async () => {
+    await run(limitQueue, 'limits', '--concurrency', '1', '--rate', '5', '--period', '1m')
+    expect((await run(limitQueue, 'limits', '--unset', 'concurrency', '--unset', 'period')).lines).toEqual(['at most 5 items in 1000 ms'])
+    await expect(run(limitQueue, 'limits', '--unset', 'speed')).rejects.toThrow('--unset must be one of concurrency, rate, period')
+    await expect(run(limitQueue, 'limits', '--unset', 'rate', '--rate', '1')).rejects.toThrow('not both')
+  })
+
+  it('lists the holder and the age of a taken item', async () => {
+    await world.run(client.queue('q').push('a'))
+    await world.run(client.queue('q').pop({ worker: 'mailer' }))
+    await world.advance(4_500)
+    expect((await run(listItems, 'list', 'taken')).lines).toEqual([expect.stringMatching(/HOLDER +AGE/), expect.stringMatching(/mailer +5 s +a$/)])
   })
 
   it('loses the items that are removed, purged or deleted', async () => {
