@@ -16,7 +16,8 @@ export type { NamedBarrier } from './recipes/lock/barrier.js'
 // These get longer names, because other exported types are also called HistoryOptions and UpdateOptions.
 export type {
   AddOptions as CronAddOptions, CronApi, Delivery, HistoryOptions as CronHistoryOptions, Job, JobOptions, Missed, NewJob, Overlap, Retries,
-  Run, RunContext, RunHandler, RunOptions, RunState, Schedule, Skip, SkipReason, Subscription, UpdateOptions as CronUpdateOptions
+  RemovableOptions, Run, RunContext, RunHandler, RunOptions, RunState, Schedule, Skip, SkipReason, Subscription,
+  UpdateOptions as CronUpdateOptions
 } from './recipes/cron/types.js'
 export type { DoubleBarrier } from './recipes/lock/double-barrier.js'
 export type * from './recipes/json-types.js'

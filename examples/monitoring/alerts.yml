@@ -83,6 +83,14 @@ groups:
           summary: '{{ or $labels.exported_namespace $labels.namespace }} has used {{ $value | humanizePercentage }} of its quota'
           description: At the quota, writes that add data are refused. Delete data, or raise it with "raftmesh quota".
 
+      - alert: RaftCronJobAhead
+        expr: raft_cron_jobs_ahead > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} cron jobs of {{ $labels.namespace }} rest, because a clock was ahead'
+          description: Correct the clocks of the nodes. "raftmesh cron ls" marks the jobs, and "raftmesh cron rewind" lets one go on.
+
       - alert: RaftPoolLacksCopies
         expr: max by (pool) (raft_pool_lacking) > 0
         # Longer than the pool's repairAfter, because a repair begins only then.

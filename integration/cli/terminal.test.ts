@@ -75,7 +75,7 @@ describe.each([[[]], [['--json']]])('with the options %j, the text of a user is 
     ['cron history', () => ['failing']], ['queue peek', () => ['mail']], ['policy', () => []], ['export', () => ['-']],
     ['set', () => [`${TEXT}2`, 'v']], ['del', () => [`${TEXT}2`]], ['get', () => [`${TEXT}3`]], ['role', () => [PEER, 'read', '--prefix', TEXT]],
     ['cron add', () => [`${TEXT}2`, '--every', '1h', '--delivery', 'at-most-once']], ['cron update', () => [`${TEXT}2`, '--every', '2h']],
-    ['cron pause', () => [`${TEXT}2`]], ['cron resume', () => [`${TEXT}2`]], ['cron rm', () => [`${TEXT}2`]],
+    ['cron pause', () => [`${TEXT}2`]], ['cron resume', () => [`${TEXT}2`]], ['cron rewind', () => [`${TEXT}2`]], ['cron rm', () => [`${TEXT}2`]],
     ['lock', () => [TEXT, '--try', '--', 'unused']]
   ])('by %s', async (command, rest) => {
     const { code, text } = await run([...command.split(' '), NS, ...flags, ...rest()])

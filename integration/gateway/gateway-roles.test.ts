@@ -201,6 +201,7 @@ const cases: Record<string, Case[]> = {
   'POST /v1/cron/{name}/pause': [['write cron', 200, ['/v1/cron/idle/pause']], ['write cron', 200, ['/v1/cron/yearly/pause']]],
   'POST /v1/cron/{name}/trigger': [['write cron', 202, ['/v1/cron/queued/trigger']], ['write cron', 409, ['/v1/cron/idle/trigger']]],
   'POST /v1/cron/{name}/resume': [['write cron', 200, ['/v1/cron/yearly/resume']]],
+  'POST /v1/cron/{name}/rewind': [['write cron', 200, ['/v1/cron/yearly/rewind']]],
 
   'GET /v1/config/{project}': [['read config', 200, ['/v1/config/app']], ['read others', 200, ['/v1/config/app%2Fprivate']]],
   'GET /v1/config/{project}/{key*}': [

@@ -181,6 +181,11 @@ describe('recipes', () => {
     expect(await http.json('/v1/cron/report', { method: 'PUT', body: job })).toMatchObject({ ...job, name: 'report', paused: false })
     expect(await http.json('/v1/cron/report/pause', { method: 'POST', at: 1 })).toMatchObject({ paused: true })
     expect(await http.json('/v1/cron/report')).toMatchObject({ runs: [], paused: true })
+    await http.json('/v1/cron/report', { method: 'PUT', body: { ...job, timeout: '5s', history: 3, retries: { max: 1, backoff: 7 } } })
+    const removed = await http.json('/v1/cron/report', { method: 'PUT', body: { ...job, timeout: null, data: null, retries: { max: null } } })
+    expect(removed).toMatchObject({ data: '', history: 3, retries: { max: 5, backoff: 7 } })
+    expect(removed).not.toHaveProperty('timeout')
+    expect(await http.json('/v1/cron/report/rewind', { method: 'POST', at: 1 })).toMatchObject({ name: 'report' })
     expect(await http.status('/v1/cron/report', { method: 'DELETE' })).toBe(204)
     expect(await http.status('/v1/cron/report')).toBe(404)
 

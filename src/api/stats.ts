@@ -115,6 +115,8 @@ export interface ClusterStats {
   readonly snapshotsTaken: number
   /** Number of snapshots that this member has received, because it was too far behind to catch up from the log. */
   readonly snapshotsInstalled: number
+  /** On the leader, the number of cron jobs that rest because a clock was ahead: see `cron.rewind`. Absent if there are none. */
+  readonly cronJobsAhead?: number | undefined
   /** Number of requests that this member refused because the peer had no right to make them. */
   readonly refused: number
   /** Number of Raft messages and snapshots that this member dropped because their sender is not a member. */

@@ -15,11 +15,11 @@ export interface Log extends WriteLine {
 
 /** A failure that no caller gets as an error, so that only the log can tell of it. */
 export interface Failure {
-  readonly kind: 'handler' | 'listener' | 'group'
+  readonly kind: 'handler' | 'listener' | 'group' | 'clock'
   /** The queue, job, event or namespace. Repeated warnings are limited for each source. */
   readonly source: string
   readonly message: string
-  /** The value that was thrown. */
+  /** The value that was thrown, or the cause as a text. */
   readonly error: unknown
 }
 

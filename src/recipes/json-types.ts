@@ -1,6 +1,8 @@
 import type { AbortOptions } from '../base/async/signals.js'
 import type { InvalidValueError } from '../errors.js'
-import type { AddOptions, CronApi, Job, JobOptions, NewJob, RunContext, RunOptions, Subscription, UpdateOptions } from './cron/types.js'
+import type {
+  AddOptions, CronApi, Job, JobOptions, NewJob, RemovableOptions, RunContext, RunOptions, Subscription, UpdateOptions
+} from './cron/types.js'
 import type {
   ConsumeOptions, DeadLetters, ItemOptions, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueEntryDetails, QueueItem,
   QueueState
@@ -161,12 +163,16 @@ export interface JsonRunContext<T> extends Omit<RunContext, 'data'> { readonly d
 
 /** Scheduled jobs whose data is JSON. */
 export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history' | 'trigger'> {
-  add: (job: Omit<NewJob, 'data'> & { readonly data: Input }, options?: AddOptions) => Promise<JsonJob<T>>
-  update: (name: string, changes: Changes<Omit<JobOptions, 'data'> & { data: Input }>, options?: UpdateOptions) => Promise<JsonJob<T>>
+  add: (job: RemovableOptions<Omit<NewJob, 'data'>> & { readonly data: Input }, options?: AddOptions) => Promise<JsonJob<T>>
+  /** `null` removes an option, except for `data`: there it is a JSON value. */
+  update: (
+    name: string, changes: Changes<RemovableOptions<Omit<JobOptions, 'data'>> & { data: Input }>, options?: UpdateOptions
+  ) => Promise<JsonJob<T>>
   get: (name: string, options?: AbortOptions) => Promise<JsonJob<T> | undefined>
   list: (options?: AbortOptions) => Promise<Array<JsonJob<T>>>
   pause: (name: string, options?: UpdateOptions) => Promise<JsonJob<T>>
   resume: (name: string, options?: UpdateOptions) => Promise<JsonJob<T>>
+  rewind: (name: string, options?: AbortOptions) => Promise<JsonJob<T>>
   /** Starts a worker for a job. If the job's data is invalid, the run fails with InvalidValueError, and the handler is not called. */
   run: (name: string, handler: (run: JsonRunContext<T>) => unknown, options?: RunOptions) => Promise<Subscription>
 }

@@ -38,6 +38,7 @@ class Noting extends KvHandle {
   }
 
   override async latestRevision (): Promise<number> { throw new Error('nobody is here') }
+  override async commandSet (): Promise<number> { throw new Error('nobody is here') }
   override async barrier (): Promise<number> { return 0 }
 }
 

@@ -7,7 +7,10 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { Delivery, Job, Missed, Overlap, Run, RunContext, Schedule, Skip, SkipReason } from '../../recipes/cron/types.js'
+import type {
+  Delivery, Job, JobOptions, Missed, Overlap, RemovableOptions, Run, RunContext, Schedule, Skip, SkipReason
+} from '../../recipes/cron/types.js'
+import type { Changes } from '../../recipes/key-value.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, OptionSpec, Parsed } from '../command.js'
 import type { Output } from '../output.js'
@@ -16,48 +19,53 @@ interface Context { readonly signal: AbortSignal, readonly output: Output, reado
 
 export async function addJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const [, name = ''] = parsed.positionals
-  const [max, backoff, delivery] = [parsed.number('retries'), parsed.number('backoff'), parsed.text('delivery')]
+  const { delivery, ...options } = optionsOf(parsed)
   // There is no default, because neither kind of delivery is safe for all jobs.
   if (delivery === undefined) throw new UsageError('cron add needs --delivery at-most-once or at-least-once', 'cron add')
-  if (delivery === 'at-most-once' && (max !== undefined || backoff !== undefined)) {
-    throw new UsageError('--retries and --backoff need --delivery at-least-once: an at-most-once job is never retried', 'cron add')
+  if (delivery === 'at-most-once' && Object.values(options.retries ?? {}).some(value => value !== undefined)) {
+    throw new UsageError('--retries, --backoff and --max-backoff need --delivery at-least-once: an at-most-once job is never retried',
+      'cron add')
   }
-  const job = await client.cron.add({
-    name,
-    schedule: scheduleOf(parsed),
-    timeZone: parsed.text('time-zone'),
-    delivery: delivery as Delivery,
-    missed: parsed.text('missed') as Missed | undefined,
-    overlap: parsed.text('overlap') as Overlap | undefined,
-    retries: { ...(max === undefined ? {} : { max }), ...(backoff === undefined ? {} : { backoff }) },
-    timeout: parsed.number('timeout-run'),
-    history: parsed.number('history'),
-    data: parsed.text('input'),
-    paused: parsed.flag('paused')
-  }, { signal })
+  const job = await client.cron.add({ ...options, name, schedule: scheduleOf(parsed), delivery, paused: parsed.flag('paused') }, { signal })
   output.out(json ? toJson(plain(job)) : `added ${name}, next at ${time(job.next)}`)
   return 0
 }
 
 /** Changes only the options that were given. */
-async function updateJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+export async function updateJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const [, name = ''] = parsed.positionals
-  const [max, backoff] = [parsed.number('retries'), parsed.number('backoff')]
   const isScheduled = ['schedule', 'every', 'at'].some(option => parsed.text(option) !== undefined)
-  const retries = { ...(max === undefined ? {} : { max }), ...(backoff === undefined ? {} : { backoff }) }
-  const job = await client.cron.update(name, {
-    ...(isScheduled ? { schedule: scheduleOf(parsed) } : {}),
-    timeZone: parsed.text('time-zone'),
-    delivery: parsed.text('delivery') as Delivery | undefined,
-    missed: parsed.text('missed') as Missed | undefined,
-    overlap: parsed.text('overlap') as Overlap | undefined,
-    ...(Object.keys(retries).length === 0 ? {} : { retries }),
-    timeout: parsed.number('timeout-run'),
-    history: parsed.number('history'),
-    data: parsed.text('input')
-  }, { signal })
+  const changes = { ...optionsOf(parsed, unsetOptions(parsed)), schedule: isScheduled ? scheduleOf(parsed) : undefined }
+  const job = await client.cron.update(name, changes, { signal })
   output.out(json ? toJson(plain(job)) : `changed ${name}, next at ${time(job.next)}`)
   return 0
+}
+
+/** Converts flags to the options of a job. The flags in `unset` become null. */
+function optionsOf (parsed: Parsed, unset: readonly string[] = []): Changes<RemovableOptions<Omit<JobOptions, 'schedule'>>> {
+  const text = (flag: string): string | null | undefined => unset.includes(flag) ? null : parsed.text(flag)
+  const number = (flag: string): number | null | undefined => unset.includes(flag) ? null : parsed.number(flag)
+  return {
+    timeZone: text('time-zone'),
+    delivery: parsed.text('delivery') as Delivery | undefined,
+    missed: text('missed') as Missed | null | undefined,
+    grace: number('grace'),
+    overlap: text('overlap') as Overlap | null | undefined,
+    retries: { max: number('retries'), backoff: number('backoff'), maxBackoff: number('max-backoff') },
+    timeout: number('timeout-run'),
+    history: number('history'),
+    data: text('input')
+  }
+}
+
+function unsetOptions (parsed: Parsed): readonly string[] {
+  const removable = Object.keys(cronOptions).filter(flag => !['schedule', 'every', 'at', 'delivery'].includes(flag))
+  const flags = parsed.list('unset')
+  for (const flag of flags) {
+    if (!removable.includes(flag)) throw new UsageError(`--unset must be one of ${removable.join(', ')}, got "${flag}"`, parsed.command)
+    if (parsed.text(flag) !== undefined) throw new UsageError(`Give either --${flag} or --unset ${flag}, not both`, parsed.command)
+  }
+  return flags
 }
 
 async function removeJob (
@@ -73,8 +81,11 @@ export async function listJobs (client: Recipes, _parsed: Parsed, { signal, outp
   if (json) output.out(toJson(jobs.map(plain)))
   else if (jobs.length > 0) printLines(output, table([
     ['NAME', 'SCHEDULE', 'TIME ZONE', 'DELIVERY', 'NEXT', 'LAST SKIPPED'],
-    ...jobs.map(job => [job.name, scheduleText(job), job.timeZone, job.delivery, job.paused ? 'paused' : time(job.next), lastSkipText(job)])
+    ...jobs.map(job => [job.name, scheduleText(job), job.timeZone, job.delivery, nextText(job), lastSkipText(job)])
   ]))
+  if (!json && jobs.some(({ aheadBy }) => aheadBy !== undefined)) {
+    output.err('A job that is marked "ahead" rests, because a clock was ahead. Correct the clock, and then run "raftmesh cron rewind"')
+  }
   return 0
 }
 
@@ -108,6 +119,17 @@ async function resumeJob (
 ): Promise<number> {
   const job = await client.cron.resume(name, { signal })
   output.out(json ? toJson(plain(job)) : `resumed ${name}, next at ${time(job.next)}`)
+  return 0
+}
+
+export async function rewindJob (
+  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
+): Promise<number> {
+  const job = await client.cron.rewind(name, { signal })
+  output.out(json ? toJson(plain(job)) : `rewound ${name}, next at ${time(job.next)}`)
+  if (!json && job.aheadBy !== undefined) {
+    output.err(`The ticks up to ${time(job.decidedUpTo)} may have had their run. To run them again, remove the job and add it again`)
+  }
   return 0
 }
 
@@ -175,6 +197,10 @@ function scheduleText ({ schedule }: Job): string {
   return 'every' in schedule ? `every ${schedule.every} ms` : `at ${time(schedule.at)}`
 }
 
+function nextText ({ paused, next, aheadBy }: Job): string {
+  return `${paused ? 'paused' : time(next)}${aheadBy === undefined ? '' : ' (ahead)'}`
+}
+
 const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   busy: 'an earlier run had not ended',
   full: `${MAX_WAITING} runs were waiting`,
@@ -209,12 +235,14 @@ const cronOptions = {
   'time-zone': { type: 'string', value: 'ZONE', help: 'time zone of the expression, such as Europe/Berlin (default UTC)' },
   delivery: { type: 'string', value: 'HOW', help: 'at-most-once or at-least-once (cron add needs it)' },
   missed: { type: 'string', value: 'HOW', help: 'what to do with ticks while nothing could run them: skip (default), once or all' },
+  grace: { type: 'string', value: 'MS', help: 'a tick counts as missed after this time (default 30000)' },
   overlap: {
     type: 'string', value: 'HOW',
     help: 'what to do with a tick while an earlier run is unfinished: skip (default), queue or allow'
   },
   retries: { type: 'string', value: 'N', help: 'number of retries of an at-least-once job (default 5)' },
   backoff: { type: 'string', value: 'MS', help: 'pause before the first retry, doubled for each further one (default 1000)' },
+  'max-backoff': { type: 'string', value: 'MS', help: 'longest pause before a retry (default 60000)' },
   'timeout-run': { type: 'string', value: 'MS', help: 'abort a run that takes longer; it has then failed' },
   history: { type: 'string', value: 'N', help: 'number of finished runs to keep (default 20)' },
   input: { type: 'string', value: 'TEXT', help: 'standard input for the command' }
@@ -231,12 +259,22 @@ export const cronCommands = {
   'cron update': {
     positionals: ['NS', 'NAME'],
     summary: 'change the given options of a job',
-    options: { ...cronOptions, ...reach },
+    options: {
+      ...cronOptions,
+      unset: { type: 'string', multiple: true, value: 'OPTION', help: 'remove an option, such as timeout-run (repeatable)' },
+      ...reach
+    },
     run: withClient(updateJob)
   },
   'cron rm': { positionals: ['NS', 'NAME'], summary: 'remove a job', options: reach, run: withClient(removeJob) },
   'cron pause': { positionals: ['NS', 'NAME'], summary: 'start no more runs of a job', options: reach, run: withClient(pauseJob) },
   'cron resume': { positionals: ['NS', 'NAME'], summary: 'end the pause of a job', options: reach, run: withClient(resumeJob) },
+  'cron rewind': {
+    positionals: ['NS', 'NAME'],
+    summary: 'let a job go on from now, after a clock was ahead',
+    options: reach,
+    run: withClient(rewindJob)
+  },
   'cron trigger': {
     positionals: ['NS', 'NAME'],
     summary: 'let a worker run a job now, in addition to its schedule',

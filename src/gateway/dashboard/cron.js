@@ -40,9 +40,11 @@ function drawJob (app, job) {
     await load(app)
   })
   const path = `cron/${inPath(job.name)}`
+  const isAhead = job.aheadBy !== undefined
   const last = job.runs.find(({ endedAt }) => endedAt !== undefined)
   return el('section', { class: 'card job', 'data-key': job.name },
-    el('h2', null, job.name, job.paused && el('span', { class: 'pill warn' }, 'paused')),
+    el('h2', null, job.name, job.paused && el('span', { class: 'pill warn' }, 'paused'), isAhead && el('span', { class: 'pill warn' }, 'ahead')),
+    isAhead && el('p', { class: 'note' }, `A clock was ahead, so this job rests for ${duration(job.aheadBy)}. Correct the clock, and rewind the job`),
     el('p', { class: 'note' }, scheduleText(job), ` · ${job.delivery.replaceAll('-', ' ')}`),
     el('dl', null,
       el('dt', null, 'Next'), el('dd', null, job.next === undefined ? '–' : sinceText(Date.parse(job.next), now)),
@@ -52,6 +54,7 @@ function drawJob (app, job) {
     job.runs.length > 0 && el('ol', { class: 'runs', 'aria-label': 'Latest runs, newest last' }, [...job.runs].reverse().map(drawRun)),
     app.mayChange && el('menu', null,
       !job.paused && el('button', { type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs as soon as a worker is free`) }, 'Run now'),
+      isAhead && el('button', { type: 'button', onclick: send('POST', `${path}/rewind`, `${job.name} is rewound`) }, 'Rewind'),
       job.paused
         ? el('button', { type: 'button', onclick: send('POST', `${path}/resume`, `${job.name} continues`) }, 'Resume')
         : el('button', { type: 'button', onclick: send('POST', `${path}/pause`, `${job.name} is paused`) }, 'Pause'),

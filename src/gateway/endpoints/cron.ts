@@ -17,6 +17,8 @@ const schedule = z.union([
   z.strictObject({ at: time.describe('A single time') })
 ])
 
+const retries = z.strictObject({ max: z.int(), backoff: durationSchema(), maxBackoff: durationSchema() }).partial()
+
 const settings = z.strictObject({
   schedule,
   timeZone: z.string().optional().describe('Time zone of a cron expression, such as Europe/Berlin. Default UTC'),
@@ -24,12 +26,24 @@ const settings = z.strictObject({
   missed: z.enum(['skip', 'once', 'all']).optional(),
   grace: durationSchema().optional(),
   overlap: z.enum(['skip', 'queue', 'allow']).optional(),
-  retries: z.strictObject({ max: z.int(), backoff: durationSchema(), maxBackoff: durationSchema() }).partial().optional(),
+  retries: retries.optional(),
   timeout: durationSchema().optional().describe('Longest duration of a run in ms'),
   history: z.int().optional().describe('Number of finished runs to keep'),
   paused: z.boolean().optional(),
   ...bytesSchema('data', 'Input for the workers')
 })
+
+/** In a request, null removes an option. */
+const changes = z.strictObject({
+  ...nullable(settings.shape),
+  schedule,
+  delivery: settings.shape.delivery,
+  retries: z.strictObject(nullable(retries.shape)).nullish()
+})
+
+function nullable<T extends Record<string, z.ZodType>> (shape: T): { [K in keyof T]: z.ZodNullable<T[K]> } {
+  return Object.fromEntries(Object.entries(shape).map(([name, field]) => [name, field.nullable()])) as never
+}
 
 const run = z.object({
   tick: time.describe('When the run was due'),
@@ -43,6 +57,7 @@ const job = settings.extend({
   name: z.string(),
   version: z.int(),
   next: time.optional().describe('When the job is due next. Absent while it is paused'),
+  aheadBy: z.int().optional().describe('Only if the job rests because a clock was ahead: for how many more ms its ticks are decided'),
   skipped: z.int().describe('Number of ticks that were skipped')
 })
 
@@ -65,6 +80,12 @@ function jobToChange (call: NamespaceCall): string {
   const name = call.params.text('name')
   checkMayWrite(call, jobKey(name), `change the job "${name}"`)
   return name
+}
+
+const ACTIONS = {
+  pause: 'Start no more runs of a job',
+  resume: 'End the pause of a job',
+  rewind: 'Let a job go on from now, after a clock was ahead'
 }
 
 export const cronEndpoints: readonly Endpoint[] = [
@@ -95,13 +116,14 @@ export const cronEndpoints: readonly Endpoint[] = [
     method: 'PUT',
     path: '/v1/cron/{name}',
     tag,
-    summary: 'Add a job, or change it. Programs run it with cron.run or "raftmesh cron run"',
-    body: settings,
+    summary: 'Add a job, or change it. null removes an option. Programs run the job with cron.run or "raftmesh cron run"',
+    body: changes,
     answers: { 200: { description: 'The job as it is now', body: job } },
     handle: async call => {
       const { client, body, signal } = call
       const { schedule, data, dataBase64, ...rest } = body
-      const job = { ...rest, name: jobToChange(call), schedule, data: optionalBytes({ data, dataBase64 }, 'data') }
+      const bytes = optionalBytes({ data: data ?? undefined, dataBase64: dataBase64 ?? undefined }, 'data')
+      const job = { ...rest, name: jobToChange(call), schedule, data: bytes ?? (data === null || dataBase64 === null ? null : undefined) }
       return toJobJson(await client.cron.add(job, { ifExists: 'update', signal }))
     }
   }),
@@ -126,11 +148,11 @@ export const cronEndpoints: readonly Endpoint[] = [
       return json(toRunJson(await call.client.cron.trigger(jobToChange(call), { signal: call.signal })), 202)
     }
   }),
-  ...(['pause', 'resume'] as const).map(action => namespaceEndpoint({
+  ...(['pause', 'resume', 'rewind'] as const).map(action => namespaceEndpoint({
     method: 'POST',
     path: `/v1/cron/{name}/${action}`,
     tag,
-    summary: action === 'pause' ? 'Start no more runs of a job' : 'End the pause of a job',
+    summary: ACTIONS[action],
     answers: { 200: { description: 'The job as it is now', body: job } },
     handle: async call => toJobJson(await call.client.cron[action](jobToChange(call), { signal: call.signal }))
   }))

@@ -6,6 +6,7 @@ import { parseAddresses, peerIdOrNone, peerOfAddress } from '../peers/addresses.
 import { ClientRequests } from './client-requests.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
+import { commandSetOf } from '../../base/command-set.js'
 import { KvHandle } from '../handle/handle.js'
 import { checkLeave, checkReady, encodeChanges, memberChanges, requestVote } from '../member/membership/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
@@ -176,6 +177,8 @@ export class Client extends KvHandle implements ClientApi {
     this.#barrierRevision = Math.max(this.#barrierRevision, revision)
     return index
   }
+
+  async commandSet (options?: AbortOptions): Promise<number> { return commandSetOf(await this.stats(options)) }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
     const read: Read<number> = (response, peer) => requireField(response.index?.revision, 'a revision', peer)

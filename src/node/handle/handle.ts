@@ -103,6 +103,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
    * Returns a revision that includes everything committed before the call. The next query is answered from a state that is at least as new.
    */
   abstract latestRevision (options?: AbortOptions): Promise<number>
+  /** Returns a command set that all members of the group know. */
+  abstract commandSet (options?: AbortOptions): Promise<number>
   protected abstract readonly context: HandleContext
 
   /** Longest wait of a query at a member for a change or a message, in ms. */
@@ -282,7 +284,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return doubleBarrier(this.recipes, name, count)
   }
 
-  get cron (): CronApi { return new Cron(this.recipes) }
+  get cron (): CronApi { return new Cron(this.recipes, this) }
 
   queue (name: string, options?: never): Queue {
     warnOfMisplaced(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')

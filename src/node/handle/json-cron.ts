@@ -26,6 +26,7 @@ export function jsonCron<T, Input> (codec: JsonCodec<T>, cron: CronApi): JsonCro
     list: async options => await Promise.all((await cron.list(options)).map(toJob)),
     pause: async (name, options) => await toJob(await cron.pause(name, options)),
     resume: async (name, options) => await toJob(await cron.resume(name, options)),
+    rewind: async (name, options) => await toJob(await cron.rewind(name, options)),
     run: async (name, handler, options) => {
       checkFunction(handler, 'The handler of run')
       return await cron.run(name, async run => {

@@ -80,6 +80,7 @@ class Session extends KvHandle implements SessionApi {
   }
 
   async barrier (options?: AbortOptions): Promise<number> { return await this.init.handle.barrier(options) }
+  async commandSet (options?: AbortOptions): Promise<number> { return await this.init.handle.commandSet(options) }
   async latestRevision (options?: AbortOptions): Promise<number> { return await this.init.handle.latestRevision(options) }
 
   async close (options?: AbortOptions): Promise<void> {

@@ -185,6 +185,8 @@ export class Cluster extends KvHandle implements ClusterApi {
     return index
   }
 
+  async commandSet (): Promise<number> { return this.stats().commandSet }
+
   async latestRevision (options?: AbortOptions): Promise<number> {
     this.host.kv.checkBuiltIn('watch')
     if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
@@ -297,6 +299,8 @@ export class Cluster extends KvHandle implements ClusterApi {
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
+    const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0
+    if (cronJobsAhead > 0) Object.assign(stats, { cronJobsAhead })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()

@@ -37,6 +37,7 @@ const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>>
   raft_usage_bytes: ['Size of the keys and values of a namespace that has a quota', stats => stats.quota?.usage?.bytes],
   raft_usage_keys: ['Number of keys of a namespace that has a quota', stats => stats.quota?.usage?.keys],
   raft_quota_used_ratio: ['Used share of the quota, for the limit that is nearest. 1 is full', stats => quotaShare(stats.quota)],
+  raft_cron_jobs_ahead: ['Number of cron jobs that rest because a clock was ahead, on the leader', stats => stats.cronJobsAhead ?? 0],
   raft_elections_total: ['Number of times that this node stood for election', stats => stats.elections],
   raft_leadership_changes_total: ['Number of times that this node got a new leader', stats => stats.leaderChanges],
   // The name that other Raft systems use.

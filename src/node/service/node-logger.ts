@@ -64,7 +64,7 @@ export class NodeLogger implements ComponentLogger {
   #fail (namespace: string | undefined, { kind, source, message, error }: Failure): void {
     const text = (note: string): string => this.#line(namespace, `${escapeLine(message)}${note}: ${errorText(error)}`)
     if (this.#logger instanceof ProcessWarnings) this.#logger.emitLimited(kind, `${namespace} ${source}`, text)
-    else this.#write('error', text(''))
+    else this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
   }
 
   #line (namespace: string | undefined, text: string): string {

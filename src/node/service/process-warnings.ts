@@ -8,6 +8,7 @@ const CODES = {
   handler: 'RAFTMESH_HANDLER_FAILED',
   listener: 'RAFTMESH_LISTENER_FAILED',
   group: 'RAFTMESH_GROUP_FAILED',
+  clock: 'RAFTMESH_CRON_AHEAD',
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
   space: 'RAFTMESH_DISK_SPACE',

@@ -1,5 +1,6 @@
-import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
+import { ConflictError, InvalidArgumentError, MembershipError, NotFoundError } from '../../errors.js'
 import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
 import { checkExtraRun, extraTick } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
@@ -8,7 +9,8 @@ import { Worker } from './worker.js'
 import type { Definition, Progress } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
-  AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, Run, RunHandler, RunOptions, Subscription, UpdateOptions
+  AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, RemovableOptions, Run, RunHandler, RunOptions, Subscription,
+  UpdateOptions
 } from './types.js'
 import type { Changes, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -25,9 +27,11 @@ interface Known { readonly job: Seen<Definition>, readonly progress: Seen<Progre
  * Reads and changes the rows of jobs, and starts workers. See {@link CronApi}. The scheduler on the leader's node decides what is run when.
  */
 export class Cron implements CronApi {
-  constructor (private readonly context: RecipeContext) {}
+  constructor (
+    private readonly context: RecipeContext, private readonly group: { commandSet: (options: AbortOptions) => Promise<number> }
+  ) {}
 
-  async add (job: NewJob, options: AddOptions = {}): Promise<Job> {
+  async add (job: RemovableOptions<NewJob>, options: AddOptions = {}): Promise<Job> {
     checkOptions(options, ['ifExists', 'signal'], 'the options of add')
     const { ifExists, signal } = options
     if (ifExists !== undefined && ifExists !== 'update' && ifExists !== 'keep') {
@@ -51,7 +55,7 @@ export class Cron implements CronApi {
   }
 
   /** Returns undefined if there is a job of that name. */
-  async #create (job: NewJob, signal: AbortSignal | undefined): Promise<Job | undefined> {
+  async #create (job: RemovableOptions<NewJob>, signal: AbortSignal | undefined): Promise<Job | undefined> {
     const now = this.context.clock.wall()
     const definition = newDefinition(job, now)
     const { name } = job
@@ -66,13 +70,35 @@ export class Cron implements CronApi {
     return succeeded ? viewJob(name, definition, 1, BEGINNING, now) : undefined
   }
 
-  async update (name: string, changes: Changes<JobOptions>, options?: UpdateOptions): Promise<Job> {
+  async update (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions): Promise<Job> {
     const own = withOwnBytes(changes)
     return await this.#change(name, options, (definition, now) => changedDefinition(definition, own, now))
   }
 
   async pause (name: string, options?: UpdateOptions): Promise<Job> { return await this.update(name, { paused: true }, options) }
   async resume (name: string, options?: UpdateOptions): Promise<Job> { return await this.update(name, { paused: false }, options) }
+
+  async rewind (name: string, options: AbortOptions = {}): Promise<Job> {
+    checkOptions(options, ['signal'], 'the options of rewind')
+    const key = progressKey(checkName(name, 'The name of a job'))
+    const { signal } = options
+    for (let tries = 0; tries < TRIES; tries++) {
+      const found = await this.#known(name, signal)
+      if (found === undefined) throw noJob(name)
+      // An older leader would not pass over the ticks that have had their run.
+      if (await this.group.commandSet({ signal }) < NEEDED_SETS.cronRewind) {
+        throw new MembershipError(`Cannot rewind the job "${name}": not all members of the group know command set ` +
+          `${NEEDED_SETS.cronRewind}. Upgrade them, or remove the job and add it again`)
+      }
+      const { job, progress } = found
+      const record: Progress = { ...progress.record, rewind: true }
+      const { succeeded } = await this.context.kv.txn({
+        compare: [{ key, modRevision: progress.revision }], then: [{ type: 'set', key, value: encodeRecord(record) }]
+      }, { signal })
+      if (succeeded) return this.#view(name, { job, progress: { ...progress, record } })
+    }
+    throw contended(name)
+  }
 
   async remove (name: string, options?: UpdateOptions): Promise<void> {
     const key = jobKey(checkName(name, 'The name of a job'))

@@ -26,7 +26,11 @@ export function checkExtraRun (name: string, { definition: { paused, overlap }, 
 
 /** Returns the tick of an extra run: the first time from `now` on that follows all earlier runs and is not a tick of the schedule. */
 export function extraTick ({ definition, progress, runs }: JobRows, now: number): number {
-  const tick = Math.max(now, progress.cursor + 1, ...[...runs.keys()].map(earlier => earlier + 1))
-  // The scheduler leaves out a tick that has a run already. Ticks are at least a second apart, so the next ms is free.
-  return ticksOf(definition.schedule, progress.from).next(tick - 1) === tick ? tick + 1 : tick
+  // Runs from before a rewind may lie in the future.
+  const limit = Math.min(...(progress.spent ?? []).map(([start]) => start))
+  let tick = Math.max(now, progress.cursor + 1, ...[...runs.keys()].filter(earlier => earlier <= limit).map(earlier => earlier + 1))
+  const ticks = ticksOf(definition.schedule, progress.from)
+  // The scheduler leaves out a tick that has a run already.
+  while (runs.has(tick) || ticks.next(tick - 1) === tick) tick++
+  return tick
 }

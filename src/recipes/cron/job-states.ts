@@ -1,4 +1,5 @@
 import { parseKey, seen } from './rows.js'
+import { ticksOutside } from './rewind.js'
 import { ticksOf } from './schedule.js'
 import type { Definition, Progress } from './job.js'
 import type { JobView, SeenRun } from './plan.js'
@@ -29,9 +30,10 @@ export class JobState {
   get view (): JobView | undefined {
     const { job, progress, runs } = this
     if (job === undefined || progress === undefined) return undefined
-    const [{ revision, record: { schedule } }, { from }] = [job, progress.record]
+    const [{ revision, record: { schedule } }, { from, spent }] = [job, progress.record]
     if (this.#ticks?.revision !== revision || this.#ticks.from !== from) this.#ticks = { revision, from, ticks: ticksOf(schedule, from) }
-    return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks: this.#ticks.ticks }
+    const ticks = ticksOutside(this.#ticks.ticks, spent)
+    return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks }
   }
 
   get isAnyoneAbsent (): boolean { return this.#absent.size > 0 }

@@ -2,9 +2,11 @@ import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
+import { advanced, aheadBy, rewound, ticksOutside } from './rewind.js'
 import { FORMS, parseTime } from '../../base/values.js'
+import { warnOnce } from '../../base/warn.js'
 import type { StoredSchedule } from './schedule.js'
-import type { Delivery, Job, JobOptions, Missed, NewJob, Overlap, Retries, Schedule, SkipReason } from './types.js'
+import type { Delivery, Job, JobOptions, Missed, NewJob, Overlap, RemovableOptions, Retries, Schedule, SkipReason } from './types.js'
 import type { Changes } from '../key-value.js'
 import type { Duration, InNumbers } from '../../base/values.js'
 
@@ -37,7 +39,16 @@ export interface Progress {
    * clock, because the clock of the process that made the change may differ.
    */
   readonly restart?: 'schedule' | 'pause'
+  /** Set by `rewind`. The scheduler carries it out, for the same reason. */
+  readonly rewind?: true
+  /** Some spans before the cursor in which no tick has had a run, oldest first. */
+  readonly gaps?: readonly Span[]
+  /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */
+  readonly spent?: readonly Span[]
 }
+
+/** The time after `start`, up to and including `end`, in ms since 1970. */
+export type Span = readonly [start: number, end: number]
 
 /** A {@link Skip} as it is stored. Times are in ms since 1970. */
 export interface StoredSkip { readonly reason: SkipReason, readonly from: number, readonly to: number, readonly count?: number }
@@ -54,23 +65,35 @@ const MAX_TIME = 8.64e15
 const MAX_MS = 365 * 24 * 3_600_000
 
 /** Checks a new job and fills in the defaults. */
-export function newDefinition (job: NewJob, now: number): Definition {
+export function newDefinition (job: RemovableOptions<NewJob>, now: number): Definition {
   checkOptions(job, ['name', ...OPTIONS], 'the options of a job')
   checkName(job.name, 'The name of a job')
   if (job.delivery === undefined) throw new InvalidArgumentError('A job needs a delivery: choose "at-most-once" or "at-least-once"')
-  return complete(job, toSchedule(job.schedule, job.timeZone, now))
+  return complete(withoutNulls(job), toSchedule(job.schedule, job.timeZone ?? undefined, now))
 }
 
-/** Applies changes to a job. Options that are undefined stay as they are. */
-export function changedDefinition (old: Definition, changes: Changes<JobOptions>, now: number): Definition {
+/** Applies changes to a job. Options that are undefined stay as they are, and those that are null get their defaults. */
+export function changedDefinition (old: Definition, changes: Changes<RemovableOptions<JobOptions>>, now: number): Definition {
   checkOptions(changes, OPTIONS, 'the changes of a job')
-  const given = Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined)) as Partial<JobOptions>
+  const given = withoutUndefined(changes)
+  if (given.schedule === null) warnOnce('RAFTMESH_IGNORED_OPTION', 'The schedule of a job cannot be removed: pause or remove the job')
   const { schedule: was } = old
-  const keepsZone = 'cron' in was && (given.schedule === undefined || typeof given.schedule === 'string')
+  const schedule = given.schedule ?? plainSchedule(was)
+  const keepsZone = 'cron' in was && typeof schedule === 'string' && given.timeZone !== null
   const timeZone = given.timeZone ?? (keepsZone ? was.timeZone : undefined)
-  const isSame = given.schedule === undefined && given.timeZone === undefined
-  const schedule = isSame ? was : toSchedule(given.schedule ?? plainSchedule(was), timeZone, now)
-  return complete({ ...old, data: fromBase64(old.data), ...given, retries: { ...old.retries, ...given.retries } }, schedule)
+  const isSame = (given.schedule ?? undefined) === undefined && given.timeZone === undefined
+  const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(given.retries ?? {}) }
+  const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries })
+  return complete(options, isSame ? was : toSchedule(schedule, timeZone, now))
+}
+
+function withoutUndefined<T extends object> (options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never
+}
+
+function withoutNulls (options: RemovableOptions<JobOptions>): JobOptions {
+  const kept = (all: object): object => Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))
+  return kept({ ...options, retries: kept(options.retries ?? {}) }) as JobOptions
 }
 
 export function sameSchedule (a: StoredSchedule, b: StoredSchedule): boolean {
@@ -82,8 +105,10 @@ export function sameSchedule (a: StoredSchedule, b: StoredSchedule): boolean {
 /** Converts a stored job to what users see. */
 export function viewJob (name: string, definition: Definition, version: number, progress: Progress, now: number): Job {
   const { schedule, data, ...rest } = definition
-  const { cursor, skipped, skips = [], from } = restarted(definition, progress, now)
-  const ticks = ticksOf(schedule, from)
+  const present = settled(definition, progress, now)
+  const { cursor, skipped, skips = [], from, spent } = present
+  const ticks = ticksOutside(ticksOf(schedule, from), spent)
+  const ahead = aheadBy(present, now)
   const next = definition.paused ? undefined : ticks.next(cursor)
   return {
     name,
@@ -93,6 +118,7 @@ export function viewJob (name: string, definition: Definition, version: number, 
     data: fromBase64(data),
     version,
     decidedUpTo: new Date(cursor),
+    ...(ahead === undefined ? {} : { aheadBy: ahead }),
     // Due ticks stay undecided while there is no worker. `next` would then be in the past.
     next: next === undefined ? undefined : new Date(Math.max(next, ticks.next(now) ?? next)),
     skipped,
@@ -116,10 +142,12 @@ export function readDefinition (found: object): Definition | undefined {
 }
 
 export function isProgress (found: object): found is Progress {
-  const { cursor, skipped, skips = [], from = 0, restart } = found as Partial<Progress>
+  const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [] } = found as Partial<Progress>
   return isTime(cursor) && Number.isFinite(skipped) && isTime(from) && [undefined, 'schedule', 'pause'].includes(restart) &&
-    Array.isArray(skips) && skips.every(isSkip)
+    Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan))
 }
+
+function isSpan (found: unknown): boolean { return Array.isArray(found) && found.length === 2 && found.every(isTime) }
 
 const REASONS: readonly unknown[] = ['busy', 'full', 'late', 'missed'] satisfies SkipReason[]
 
@@ -128,14 +156,21 @@ function isSkip (found: unknown): boolean {
   return REASONS.includes(reason) && isTime(from) && isTime(to) && Number.isSafeInteger(count)
 }
 
-/** Returns the progress after a pending restart, so that ticks count from now on. */
-export function restarted ({ schedule }: Definition, progress: Progress, now: number): Progress {
-  const { cursor, from, restart } = progress
-  const kept = { skipped: progress.skipped, ...(progress.skips === undefined ? {} : { skips: progress.skips }) }
+/** Returns the progress after a pending rewind and a pending restart, so that ticks count from now on. */
+export function settled (definition: Definition, progress: Progress, now: number): Progress {
+  return restarted(definition, rewound(definition, progress, now), now)
+}
+
+function restarted ({ schedule }: Definition, progress: Progress, now: number): Progress {
+  const { from, restart, ...rest } = progress
   if (restart === undefined) return progress
+  const { cursor, skipped, skips } = rest
   // A single time that has just passed must still be run.
-  if (restart === 'schedule' && 'at' in schedule) return { cursor: Math.min(now, schedule.at - 1), ...kept }
-  return { cursor: Math.max(cursor, now), ...kept, ...('every' in schedule ? { from: restart === 'schedule' ? now : from } : {}) }
+  if (restart === 'schedule' && 'at' in schedule) {
+    return { cursor: Math.min(now, schedule.at - 1), skipped, ...(skips === undefined ? {} : { skips }) }
+  }
+  const start = 'every' in schedule ? { from: restart === 'schedule' ? now : from } : {}
+  return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start }
 }
 
 function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule: StoredSchedule): Definition {

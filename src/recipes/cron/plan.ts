@@ -1,5 +1,6 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { restarted } from './job.js'
+import { settled } from './job.js'
+import { advanced } from './rewind.js'
 import { attemptsOf, isOver } from './rows.js'
 import { lastTicks } from './schedule.js'
 import { MAX_CATCH_UP, MAX_SKIPS, MAX_WAITING } from './types.js'
@@ -50,8 +51,9 @@ export interface Plan {
 export function plan (view: JobView, moment: Moment): Plan {
   const draft = new Draft(view, moment)
   draft.releaseLostRuns()
-  // A restart changes which ticks are due, so the rest waits for the next step.
-  if (view.progress.record.restart !== undefined) draft.restart()
+  const { restart, rewind } = view.progress.record
+  // These change which ticks are due, so the rest waits for the next step.
+  if (restart !== undefined || rewind !== undefined) draft.settle()
   else if (!view.job.record.paused) {
     draft.skipLate()
     draft.decideTicks()
@@ -106,7 +108,7 @@ class Draft {
     return { ...rest, worker, startedAt, claimedAt, state: 'lost', losses, error, endedAt: this.moment.wall }
   }
 
-  restart (): void { this.#progress = restarted(this.#definition, this.#progress, this.moment.wall) }
+  settle (): void { this.#progress = settled(this.#definition, this.#progress, this.moment.wall) }
 
   /**
    * Skips ticks that no worker has started within `grace`, for example because their worker has left. With other options, such ticks are
@@ -137,12 +139,19 @@ class Draft {
       const room = overlap === 'skip' && open.length > 0 ? 0 : Math.max(0, MAX_WAITING - waiting)
       this.#noteMissed(due, wanted)
       this.#skip(overlap === 'skip' ? 'busy' : 'full', wanted.slice(room))
-      for (const tick of wanted.slice(0, room)) this.#changed.set(tick, { state: 'waiting', failures: 0, losses: 0 })
+      const taken = wanted.slice(0, room)
+      for (const tick of taken) this.#changed.set(tick, { state: 'waiting', failures: 0, losses: 0 })
       // Up to the newest tick, not to the current time. A clock that is ahead for a moment then decides no future ticks.
-      this.#progress = { ...this.#progress, cursor: newest }
+      this.#advance(newest, Math.min(...taken, ...due.filter(tick => this.view.runs.has(tick))))
     }
     const next = ticks.next(this.#progress.cursor)
     if (next !== undefined) this.#wakeIn(next - wall)
+  }
+
+  /** Moves the cursor. `firstRun`: the first tick on its way that has a run, or Infinity. */
+  #advance (cursor: number, firstRun: number): void {
+    const hasGap = this.view.ticks.next(this.#progress.cursor) !== firstRun
+    this.#progress = advanced(this.#progress, cursor, hasGap ? Math.min(cursor, firstRun - 1) : undefined)
   }
 
   /** Records the missed ticks: those before the ones in `due`, and those in `due` that are too old. */
@@ -221,7 +230,10 @@ class Draft {
   /** Deletes finished runs, but only together with other changes. A transaction for each deletion would double the cost of a job. */
   trim (): void {
     if (this.#changed.size === 0) return
-    const over = this.#runs.filter(([, run]) => isOver(run))
+    const { cursor, spent = [] } = this.#progress
+    // Runs from before a rewind have the highest ticks, but they are the oldest.
+    const isFromBefore = (tick: number): boolean => spent.length > 0 && tick > Math.max(cursor, this.moment.wall)
+    const over = this.#runs.filter(([, run]) => isOver(run)).sort(([a], [b]) => Number(isFromBefore(b)) - Number(isFromBefore(a)))
     for (const [tick] of over.slice(0, Math.max(0, over.length - this.#definition.history))) this.#changed.set(tick, undefined)
   }
 

@@ -3,7 +3,9 @@ import { ClosedError } from '../../errors.js'
 import { JobStates } from './job-states.js'
 import { followRows } from './follow-rows.js'
 import { isIdle, plan } from './plan.js'
+import { aheadBy } from './rewind.js'
 import { encodeRecord, jobKey, progressKey, ROOT, runKey, workerKey } from './rows.js'
+import { logFailure } from '../../base/log.js'
 import { nextTurn } from '../../base/async/clock.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { JobState } from './job-states.js'
@@ -37,6 +39,8 @@ interface StepState {
    */
   waitsFor: { readonly revision: number, readonly changes: number }
   timer?: Timer
+  /** Whether the job was ahead of the clock at the last step. */
+  isAhead?: boolean
 }
 
 /**
@@ -53,6 +57,16 @@ export class CronScheduler {
   #ended: Promise<void> = Promise.resolve()
 
   constructor (private readonly context: RecipeContext, private readonly presence: NodePresence = { isPresent: () => true }) {}
+
+  /** Number of jobs whose ticks are decided up to a time in the future. 0 while the scheduler does not run. */
+  get jobsAhead (): number {
+    const now = this.context.clock.wall()
+    let count = 0
+    for (const { job, progress } of this.#jobs.entries.values()) {
+      if (job !== undefined && progress !== undefined && aheadBy(progress.record, now) !== undefined) count++
+    }
+    return count
+  }
 
   start (): void {
     if (this.#running !== undefined) return
@@ -158,12 +172,28 @@ export class CronScheduler {
       const { view } = state
       if (view === undefined) return
       const next = plan(view, { wall: clock.wall(), now: clock.now(), random })
+      this.#warnIfAhead(state.name, next, stepState)
       if (!isIdle(next, view)) void this.#write(state, view, next, stepState, signal)
       else if (next.delay !== undefined) this.#stepLater(Math.max(1, Math.min(next.delay, MAX_DELAY_MS)), state, stepState, signal)
     } catch (error) {
       // One broken job must not stop the others.
       log('cron: the job "%s" is skipped: %s', state.name, (error as Error).message)
     }
+  }
+
+  #warnIfAhead (name: string, { progress }: Plan, stepState: StepState): void {
+    const { clock, log } = this.context
+    const ahead = aheadBy(progress, clock.wall())
+    if (ahead !== undefined && stepState.isAhead !== true) {
+      const until = new Date(progress.cursor).toISOString()
+      logFailure(log, {
+        kind: 'clock',
+        source: `job ${name}`,
+        message: `the cron job ${name} rests until ${until}, because its ticks are decided for the next ${Math.round(ahead / 1_000)} s`,
+        error: 'the clock of a leader was ahead, or that of this node is behind. Correct it, and then run "raftmesh cron rewind"'
+      })
+    }
+    stepState.isAhead = ahead !== undefined
   }
 
   async #write (state: JobState, view: JobView, next: Plan, stepState: StepState, signal: AbortSignal): Promise<void> {

@@ -69,6 +69,13 @@ export interface JobOptions {
 
 export interface NewJob extends JobOptions { readonly name: string }
 
+/** Options of a job in which `null` removes an optional one, so that its default applies again. This includes the fields of `retries`. */
+export type RemovableOptions<T> = {
+  [K in keyof T]: K extends 'retries'
+    ? { [R in keyof Retries]: Retries[R] | null } | null | undefined
+    : undefined extends T[K] ? T[K] | null : T[K]
+}
+
 export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout'>> {
   readonly name: string
   readonly schedule: string | { readonly every: number } | { readonly at: Date }
@@ -81,6 +88,11 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
   readonly version: number
   /** All ticks up to this time are decided: they were run, will be run, or are skipped. */
   readonly decidedUpTo: Date
+  /**
+   * Time in ms by which `decidedUpTo` is ahead of this process's clock, if that is more than 10 s. A leader's clock was ahead then, and
+   * the job rests: see {@link CronApi.rewind}.
+   */
+  readonly aheadBy?: number | undefined
   /** Next time at which the job is due, by this process's clock. Undefined while it is paused and after its last tick. */
   readonly next: Date | undefined
   /** Number of ticks skipped because an earlier one was unfinished, or because no worker started them within `grace`. */
@@ -191,9 +203,9 @@ export interface CronApi {
    *
    * @throws ConflictError if there is a job of that name and `ifExists` is not given
    */
-  add: (job: NewJob, options?: AddOptions) => Promise<Job>
-  /** Changes the given options of a job. With a new schedule, ticks count from now on. */
-  update: (name: string, changes: Changes<JobOptions>, options?: UpdateOptions) => Promise<Job>
+  add: (job: RemovableOptions<NewJob>, options?: AddOptions) => Promise<Job>
+  /** Changes the given options of a job, and removes those that are `null`. With a new schedule, ticks count from now on. */
+  update: (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions) => Promise<Job>
   /** Removes a job and its history. The signals of its current runs abort. Throws NotFoundError if there is no such job. */
   remove: (name: string, options?: UpdateOptions) => Promise<void>
   get: (name: string, options?: AbortOptions) => Promise<Job | undefined>
@@ -204,6 +216,14 @@ export interface CronApi {
   pause: (name: string, options?: UpdateOptions) => Promise<Job>
   /** Ends a pause. Ticks of the paused time are not run. */
   resume: (name: string, options?: UpdateOptions) => Promise<Job>
+  /**
+   * Lets a job go on from now, after a clock that was ahead has decided its future ticks. Those that were skipped come due again. Those
+   * that have had a run do not. It changes nothing for a job that is not ahead of the leader's clock.
+   *
+   * @throws NotFoundError if there is no such job
+   * @throws MembershipError until the group has command set 6
+   */
+  rewind: (name: string, options?: AbortOptions) => Promise<Job>
   /**
    * Runs a job now, in addition to its schedule. Resolves with the waiting run when it is committed, not when it has ended. The job's
    * options apply to it as to any other run.

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
 import { UsageError } from '../../../src/cli/usage-error.js'
-import { addJob, jobHistory, listJobs, triggerJob } from '../../../src/cli/commands/cron.js'
+import { addJob, jobHistory, listJobs, rewindJob, triggerJob, updateJob } from '../../../src/cli/commands/cron.js'
 import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import { encodeRecord, progressKey, runKey } from '../../../src/recipes/cron/rows.js'
@@ -88,4 +88,37 @@ it('cron trigger adds a run and prints its tick', async () => {
   expect(await world.run(triggerJob(client, parsed, context))).toBe(0)
   const [run] = await world.run(client.cron.history('j'))
   expect(said.at(-1)).toBe(`triggered j, as the run of ${run.tick.toISOString()}`)
+})
+
+async function type (handler: typeof updateJob, ...argv: string[]): Promise<void> {
+  const parsed = parseCommand(['cron', ...argv])
+  if (!('command' in parsed)) throw new Error('not a command')
+  const output = { out: (line: string) => { said.push(line) }, err: (line: string) => { said.push(line) } }
+  await world.run(handler(client, parsed, { signal: new AbortController().signal, json: false, output }))
+}
+
+it('cron update --unset removes each option that a flag can set', async () => {
+  const flags = { 'time-zone': 'Asia/Tokyo', missed: 'all', grace: '5s', overlap: 'queue', retries: '1', backoff: '2', 'max-backoff': '3', 'timeout-run': '4', history: '5', input: 'x' }
+  const update = async (...options: string[]): Promise<void> => { await type(updateJob, 'update', '/raft/simulated', 'j', ...options) }
+  await add('--schedule', '@daily', '--delivery', 'at-least-once')
+  const read = async (): Promise<object> => ({ ...await world.run(client.cron.get('j')), version: 0, decidedUpTo: 0 })
+  const plain = await read()
+  for (const [flag, value] of Object.entries(flags)) {
+    await update(`--${flag}`, value)
+    expect(await read(), flag).not.toEqual(plain)
+    await update('--unset', flag)
+    expect(await read(), flag).toEqual(plain)
+  }
+  await expect(update('--unset', 'delivery')).rejects.toThrow('--unset must be one of time-zone, missed')
+  await expect(update('--unset', 'history', '--history', '1')).rejects.toThrow('not both')
+})
+
+it('cron ls marks a job that is ahead, and cron rewind lets it go on', async () => {
+  await add('--every', '5s', '--delivery', 'at-most-once')
+  const [now, cursor] = [world.clock.wall(), world.clock.wall() + 3_600_000]
+  await world.run(client.set(progressKey('j'), encodeRecord({ cursor, skipped: 0, from: now, gaps: [[now, cursor - 1]] })))
+  await type(listJobs, 'ls', '/raft/simulated')
+  expect(said.join('\n')).toMatch(/Z \(ahead\)[^]*raftmesh cron rewind/)
+  await type(rewindJob, 'rewind', '/raft/simulated', 'j')
+  expect(said.at(-1)).toBe(`rewound j, next at ${new Date(now + 5_000).toISOString()}`)
 })

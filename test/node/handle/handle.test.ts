@@ -18,6 +18,7 @@ class Untouched extends KvHandle {
   async ask (): Promise<never> { throw new Error('asked') }
   async barrier (): Promise<never> { throw new Error('asked') }
   async latestRevision (): Promise<never> { throw new Error('asked') }
+  async commandSet (): Promise<never> { throw new Error('asked') }
 }
 
 describe('a misspelled option', () => {

@@ -2,6 +2,7 @@ import { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
 import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { World } from '../support/world.js'
 import { silentLog } from '../../../src/base/log.js'
+import type { Log } from '../../../src/base/log.js'
 import type { Progress } from '../../../src/recipes/cron/job.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
 import type { NodePresence } from '../../../src/recipes/cron/scheduler.js'
@@ -52,9 +53,9 @@ export class CronWorld extends World {
     }
   }
 
-  scheduler (client: SimClient, sight?: NodePresence): CronScheduler {
+  scheduler (client: SimClient, sight?: NodePresence, log: Log = silentLog): CronScheduler {
     const signal = new AbortController().signal
-    const context: RecipeContext = { kv: client, live: client, clock: client.process, random: () => this.random.next(), log: silentLog, signal, newId: () => '0'.repeat(16), keepLease: async () => { throw new Error('not for a scheduler') }, run: async () => { throw new Error('not for cron') } }
+    const context: RecipeContext = { kv: client, live: client, clock: client.process, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => { throw new Error('not for a scheduler') }, run: async () => { throw new Error('not for cron') } }
     const scheduler = new CronScheduler(context, sight)
     this.schedulers.push(scheduler)
     return scheduler

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { ClosedError, MembershipError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/node/handle/handle.js'
 import { ProcessClock } from './process-clock.js'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { HandleContext } from '../../../src/node/handle/handle.js'
 import type { Proposed } from '../../../src/node/protocol/proposed.js'
@@ -45,6 +46,7 @@ export class SimClient extends KvHandle {
   fate: (what: string, command: Uint8Array) => Fate = () => 'done'
   /** False: it gets the refusal of a group with an older member for `line-join`, and so uses the old commands for locks. */
   joinsLines = true
+  groupCommandSet: number = COMMAND_SET
   /** Returns whether a query of this type fails. */
   failing: (type: QueryType) => boolean = () => false
   /** Number of writes and queries sent, by name. */
@@ -78,6 +80,8 @@ export class SimClient extends KvHandle {
   }
 
   override async latestRevision (options?: AbortOptions): Promise<number> { return await this.barrier(options) }
+
+  override async commandSet (): Promise<number> { return this.groupCommandSet }
 
   close (): void { this.closing.abort(new ClosedError('The handle is closed')) }
 

@@ -1,0 +1,38 @@
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { World } from '../support/world.js'
+import type { JobOptions } from '../../../src/recipes/cron/types.js'
+import type { SimClient } from '../support/client.js'
+
+const required = { schedule: '0 3 * * *', delivery: 'at-least-once' } as const
+/** The compiler reports an option that is missing here. */
+const optional: Required<Omit<JobOptions, keyof typeof required>> = {
+  timeZone: 'Europe/Berlin', missed: 'all', grace: 5, overlap: 'queue', retries: { max: 1, backoff: 2, maxBackoff: 3 }, data: 'x', history: 3, paused: true, timeout: 9
+}
+
+let world: World
+let client: SimClient
+beforeEach(() => {
+  world = new World()
+  client = world.client()
+})
+afterEach(() => { world.close() })
+
+it.each(Object.keys(optional) as Array<keyof typeof optional>)('null removes %s, and no other option', async name => {
+  const plain = await world.run(client.cron.add({ name: 'plain', ...required, [name]: null }))
+  const full = await world.run(client.cron.add({ name: 'j', ...required, ...optional }))
+  expect(full[name]).not.toEqual(plain[name])
+  await world.run(client.cron.update('j', { [name]: null }))
+  const found = await world.run(client.cron.get('j'))
+  for (const other of Object.keys(optional) as Array<typeof name>) expect(found?.[other], other).toEqual((other === name ? plain : full)[other])
+})
+
+it('null removes a single field of retries, and undefined keeps one', async () => {
+  await world.run(client.cron.add({ name: 'j', ...required, ...optional }))
+  const { retries } = await world.run(client.cron.add({ name: 'j', ...required, retries: { max: null, backoff: undefined } }, { ifExists: 'update' }))
+  expect(retries).toEqual({ max: 5, backoff: 2, maxBackoff: 3 })
+})
+
+it('the delivery cannot be removed', async () => {
+  await world.run(client.cron.add({ name: 'j', ...required }))
+  await expect(world.run(client.cron.update('j', { delivery: null as never }))).rejects.toThrow('delivery must be one of')
+})
