@@ -5,8 +5,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { parseCommand } from '../../src/cli/args.js'
 import { exportData } from '../../src/cli/commands/export.js'
 import { importData } from '../../src/cli/commands/import.js'
+import { createNode, ProtocolVersionError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Parsed } from '../../src/cli/command.js'
+import type { KvHandle } from '../../src/node/handle/handle.js'
 import type { Client, Cluster } from '../../src/index.js'
 
 const NS = '/raft/transfer'
@@ -41,9 +43,9 @@ async function rowsOf (prefix: string): Promise<string[][]> {
 
 describe('import', () => {
   it('writes nothing from a file or a pipe whose last line has a mistake', async () => {
-    const text = `${Array.from({ length: 1_200 }, (_, i) => `{"key":"late/${i}","value":"x"}\n`).join('')}{"key":"late/z","value":"x","ttl":5}\n`
+    const text = `${Array.from({ length: 1_200 }, (_, i) => `{"key":"late/${i}","value":"x"}\n`).join('')}{"key":"late/z","value":"x","owner":5}\n`
     await writeFile(pathOf('late.jsonl'), text)
-    await expect(run('import', pathOf('late.jsonl'))).rejects.toThrow(`${pathOf('late.jsonl')}: Line 1201 has the field "ttl"`)
+    await expect(run('import', pathOf('late.jsonl'))).rejects.toThrow(`${pathOf('late.jsonl')}: Line 1201 has the field "owner"`)
     pipeIn(text)
     await expect(run('import', '-')).rejects.toThrow('standard input: Line 1201')
     expect(await rowsOf('late/')).toEqual([])
@@ -100,5 +102,53 @@ describe('export', () => {
     const { out, err } = await run('export', pathOf('busy.jsonl'), '--prefix', 'busy/')
     expect(out).toContain('between revisions')
     expect(err).toMatch(/use raftmesh backup\n3 of the keys have a lease/)
+  })
+})
+
+describe('ttls', () => {
+  const HOUR = 3_600_000
+  const ttlsOf = async (prefix: string): Promise<unknown[]> => (await cluster.scan({ prefix, ttls: true })).rows.map(({ ttl }) => ttl)
+  const nearly = (ms: number): unknown => expect.toSatisfy((ttl: number) => ttl > ms - HOUR / 2 && ttl <= ms + 1)
+
+  it('are kept by an export and an import, from a file and from a pipe', async () => {
+    await using lease = await cluster.lease()
+    await cluster.set('ttl/a', '1', { ttl: HOUR })
+    await cluster.set('ttl/b', '2', { ttl: HOUR })
+    await cluster.set('ttl/b', 'now permanent')
+    await cluster.increment('ttl/c', 1, { ttl: 2 ** 40 })
+    await cluster.increment('ttl/c')
+    await cluster.set('ttl/d', '4', { lease: lease.id })
+    expect((await run('export', pathOf('ttls.jsonl'), '--prefix', 'ttl/')).err).toContain('1 of the keys have a lease')
+    expect((await run('import', pathOf('ttls.jsonl'), '--prefix', 'file/')).err).toContain('2 of the keys have a ttl')
+    pipeIn(await readFile(pathOf('ttls.jsonl'), 'utf8'))
+    await run('import', '-', '--prefix', 'pipe/')
+    for (const prefix of ['ttl/', 'file/ttl/', 'pipe/ttl/']) expect(await ttlsOf(prefix)).toEqual([nearly(HOUR), undefined, nearly(2 ** 40), undefined])
+  })
+
+  it('count down without a write, and reach a client', async () => {
+    await cluster.set('down', '1', { ttl: HOUR })
+    const other = await createNode({ bootstrap: nodes.all[0].addresses() })
+    try {
+      const client = other.client(NS)
+      await expect.poll(async () => (await client.scan({ key: 'down', ttls: true })).rows[0]?.ttl, { timeout: 20_000 }).toBeLessThan(HOUR - 20)
+      expect((await client.scan({ key: 'down' })).rows[0]).not.toHaveProperty('ttl')
+    } finally {
+      await other.stop()
+    }
+  })
+
+  it('end after an import', async () => {
+    pipeIn('{"key":"brief","value":"1","ttl":"20ms"}')
+    await run('import', '-')
+    await expect.poll(async () => await cluster.get('brief'), { timeout: 20_000 }).toBeUndefined()
+  })
+
+  it('are left out with a warning if the member is too old to report them', async () => {
+    await cluster.set('old/a', '1', { ttl: HOUR })
+    const handle = cluster as unknown as KvHandle
+    const ask = handle.ask.bind(handle)
+    vi.spyOn(handle, 'ask').mockImplementation(async (query, options) => await ask({ ...query, ttls: undefined } as typeof query, options))
+    await expect(ttlsOf('old/')).rejects.toThrow(ProtocolVersionError)
+    expect(await run('export', '-', '--prefix', 'old/')).toEqual({ out: '{"key":"old/a","value":"1"}\n', err: expect.stringContaining('too old to report ttls') })
   })
 })

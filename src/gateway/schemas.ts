@@ -63,12 +63,15 @@ export const rowSchema = z.object({
   createRevision: z.int().describe('Revision of the write that created the key'),
   modRevision: z.int().describe('Revision of the last write. It is also the ETag'),
   version: z.int().describe('Number of writes since the key was created'),
-  lease: z.int().describe('Id of the lease that the key is deleted with; 0 for none')
+  lease: z.int().describe('Id of the lease that the key is deleted with; 0 for none'),
+  ttl: z.int().optional().describe('Only in a list with "ttls": the ms that the key has left, if it has a ttl')
 })
 
-export function toRowJson ({ key, value, createRevision, modRevision, version, lease }: Row, withValue = true): z.output<typeof rowSchema> {
+export function toRowJson (row: Row, withValue = true): z.output<typeof rowSchema> {
+  const { key, value, createRevision, modRevision, version, lease, ttl } = row
   return {
-    ...toBytesFields('key', key), ...(withValue ? toBytesFields('value', value) : {}), createRevision, modRevision, version, lease
+    ...toBytesFields('key', key), ...(withValue ? toBytesFields('value', value) : {}), createRevision, modRevision, version, lease,
+    ...(ttl === undefined ? {} : { ttl })
   }
 }
 

@@ -71,6 +71,8 @@ export interface Row {
   readonly version: number
   /** Id of the lease that the key is deleted with; 0 for none. */
   readonly lease: number
+  /** Time in ms that the key has left, at least 1. Only a scan with `ttls` sets it, and only for a key that has a ttl. */
+  readonly ttl?: number | undefined
 }
 
 export interface ReadResult {
@@ -93,6 +95,8 @@ export interface ScanOptions extends ReadOptions, KeyRange {
   limit?: number | undefined
   /** Returns empty values, with all other fields of the rows. */
   keysOnly?: boolean | undefined
+  /** Sets {@link Row.ttl}, which costs a read for each row. Throws ProtocolVersionError if the member that answers is too old for it. */
+  ttls?: boolean | undefined
   reverse?: boolean | undefined
 }
 

@@ -1,18 +1,29 @@
+import { ProtocolVersionError } from '../../errors.js'
 import { STANDARD_STREAM } from '../input-file.js'
 import { writeNewFile } from '../new-file.js'
 import { printData, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler } from '../command.js'
-import type { Row } from '../../recipes/key-value.js'
+import type { Page, Row } from '../../recipes/key-value.js'
 
 /** The largest page that a scan allows. Each page is read at one revision. */
 const PAGE_ROWS = 10_000
 
-/** Writes keys and values as the lines of JSON that `import` reads, to a new file or to standard output. */
+/** Writes keys, values and ttls as the lines of JSON that `import` reads, to a new file or to standard output. */
 export const exportData: Handler = async (client, { positionals: [, path = ''], ...parsed }, { signal, output, json }) => {
   const prefix = parsed.text('prefix')
-  const first = await client.scan({ prefix, limit: PAGE_ROWS, signal })
+  let hasTtls = true
+  const scan = async (after?: Uint8Array): Promise<Page> => {
+    try {
+      return await client.scan({ prefix, after, limit: PAGE_ROWS, ttls: hasTtls, signal })
+    } catch (error) {
+      if (!hasTtls || !(error instanceof ProtocolVersionError)) throw error
+      hasTtls = false
+      return await scan(after)
+    }
+  }
+  const first = await scan()
   let page = first
   let exported = 0
   let leased = 0
@@ -23,7 +34,7 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
       if (page.rows.length > 0) yield page.rows.map(lineOf).join('')
       if (page.next === undefined) return
       output.err(json ? toJson({ written: exported }) : `${exported} keys`)
-      page = await client.scan({ prefix, after: page.next, limit: PAGE_ROWS, signal })
+      page = await scan(page.next)
     }
   }
   const isOutput = path === STANDARD_STREAM
@@ -34,13 +45,19 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
   const when = firstRevision === revision ? `as of revision ${revision}` : `between revisions ${firstRevision} and ${revision}`
   const report = isOutput ? output.err : output.out
   report(json ? toJson({ exported, leased, firstRevision, revision }) : `exported ${exported} keys of ${client.namespace} ${when}`)
+  if (!hasTtls) {
+    const warning = 'A member is too old to report ttls, so the export lacks them. Upgrade the members, and export again'
+    output.err(json ? toJson({ warning }) : warning)
+  }
   if (json) return 0
   if (firstRevision !== revision) output.err('The namespace changed during the export. For a copy as of one revision, use raftmesh backup')
   if (leased > 0) output.err(`${leased} of the keys have a lease. An import stores them without one, so they do not expire`)
   return 0
 }
 
-function lineOf ({ key, value }: Row): string { return `${toJson({ ...textField('key', key), ...textField('value', value) })}\n` }
+function lineOf ({ key, value, ttl }: Row): string {
+  return `${toJson({ ...textField('key', key), ...textField('value', value), ttl })}\n`
+}
 
 export const exportCommands = {
   export: {

@@ -26,12 +26,18 @@ export const importData: Handler = async (client, parsed, context) => {
   const { signal, output, json } = context
   const prefix = Buffer.from(parsed.text('prefix') ?? '')
   const entries = await checkedEntries(parsed, context)
+  const ttls = { count: 0, shortest: Infinity }
   const withPrefix = async function * (): AsyncGenerator<ImportedEntry> {
-    for await (const { key, value } of entries) yield { key: Buffer.concat([prefix, Buffer.from(key)]), value }
+    for await (const entry of entries) {
+      if (typeof entry.ttl === 'number') Object.assign(ttls, { count: ttls.count + 1, shortest: Math.min(ttls.shortest, entry.ttl) })
+      yield { ...entry, key: Buffer.concat([prefix, Buffer.from(entry.key)]) }
+    }
   }
   const onProgress = (written: number): void => { output.err(json ? toJson({ written }) : `${written} keys`) }
   const written = await importEntries(client, withPrefix(), { signal, onProgress })
   output.out(json ? toJson({ imported: written }) : `imported ${written} keys into ${client.namespace}`)
+  // The unit is named, because other systems count a ttl in seconds.
+  if (!json && ttls.count > 0) output.err(`${ttls.count} of the keys have a ttl. The shortest is ${ttls.shortest} ms`)
   return 0
 }
 
@@ -79,7 +85,7 @@ async function * readAhead (entries: AsyncIterable<ImportedEntry>): AsyncGenerat
   for await (const entry of entries) {
     // As bytes, because a short string can keep the whole text in memory that it was cut from.
     const [key, value] = [viewBytes(entry.key, 'A key'), viewBytes(entry.value, 'A value')]
-    held.push({ key, value })
+    held.push({ ...entry, key, value })
     bytes += key.length + value.length
     if (++count > READ_AHEAD.entries || bytes > READ_AHEAD.bytes) yield * held.splice(0)
   }

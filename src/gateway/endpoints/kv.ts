@@ -164,6 +164,7 @@ export const kvEndpoints: readonly Endpoint[] = [
       ...bytesSchema('after', 'Only keys after this one: "next" of the page before'),
       limit: queryNumber(1, 10_000).prefault(100),
       values: queryFlag.default(false).describe('Also return the values'),
+      ttls: queryFlag.default(false).describe('Also return the time that keys with a ttl have left'),
       reverse: queryFlag.default(false),
       ...readQuery
     }),
@@ -178,12 +179,12 @@ export const kvEndpoints: readonly Endpoint[] = [
       }
     },
     handle: async ({ query, client, signal }) => {
-      const { limit, values, reverse, consistency, maxAge } = query
+      const { limit, values, ttls, reverse, consistency, maxAge } = query
       const [prefix, after] = [optionalBytes(query, 'prefix'), optionalBytes(query, 'after')]
       checkOpenKey(prefix)
       const range = prefix === undefined || prefix.byteLength === 0 ? {} : { prefix }
       const { rows, revision, next } = await client.scan({
-        ...range, after, limit, reverse, keysOnly: !values, consistency, maxAge, signal
+        ...range, after, limit, reverse, keysOnly: !values, ttls, consistency, maxAge, signal
       })
       return { rows: rows.map(row => toRowJson(row, values)), revision, ...(next === undefined ? {} : toBytesFields('next', next)) }
     }

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, LeaseNotFoundError, UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
 import { singleUse } from '../../wire/index.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../../base/arguments.js'
@@ -196,7 +196,11 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async scan (options?: ScanOptions): Promise<Page> {
-    const { rows, more, revision, age } = await this.ask({ type: 'rows', ...resolveScan(options) }, this.#askOptions(options))
+    const query = resolveScan(options)
+    const { rows, more, revision, age, ttls } = await this.ask({ type: 'rows', ...query }, this.#askOptions(options))
+    if (query.ttls === true && ttls !== true) {
+      throw new ProtocolVersionError(`A member of ${this.namespace} is too old to report ttls: upgrade it, or scan without the option ttls`)
+    }
     return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
   }
 

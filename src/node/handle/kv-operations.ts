@@ -174,17 +174,19 @@ export interface ResolvedScan extends RequiredFreshness {
   readonly limit: number
   readonly keysOnly: boolean
   readonly reverse: boolean
+  readonly ttls?: true
 }
 
 export function resolveScan (options: ScanOptions = {}): ResolvedScan {
-  checkOptions(options, [...rangeKeys, 'after', 'limit', 'keysOnly', 'reverse', ...readKeys], 'the options of scan')
+  checkOptions(options, [...rangeKeys, 'after', 'limit', 'keysOnly', 'reverse', 'ttls', ...readKeys], 'the options of scan')
   const reverse = checkBoolean(options.reverse, false, 'reverse')
   return {
     ...freshness(options),
     span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toBytes(options.after, 'after'), reverse),
     limit: checkNumber(options.limit, PAGE, 'limit', { min: 1, max: MAX_PAGE, integer: true }),
     keysOnly: checkBoolean(options.keysOnly, false, 'keysOnly'),
-    reverse
+    reverse,
+    ...(checkBoolean(options.ttls, false, 'ttls') ? { ttls: true } : {})
   }
 }
 

@@ -82,6 +82,9 @@ export class ClockKeeper {
     })
   }
 
+  /** Returns the time of the replicated clock, as far as this member knows it. */
+  time (): number { return this.#now() }
+
   close (): void {
     this.update(false)
     this.#stopObserving()

@@ -52,6 +52,7 @@ export interface ReadableKv {
   readonly feed: ChangeFeed
   /** Returns how old the state may be, in ms. */
   readonly age: () => number
+  readonly clock: Pick<ClockKeeper, 'time'>
 }
 
 /** The services that only the leader provides. */
@@ -177,8 +178,8 @@ export class LocalKv {
       member.checkOpen()
       // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
       if (member.group !== undefined && member.group === group && this.#open !== undefined) {
-        const { state, feed } = this.#open
-        return { kv: state, feed, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
+        const { state, feed, time } = this.#open
+        return { kv: state, feed, clock: time, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
       }
       if (clock.now() >= endsAt) throw this.#loading()
       await member.whenGroup(endsAt - clock.now(), options.signal)

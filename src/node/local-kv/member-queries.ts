@@ -10,7 +10,8 @@ import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
 import { holderName } from '../access/lease-rights.js'
 import { quotaStatus } from '../protocol/quota-results.js'
-import type { LocalKv, ReadingMember } from './local-kv.js'
+import { dueTimeOf, ttlAt } from '../../machine/kv/rules/expiry.js'
+import type { LocalKv, ReadableKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
 import type { LeaseAccess } from '../access/lease-rights.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
@@ -18,7 +19,7 @@ import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { PollLimit } from '../peers/poll-limit.js'
 import type { CallLeader, LeaderCall, RequestOptions } from '../protocol/leader-call.js'
-import type { Answer, LeaseTtl, Query, QueryType } from '../protocol/queries.js'
+import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl } from '../protocol/queries.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { KvState } from '../../machine/types.js'
 
@@ -77,15 +78,20 @@ export class MemberQueries {
       return { rows, refused: [], revision, age: age() }
     },
     rows: async (query, options, sender) => {
-      const { kv, age } = await this.init.kv.readable(query, options)
+      const readable = await this.init.kv.readable(query, options)
+      const { kv, age } = readable
       sender?.check()
+      const { group } = this.init.member
       const { span, keysOnly, reverse } = query
       const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
       return await this.#scanned(sender, async () => {
         // Read before the page, in the same turn: the page then includes everything up to this index.
         const { appliedIndex: index } = kv
         const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
-        return { ...page, index, age: age() }
+        if (query.ttls !== true) return { ...page, index, age: age() }
+        const rows = await this.#withTtls(page, readable)
+        this.#checkStillOpen(group)
+        return { ...page, rows, ttls: true, index, age: age() }
       })
     },
     changes: async (query, options, sender) => await this.#polled(sender, async () => await this.#changes(query, options, sender)),
@@ -205,6 +211,20 @@ export class MemberQueries {
       rows.push(row)
     }
     return { rows, revision }
+  }
+
+  /** Adds the time that each key has left now. A key that was deleted meanwhile gets 1 ms, so that it does not look permanent. */
+  async #withTtls (page: Pick<Answer<'rows'>, 'rows' | 'revision'>, { kv, clock }: ReadableKv): Promise<RowWithTtl[]> {
+    const { readSlice } = this.init.node
+    const view = { row: (key: Uint8Array) => kv.rowNow(key) }
+    const rows: RowWithTtl[] = []
+    for (const row of page.rows) {
+      if (rows.length % READ_STEP === 0) while (readSlice.isOver) await readSlice.next()
+      const present = kv.revision === page.revision ? row : kv.rowNow(row.key)
+      const due = present === undefined ? 0 : dueTimeOf(view, present)
+      rows.push(due === undefined ? row : { ...row, ttl: ttlAt(due, clock.time()) })
+    }
+    return rows
   }
 
   async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {

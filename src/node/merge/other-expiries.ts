@@ -1,7 +1,6 @@
 import { byteString, equalBytes } from '../../storage/index.js'
-import { MAX_KEY_TTL } from '../../machine/index.js'
 import { decodeClock, NOW_KEY } from '../../machine/kv/rules/clock.js'
-import { decodeExpiry, EXPIRY_ROWS, expiryKey } from '../../machine/kv/rules/expiry.js'
+import { decodeExpiry, EXPIRY_ROWS, expiryKey, ttlAt } from '../../machine/kv/rules/expiry.js'
 import type { KvRow } from '../../machine/index.js'
 
 /** Reads the rows behind a key from the other group's final state. */
@@ -30,7 +29,7 @@ export async function readRemainingTtls (
       if (Buffer.compare(key, last) > 0) return ttls
       const row = byKey.get(byteString(key.subarray(EXPIRY_ROWS.length)))
       const { due, modRevision } = decodeExpiry(value)
-      if (row?.modRevision === modRevision) ttls.set(row, Math.min(Math.max(1, due - now), MAX_KEY_TTL))
+      if (row?.modRevision === modRevision) ttls.set(row, ttlAt(due, now))
       from = key
     }
     more = page.more && page.rows.length > 0

@@ -30,6 +30,9 @@ export interface PageFreshness extends Freshness {
  */
 export interface WatchPosition { readonly revision: number, readonly skip: number }
 
+/** A row with the ms that its key has left, if it has a ttl. */
+export interface RowWithTtl extends KvRow { readonly ttl?: number }
+
 export interface LeaseTtl {
   readonly id: number
   /** Time to live in ms. 0: the lease does not exist. */
@@ -54,8 +57,11 @@ export interface Queries {
     }
   }
   rows: {
-    asks: RequiredFreshness & { readonly span: KeySpan, readonly limit: number, readonly keysOnly: boolean, readonly reverse: boolean }
-    answer: PageFreshness & { readonly rows: readonly KvRow[], readonly more: boolean }
+    asks: RequiredFreshness & {
+      readonly span: KeySpan, readonly limit: number, readonly keysOnly: boolean, readonly reverse: boolean, readonly ttls?: true
+    }
+    /** `ttls` confirms that the rows have their ttls. Older members ignore that part of the query. */
+    answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true }
   }
   /**
    * Changes in a span of keys, from a position on. Waits up to `waitMs` if there are none. The first change may be the rest of a revision.

@@ -1,7 +1,7 @@
 import { UnavailableError } from '../../errors.js'
 import { checkChanges, checkRows } from './answers.js'
 import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
-import type { Answer, Freshness, Query, QueryType, RequiredFreshness } from './queries.js'
+import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl } from './queries.js'
 import type { KvChange, KvEvent, KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { Freshness as WireFreshness, Got, Request, RequestBody, Response, Row, RowChange } from '../../wire/index.js'
@@ -71,24 +71,26 @@ const quota: QueryCodec<'quota'> = {
 }
 
 const rows: QueryCodec<'rows'> = {
-  encodeRequest: ({ span, limit, keysOnly, reverse, ...wanted }) => ({
-    scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...encodeRequiredFreshness(wanted) }
+  encodeRequest: ({ span, limit, keysOnly, reverse, ttls, ...wanted }) => ({
+    scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...ttlsField(ttls), ...encodeRequiredFreshness(wanted) }
   }),
   decodeRequest: ({ scan }) => {
     if (scan === undefined) return undefined
     const { limit, keysOnly, reverse } = scan
-    return { type: 'rows', span: decodeSpan(scan), limit, keysOnly, reverse, ...decodeRequiredFreshness(scan) }
+    return { type: 'rows', span: decodeSpan(scan), limit, keysOnly, reverse, ...ttlsField(scan.ttls), ...decodeRequiredFreshness(scan) }
   },
-  encodeResponse: ({ rows, more, revision, age, index }) => ({
-    rowList: { rows: rows.map(writeRow), more, freshness: { ...encodeFreshness({ revision, age }), index } }
+  encodeResponse: ({ rows, more, revision, age, index, ttls }) => ({
+    rowList: { rows: rows.map(writeRow), more, ...ttlsField(ttls), freshness: { ...encodeFreshness({ revision, age }), index } }
   }),
   decodeResponse: (response, peer, query) => {
-    const { rows, more, freshness } = requireField(response.rowList, 'rows', peer)
+    const { rows, more, freshness, ttls } = requireField(response.rowList, 'rows', peer)
     const read = rows.map(readRow)
     checkRows(read, more, query)
-    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more }
+    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, ...ttlsField(ttls) }
   }
 }
+
+function ttlsField (ttls: boolean | undefined): { ttls?: true } { return ttls === true ? { ttls } : {} }
 
 const changes: QueryCodec<'changes'> = {
   encodeRequest: ({ span, position: { revision, skip }, waitMs, maxBytes }) => ({
@@ -231,11 +233,17 @@ function factsOf ({ createRevision, modRevision, version, lease, modTime }: KvRo
   return { createRevision, modRevision, version, lease, ...(modTime === undefined ? {} : { modTime }) }
 }
 
-function writeRow (row: KvRow): Row { return { key: row.key as Bytes, value: row.value as Bytes, facts: factsOf(row) } }
+function writeRow (row: RowWithTtl): Row {
+  const facts = factsOf(row)
+  if (row.ttl !== undefined) facts.ttlMs = row.ttl
+  return { key: row.key as Bytes, value: row.value as Bytes, facts }
+}
 
-function readRow ({ key, value, facts }: Row): KvRow {
+function readRow ({ key, value, facts }: Row): RowWithTtl {
   if (facts === undefined) throw new UnavailableError('A peer sent a row without its revisions: it may run an incompatible version')
-  return { key, value, ...facts }
+  if (facts.ttlMs === undefined) return { key, value, ...facts }
+  const { ttlMs: ttl, ...rest } = facts
+  return { key, value, ...rest, ttl }
 }
 
 function writeChange ({ revision, events }: KvChange): RowChange[] {

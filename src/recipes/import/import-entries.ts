@@ -1,10 +1,17 @@
 import { QuotaExceededError, TooLargeError } from '../../errors.js'
-import { toBytes } from '../../base/arguments.js'
+import { checkDuration, toBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
+import { MAX_KEY_TTL } from '../../machine/kv/commands/kv-types.js'
+import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyValue, Value } from '../key-value.js'
 
-export interface ImportedEntry { readonly key: string | Uint8Array, readonly value: Value }
+export interface ImportedEntry {
+  readonly key: string | Uint8Array
+  readonly value: Value
+  /** Time to live in ms, which counts from the write of the entry. Default: the key is permanent. */
+  readonly ttl?: Duration | undefined
+}
 
 export interface ImportOptions extends AbortOptions {
   /** Called after each batch with the number of entries that are written so far. */
@@ -22,13 +29,13 @@ const BATCH_BYTES = 512 * 1024
  * @example
  *
  * ```ts
- * await pipe(createReadStream('data.jsonl'), parseEntries, async entries => await importEntries(cluster, entries))
+ * await pipeline(createReadStream('data.jsonl'), parseEntries, async entries => await importEntries(cluster, entries))
  * ```
  */
 export async function importEntries (
   target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }: ImportOptions = {}
 ): Promise<number> {
-  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array }> = []
+  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: number }> = []
   let bytes = 0
   let written = 0
   const write = async (): Promise<void> => {
@@ -53,12 +60,17 @@ export async function importEntries (
     }
     const [key, value] = [toBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
     if (batch.length === BATCH_ENTRIES || bytes + size > BATCH_BYTES) await write()
-    batch.push({ type: 'set', key, value })
+    const { ttl = null } = entry
+    const lifetime = ttl === null ? {} : { ttl: checkTtl(ttl, `The ttl of entry ${written + batch.length + 1}`) }
+    batch.push({ type: 'set', key, value, ...lifetime })
     bytes += size
   }
   await write()
   return written
 }
+
+/** Returns a ttl in ms. `what` begins the message of the InvalidArgumentError. */
+export function checkTtl (ttl: unknown, what: string): number { return checkDuration(ttl, 0, what, { min: 1, max: MAX_KEY_TTL }) }
 
 /** Returns the number of bytes without copying them, or 0 for a value that `toBytes` refuses. */
 function sizeOf (value: unknown): number { return typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0 }

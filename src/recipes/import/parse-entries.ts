@@ -2,19 +2,22 @@ import { checkOneOf, checkOptions, describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
+import { warnOnce } from '../../base/warn.js'
+import { checkTtl } from './import-entries.js'
+import type { AbortOptions } from '../../base/async/signals.js'
 import type { SourceFields } from '../../base/json-source.js'
 import type { ImportedEntry } from './import-entries.js'
 
 /**
  * Format of the entries in an imported file.
  *
- * - `plain`: `key` and `value` are text. `keyBase64` and `valueBase64` are bytes.
+ * - `plain`: `key` and `value` are text. `keyBase64` and `valueBase64` are bytes. `ttl` is in ms, or a text such as `10s`.
  * - `etcd`: `key` and `value` are base64, as `etcdctl get -w json` writes them.
  * - `consul`: `key` is text and `value` is base64, as `consul kv export` writes them.
  */
 export type EntryFormat = 'plain' | 'etcd' | 'consul'
 
-export interface ParseEntriesOptions {
+export interface ParseEntriesOptions extends AbortOptions {
   /** Default: `etcd` or `consul` for the unchanged output of these tools, otherwise `plain`. */
   readonly format?: EntryFormat | undefined
   /** Encoding of a file without a byte order mark, such as `windows-1252`. Default: UTF-8. */
@@ -25,10 +28,13 @@ export interface ParseEntriesOptions {
 
 /** Fields that are stored, or that only count the writes of the other system. */
 const KNOWN: Readonly<Record<EntryFormat, readonly string[]>> = {
-  plain: ['key', 'value', 'keyBase64', 'valueBase64'],
+  plain: ['key', 'value', 'keyBase64', 'valueBase64', 'ttl'],
   etcd: ['key', 'value', 'create_revision', 'mod_revision', 'version'],
   consul: ['key', 'value']
 }
+
+/** Further fields of raftmesh's own rows, which have a `modRevision`. They mean nothing in another namespace. */
+const ROW_FIELDS = ['createRevision', 'modRevision', 'version', 'lease', 'modTime']
 
 /** Maximum number of fields in an entry, besides those of `ignoreFields`. No format knows that many. */
 export const MAX_FIELDS = 100
@@ -41,9 +47,9 @@ const UNSET: Readonly<Record<EntryFormat, ReadonlyMap<string, readonly string[]>
 }
 
 /**
- * Parses lines of JSON, a JSON array, or the output of `etcdctl get -w json` or `consul kv export`, in UTF-8 or UTF-16. Each entry has a
- * `key` and a `value`, or `keyBase64` and `valueBase64` for bytes that are not text. A value that is not a string is stored as its JSON
- * text, digit for digit, without the white space between tokens.
+ * Parses lines of JSON, a JSON array, or the output of `GET /v1/kv?values=true`, `etcdctl get -w json` or `consul kv export`, in UTF-8 or
+ * UTF-16. Each entry has a `key` and a `value`, or `keyBase64` and `valueBase64` for bytes that are not text. A value that is not a string
+ * is stored as its JSON text, digit for digit, without the white space between tokens.
  *
  * It yields entries while it reads. To write nothing from a file that has a mistake, iterate over the whole file once before the import.
  *
@@ -52,13 +58,16 @@ const UNSET: Readonly<Record<EntryFormat, ReadonlyMap<string, readonly string[]>
 export async function * parseEntries (
   source: AsyncIterable<Uint8Array | string>, options: ParseEntriesOptions = {}
 ): AsyncGenerator<ImportedEntry> {
-  checkOptions(options, ['format', 'encoding', 'ignoreFields'], 'the options of parseEntries')
-  const { format, encoding, ignoreFields = [] } = options
+  checkOptions(options, ['format', 'encoding', 'ignoreFields', 'signal'], 'the options of parseEntries')
+  const { format, encoding, ignoreFields = [], signal } = options
   if (format !== undefined) checkOneOf(format, Object.keys(KNOWN), undefined, 'format')
   if (!Array.isArray(ignoreFields)) throw new InvalidArgumentError(`ignoreFields must be an array of names, got ${describe(ignoreFields)}`)
   const pieces = textOf(source, new TextFileDecoder(encoding))
   try {
-    yield * new EntryParser(new JsonSource(pieces), format, ignoreFields).entries()
+    for await (const entry of new EntryParser(new JsonSource(pieces), format, ignoreFields).entries()) {
+      signal?.throwIfAborted()
+      yield entry
+    }
   } finally {
     await pieces.return()
   }
@@ -74,7 +83,7 @@ async function * textOf (source: AsyncIterable<Uint8Array | string>, decoder: Te
   }
 }
 
-/** An object of the file. `isOpen`: the reading stopped within it, after the opening bracket of etcd's `kvs`. */
+/** An object of the file. `isOpen`: the reading stopped within it, after the opening bracket of `kvs` or `rows`. */
 interface ParsedObject { readonly line: number, readonly fields: SourceFields, readonly isOpen: boolean }
 
 class EntryParser {
@@ -84,6 +93,7 @@ class EntryParser {
 
   async * entries (): AsyncGenerator<ImportedEntry> {
     const { json } = this
+    let lastPage: ParsedObject | undefined
     while (await json.read(() => json.peek()) !== undefined) {
       if (json.take('[')) {
         yield * this.#array()
@@ -93,8 +103,14 @@ class EntryParser {
       const { fields, isOpen } = object
       // The response of etcd has no `kvs` if no key was found.
       const isResponse = isOpen || (fields.get('header')?.includes('"cluster_id":') === true && !fields.has('key'))
-      if (isResponse) yield * this.#etcdResponse(object)
+      if (isOpen && fields.has('rows')) yield * this.#response(lastPage = object, 'plain', ['rows', 'revision', 'next', 'nextBase64'])
+      else if (isResponse) yield * this.#etcdResponse(object)
       else yield this.#entry(object, this.format ?? formatOf(object, false))
+    }
+    const next = ['next', 'nextBase64'].find(name => lastPage?.fields.has(name) === true)
+    if (next !== undefined && !this.ignored.includes('next')) {
+      throw new InvalidArgumentError(`Line ${lastPage?.line} has only some of the keys ("${next}"): append the following pages, ` +
+        'or accept that with --ignore-field next (option ignoreFields)')
     }
   }
 
@@ -108,18 +124,22 @@ class EntryParser {
     }
   }
 
-  /** Reads `kvs` entry by entry, because etcdctl writes all keys into one line. */
-  async * #etcdResponse ({ line, fields, isOpen }: ParsedObject): AsyncGenerator<ImportedEntry> {
+  /** Reads the list of a response entry by entry, because all keys are in one line. `names`: the fields that the response may have. */
+  async * #response ({ line, fields, isOpen }: ParsedObject, format: EntryFormat, names: readonly string[]): AsyncGenerator<ImportedEntry> {
     const { json } = this
-    const checkFields = (): void => { this.#checkFields(line, fields, name => ['header', 'kvs', 'count', 'more'].includes(name)) }
+    const checkFields = (): void => { this.#checkFields(line, fields, name => names.includes(name)) }
     checkFields()
-    if (isOpen) {
-      yield * this.#array(this.format ?? 'etcd')
-      while (await json.read(() => json.hasMore('}'))) {
-        await json.read(() => fields.set(json.name(fields), json.value()))
-        checkFields()
-      }
+    if (!isOpen) return
+    yield * this.#array(this.format ?? format)
+    while (await json.read(() => json.hasMore('}'))) {
+      await json.read(() => fields.set(json.name(fields), json.value()))
+      checkFields()
     }
+  }
+
+  async * #etcdResponse (response: ParsedObject): AsyncGenerator<ImportedEntry> {
+    const { line, fields } = response
+    yield * this.#response(response, 'etcd', ['header', 'kvs', 'count', 'more'])
     if (fields.get('more') === 'true' && !this.ignored.includes('more')) {
       throw new InvalidArgumentError(`Line ${line} has only some of the keys ("more": true): run etcdctl get without --limit, ` +
         'or accept that with --ignore-field more (option ignoreFields)')
@@ -141,7 +161,8 @@ class EntryParser {
           'such as {"key": "colour", "value": "green"}')
       }
       const name = json.name(fields)
-      if (mayBeResponse && name === 'kvs' && !fields.has('key') && json.take('[')) {
+      const isList = name === 'kvs' || (name === 'rows' && !this.ignored.includes(name))
+      if (mayBeResponse && isList && !fields.has('key') && json.take('[')) {
         return { line, fields: fields.set(name, ''), isOpen: true }
       }
       fields.set(name, json.value())
@@ -156,8 +177,15 @@ class EntryParser {
     const isEmpty = format === 'etcd' && !fields.has('value')
     const value = format === 'plain' ? plainField(object, 'value') : isEmpty ? new Uint8Array(0) : bytesOf(object, 'value')
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
-    this.#checkFields(line, fields, (name, source) => KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true)
-    return { key, value }
+    const isRow = format === 'plain' && fields.has('modRevision')
+    this.#checkFields(line, fields, (name, source) => {
+      return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
+    })
+    if (isRow && (fields.get('lease') ?? '0') !== '0' && !this.ignored.includes('lease')) {
+      warnOnce('RAFTMESH_LEASE_DROPPED', 'Some of the imported keys had a lease. They are stored without one, so they do not expire')
+    }
+    const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object)
+    return ttl === undefined ? { key, value } : { key, value, ttl }
   }
 
   #checkFields (line: number, fields: SourceFields, isKnown: (name: string, source: string) => boolean): void {
@@ -177,6 +205,17 @@ function formatOf ({ line, fields }: ParsedObject, isInArray: boolean): EntryFor
   const [tool, format] = isConsul ? ['Consul', 'consul'] : ['etcd', 'etcd']
   throw new InvalidArgumentError(`Line ${line} looks like an entry of ${tool}, whose values are base64: ` +
     `decode them with --format ${format}, or store them as they are with --format plain (option format)`)
+}
+
+function ttlOf ({ line, fields }: ParsedObject): number | undefined {
+  const source = fields.get('ttl') ?? 'null'
+  if (source === 'null') return undefined
+  try {
+    return checkTtl(stringOf(source, line) ?? source, `Line ${line} has a "ttl" that`)
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error
+    throw new InvalidArgumentError(`${error.message}: correct it, or leave out all ttls with --ignore-field ttl (option ignoreFields)`)
+  }
 }
 
 function plainField (object: ParsedObject, name: 'key' | 'value'): string | Uint8Array | undefined {
@@ -205,6 +244,9 @@ function bytesOf ({ line, fields }: ParsedObject, name: string): Uint8Array | un
 
 function incomplete (line: number, fields?: SourceFields): InvalidArgumentError {
   const names = [...fields?.keys() ?? []].slice(0, 8).map(describe).join(', ')
+  if (fields?.has('modRevision') === true && !fields.has('value') && !fields.has('valueBase64')) {
+    return new InvalidArgumentError(`Line ${line} has a row without its value: list the keys with values=true`)
+  }
   return new InvalidArgumentError(`Line ${line} must have a key and a value, such as {"key": "colour", "value": "green"}, ` +
     `and the key must be a string that is not empty${names === '' ? '' : `. Its fields are ${names}`}`)
 }

@@ -1,6 +1,9 @@
-import { describe, expect, it } from 'vitest'
+import { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { describe, expect, it, vi } from 'vitest'
 import { InvalidArgumentError } from '../../../src/errors.js'
 import { parseEntries } from '../../../src/recipes/import/parse-entries.js'
+import type { ImportedEntry } from '../../../src/recipes/import/import-entries.js'
 import type { ParseEntriesOptions } from '../../../src/recipes/import/parse-entries.js'
 
 type Pairs = Array<[string, string]>
@@ -76,7 +79,11 @@ it.each([
   ['{"key":"b"}', 'must have'],
   ['{"key":"","value":"2"}', 'must have'],
   ['{"Key":"b","Value":"2"}', 'must have'],
-  ['{"key":"b","value":"2","ttl":60}', 'has the field "ttl"'],
+  ['{"key":"b","value":"2","owner":60}', 'has the field "owner"'],
+  ['{"key":"b","value":"2","lease":7}', 'has the field "lease"'],
+  ...['0', '-1', '1e400', '"soon"', '""', 'true', '[5]'].map(ttl => [`{"key":"b","value":"2","ttl":${ttl}}`, 'has a "ttl" that must be']),
+  ['{"rows":[{"key":"b","modRevision":2}],"revision":2}', 'has a row without its value'],
+  ['{"rows":[],"revision":2,"next":"b"}', 'has only some of the keys'],
   ['{"key":"b","value":"2","value":"3"}', 'has the field "value" twice'],
   ['{"key":"b","value":"2","valueBase64":"Mw=="}', 'has both'],
   ['{"key":"b","valueBase64":"not base64!"}', 'has a "valueBase64" that is not base64'],
@@ -125,4 +132,38 @@ it('reads a long value, and closes its source when it stops early', async () => 
   }
   await expect(parseEntries(endless()).next()).rejects.toThrow('Line 1')
   expect(isClosed).toBe(true)
+})
+
+async function collect (entries: AsyncIterable<ImportedEntry>): Promise<ImportedEntry[]> {
+  const found: ImportedEntry[] = []
+  for await (const entry of entries) found.push(entry)
+  return found
+}
+
+it('reads ttls as ms or as durations, unless they are ignored', async () => {
+  const file = linesOf([60_000, '1m', '60000', null, undefined].map(ttl => ({ key: 'a', value: '1', ttl })))
+  const ttls = async (options?: ParseEntriesOptions): Promise<unknown[]> => (await collect(parseEntries(Readable.from([file]), options))).map(({ ttl }) => ttl)
+  expect(await ttls()).toEqual([60_000, 60_000, 60_000, undefined, undefined])
+  expect(await ttls({ ignoreFields: ['ttl'] })).toEqual(Array(5).fill(undefined))
+})
+
+it('reads the rows and the pages of GET /v1/kv, and warns of a lease', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const facts = { createRevision: 2, modRevision: 3, version: 2, lease: 0 }
+  const rows = [{ key: 'a', value: '1', ...facts }, { keyBase64: 'Yg==', valueBase64: 'Mg==', ...facts }]
+  const expected: Pairs = [['a', '1'], ['b', '2']]
+  const pages = [{ rows: rows.slice(0, 1), revision: 3, next: 'a' }, { rows: rows.slice(1), revision: 3 }]
+  for (const file of [linesOf(rows), JSON.stringify(rows), JSON.stringify({ revision: 3, rows }), pages.map(page => JSON.stringify(page)).join('')]) {
+    await expectEntries(file, expected)
+  }
+  await expectEntries(JSON.stringify(pages[0]), [['a', '1']], { ignoreFields: ['next'] })
+  expect(warn).not.toHaveBeenCalled()
+  await expectEntries(linesOf(rows.map(row => ({ ...row, lease: 9 }))), expected)
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('had a lease'), expect.objectContaining({ code: 'RAFTMESH_LEASE_DROPPED' }))
+})
+
+it('is a step of a pipeline, and ends with its signal', async () => {
+  const file = '{"key":"a","value":"1"}'
+  expect(await pipeline(Readable.from([file]), parseEntries, collect)).toEqual([{ key: 'a', value: '1' }])
+  await expect(collect(parseEntries(Readable.from([file]), { signal: AbortSignal.abort(new Error('enough')) }))).rejects.toThrow('enough')
 })

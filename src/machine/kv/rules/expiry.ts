@@ -1,4 +1,5 @@
 import { concat, u64 } from '../../../storage/index.js'
+import { MAX_KEY_TTL } from '../commands/kv-types.js'
 import { clockRow, dueIn, DueKind, readTime, schedule, unschedule } from './clock.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { DueHandler } from './clock.js'
@@ -17,15 +18,18 @@ export interface Expiry { readonly due: number, readonly modRevision: number }
 export const EXPIRY_ROWS = clockRow('key/')
 export const expiryKey = (key: Uint8Array): Uint8Array => concat(EXPIRY_ROWS, key)
 
+/** Returns the ttl with which a copy of a key lives as long as the key, which is due at `due`. */
+export const ttlAt = (due: number, now: number): number => Math.min(Math.max(1, due - now), MAX_KEY_TTL)
+
 export const decodeExpiry = (value: Uint8Array): Expiry => ({ due: readTime(value), modRevision: readTime(value, 8) })
 
-function expiryOf (view: View, key: Uint8Array): Expiry | undefined {
+function expiryOf (view: Pick<View, 'row'>, key: Uint8Array): Expiry | undefined {
   const row = view.row(expiryKey(key))
   return row === undefined ? undefined : decodeExpiry(row.value)
 }
 
 /** Returns the time at which a row expires, or undefined if it is permanent. */
-export function dueTimeOf (view: View, { key, modRevision }: KvRow): number | undefined {
+export function dueTimeOf (view: Pick<View, 'row'>, { key, modRevision }: KvRow): number | undefined {
   const expiry = expiryOf(view, key)
   return expiry?.modRevision === modRevision ? expiry.due : undefined
 }

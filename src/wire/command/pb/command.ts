@@ -2420,6 +2420,7 @@ export interface RowFacts {
   version: number
   lease: number
   modTime?: number
+  ttlMs?: number
 }
 
 export namespace RowFacts {
@@ -2457,6 +2458,11 @@ export namespace RowFacts {
           w.uint64Number(obj.modTime)
         }
 
+        if (obj.ttlMs != null) {
+          w.uint32(48)
+          w.uint64Number(obj.ttlMs)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -2492,6 +2498,10 @@ export namespace RowFacts {
             }
             case 5: {
               obj.modTime = reader.uint64Number()
+              break
+            }
+            case 6: {
+              obj.ttlMs = reader.uint64Number()
               break
             }
             default: {
@@ -2688,6 +2698,7 @@ export interface Scan {
   reverse: boolean
   consistency: Consistency
   maxAgeMs?: number
+  ttls?: boolean
 }
 
 export namespace Scan {
@@ -2733,6 +2744,11 @@ export namespace Scan {
         if (obj.maxAgeMs != null) {
           w.uint32(56)
           w.uint32(obj.maxAgeMs)
+        }
+
+        if (obj.ttls != null) {
+          w.uint32(64)
+          w.bool(obj.ttls)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2781,6 +2797,10 @@ export namespace Scan {
               obj.maxAgeMs = reader.uint32()
               break
             }
+            case 8: {
+              obj.ttls = reader.bool()
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -2808,6 +2828,7 @@ export interface RowList {
   rows: Row[]
   more: boolean
   freshness?: Freshness
+  ttls?: boolean
 }
 
 export namespace RowList {
@@ -2835,6 +2856,11 @@ export namespace RowList {
         if (obj.freshness != null) {
           w.uint32(26)
           Freshness.codec().encode(obj.freshness, w)
+        }
+
+        if (obj.ttls != null) {
+          w.uint32(32)
+          w.bool(obj.ttls)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2870,6 +2896,10 @@ export namespace RowList {
               obj.freshness = Freshness.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.freshness
               })
+              break
+            }
+            case 4: {
+              obj.ttls = reader.bool()
               break
             }
             default: {
