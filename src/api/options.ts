@@ -2,7 +2,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import { InvalidArgumentError } from '../errors.js'
 import { warnIfBlank } from '../base/warn.js'
-import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../base/size-limits.js'
+import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_REQUEST_MS, MAX_VALUE_BYTES } from '../base/size-limits.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../base/arguments.js'
 import { KeyRing } from '../crypto/index.js'
 import { resolveNodeLimits } from './node-limits.js'
@@ -22,6 +22,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { InNumbers } from '../base/values.js'
 
 const DAY = 24 * 60 * 60 * 1_000
+const REQUEST = { min: 1, max: MAX_REQUEST_MS }
 
 /** How much of the history of changes to keep for watches. */
 export interface HistoryPolicy {
@@ -187,7 +188,7 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
   if (trust === 'named' && !namesPeers) {
     throw new InvalidArgumentError('trust "named" needs peers: name the members that the client may believe')
   }
-  const requestMs = checkDuration(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', { min: 1, max: DAY })
+  const requestMs = checkDuration(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', REQUEST)
   const operatorToken = checkOperatorToken(options.operatorToken)
   if (operatorToken !== undefined && peers.length === 0) {
     throw new InvalidArgumentError('operatorToken needs peers: name the node that the token belongs to as the first one')
@@ -207,7 +208,7 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
     operatorToken,
     accessToken,
     keys: resolveKeyRing(options.encryptionKey),
-    attemptMs: checkDuration(options.timeouts?.attempt, attempt, 'timeouts.attempt', { min: 1, max: DAY })
+    attemptMs: checkDuration(options.timeouts?.attempt, attempt, 'timeouts.attempt', REQUEST)
   }
 }
 
@@ -322,7 +323,7 @@ function resolveTimeouts (preset: Preset | undefined, own: TimeoutOptions | unde
     throw new InvalidArgumentError(`timeouts.election (${election} ms) must be at least 3 × timeouts.heartbeat (${heartbeat} ms): ` +
       'otherwise one lost heartbeat starts an election')
   }
-  return { heartbeat, election, request: checkDuration(own?.request, base.request, 'timeouts.request', { min: 1, max: DAY }) }
+  return { heartbeat, election, request: checkDuration(own?.request, base.request, 'timeouts.request', REQUEST) }
 }
 
 function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['bootstrap'] {

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { systemClock } from '../base/async/clock.js'
 import { Deadlines } from '../base/async/deadlines.js'
-import { LinkedSignal } from '../base/async/signals.js'
+import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { resolveClientOptions } from '../api/options.js'
 import { Client } from '../node/client/client.js'
@@ -77,7 +77,7 @@ export class LocalNode implements ReachedNode, CommandPort {
     const guest = this.#guest = await createNode({ signal, logger: commandLogger() })
     const { addresses } = this.greeting
     try {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+      const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
       await guest.libp2p.dial(addresses.map(address => multiaddr(address)), { signal: limit })
     } catch (cause) {
       throw new UnavailableError(`The node on ${this.dataDir} does not respond at ${addresses.join(', ')}: use --peer`, { cause })

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../base/async/clock.js'
+import { MAX_REQUEST_MS } from '../base/size-limits.js'
 import { UnavailableError } from '../errors.js'
 import { dataDirOf } from './data-dir.js'
 import type { Client, RaftNode } from '../api/api.js'
@@ -26,13 +27,23 @@ export interface ReachedNode extends AsyncDisposable {
   ask: (body: Pick<Request, 'compact'>, options: { timeoutMs: number, signal: AbortSignal }) => Promise<Response>
 }
 
+/** Default timeout of a request, in ms. */
+export const REQUEST_MS = 10_000
+
+/** Returns the timeout of a single request, in whole ms. A longer --timeout than a client accepts is not an error. */
+export function requestTimeout (parsed: Parsed): number {
+  return Math.min(Math.ceil(parsed.number('timeout') ?? REQUEST_MS), MAX_REQUEST_MS)
+}
+
 /** No node runs on the data directory now. */
 export class NotRunningError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
 /** Connects to the node of --peer, or else to that of --data. Only the first needs libp2p. */
-export async function reachNode (parsed: Parsed, { signal }: { signal: AbortSignal }): Promise<ReachedNode> {
+export async function reachNode (
+  parsed: Parsed, { signal, timeoutMs = requestTimeout(parsed) }: { signal: AbortSignal, timeoutMs?: number }
+): Promise<ReachedNode> {
   const peers = parsed.list('peer')
-  if (peers.length > 0) return await (await import('./remote-node.js')).RemoteNode.connect(parsed, { signal })
+  if (peers.length > 0) return await (await import('./remote-node.js')).RemoteNode.connect(parsed, { signal, timeoutMs })
   return await (await import('./local-node.js')).LocalNode.connect(await dataDirOf(parsed), { signal })
 }
 

@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
-import { LinkedSignal } from '../base/async/signals.js'
+import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../node/service/create-node.js'
 import { namedPeer, peerOfAddress } from '../node/peers/addresses.js'
@@ -18,7 +18,7 @@ import type { Identify } from '@libp2p/identify'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** Longest wait for the connection to a node, in ms, and for its first response. */
+/** Longest wait for the first response of a node, in ms. */
 const CONNECT_MS = 10_000
 /** Longest wait for the other addresses of a name after the first one has responded, in ms. */
 const OTHER_ADDRESSES_MS = 500
@@ -33,13 +33,13 @@ export class RemoteNode implements ReachedNode {
     this.peerId = peerOfAddress(peers[0] as Multiaddr)
   }
 
-  static async connect (parsed: Parsed, { signal }: { signal: AbortSignal }): Promise<RemoteNode> {
+  static async connect (parsed: Parsed, { signal, timeoutMs }: Omit<ClientInit, 'encryptionKey'>): Promise<RemoteNode> {
     const addresses = parsed.list('peer').map(address => checkAddress(address, '--peer'))
     const operatorToken = await readToken(parsed)
     // Without a data directory and listening addresses, this node leaves no traces.
     const node = await createNode({ signal, logger: commandLogger() })
     try {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(parsed.number('timeout') ?? CONNECT_MS)])
+      const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
       return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken)
     } catch (error) {
       await node.stop()
@@ -62,7 +62,7 @@ export class RemoteNode implements ReachedNode {
   async guest (): Promise<RaftNode> { return this.node }
 
   readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+    const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
     const { operatorToken } = this
@@ -102,7 +102,7 @@ export class RemoteNode implements ReachedNode {
   }
 
   async #hosts (address: Multiaddr, namespace: string, { encryptionKey, timeoutMs, signal }: ClientInit): Promise<boolean> {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.min(timeoutMs, CONNECT_MS))])
+    const limit = AbortSignal.any([signal, timeLimit(systemClock, Math.min(timeoutMs, CONNECT_MS))])
     const peer = peerOfAddress(address)
     const stream = await this.node.libp2p.dialProtocol(address, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, peer.toString(), this.node.peerId.toString())

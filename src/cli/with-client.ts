@@ -2,7 +2,7 @@ import { systemClock } from '../base/async/clock.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../errors.js'
 import { checkNamespace, isNamespace } from '../api/validate.js'
 import { keyRing } from './key-file.js'
-import { reachNode, reachStartingNode, READY_MS } from './reach.js'
+import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout } from './reach.js'
 import type { Command, Handler } from './command.js'
 
 interface ClientUse {
@@ -21,11 +21,11 @@ export function withClient (handler: Handler, use: ClientUse = {}): Command['run
     const startedAt = systemClock.now()
     const [namespace] = parsed.positionals
     checkNamespace(namespace)
-    const timeoutMs = (isPatient ? undefined : parsed.number('timeout')) ?? 10_000
+    const timeoutMs = isPatient ? REQUEST_MS : requestTimeout(parsed)
     const encryptionKey = await keyRing(parsed)
     await using node = waitsForStart
       ? await reachStartingNode(parsed, { ms: parsed.number('timeout') ?? READY_MS, signal, output })
-      : await reachNode(parsed, { signal })
+      : await reachNode(parsed, { signal, timeoutMs })
     const init = { encryptionKey, timeoutMs, signal }
     let isHosted = true
     await using client = await node.client(namespace, init).catch(async (error: unknown) => {

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
+import { MAX_KEY_TTL } from '../machine/kv/commands/kv-types.js'
 import type { KeyValue } from '../recipes/key-value.js'
 
 export interface RaftmeshStoreOptions {
@@ -66,7 +67,7 @@ export class RaftmeshStore extends EventEmitter {
   async set (key: string, value: string, ttl?: number): Promise<void> {
     // For Keyv, 0 and Infinity mean no expiry, and a negative ttl means that the value has expired.
     const expires = typeof ttl === 'number' && ttl !== 0 && ttl !== Infinity
-    await this.#handle.set(this.#keyOf(key), value, { ttl: expires ? Math.max(1, ttl) : undefined })
+    await this.#handle.set(this.#keyOf(key), value, { ttl: expires ? Math.min(Math.max(1, ttl), MAX_KEY_TTL) : undefined })
   }
 
   /** Returns whether the key existed. */

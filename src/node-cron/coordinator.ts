@@ -3,6 +3,7 @@ import { checkOptions } from '../base/arguments.js'
 import { RaftMeshError } from '../errors.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
+import { MAX_KEY_TTL } from '../machine/kv/commands/kv-types.js'
 import type { KeyValue } from '../recipes/key-value.js'
 
 export interface RaftmeshCoordinatorOptions {
@@ -39,7 +40,7 @@ export class RaftmeshCoordinator {
       try {
         const { succeeded, results: [found] } = await this.#handle.txn({
           compare: [{ key, exists: false }],
-          then: [{ type: 'set', key, value: claim, ttl: Math.max(ttlMs, MIN_CLAIM_MS) }],
+          then: [{ type: 'set', key, value: claim, ttl: Math.min(Math.max(ttlMs, MIN_CLAIM_MS), MAX_KEY_TTL) }],
           else: [{ type: 'get', key }]
         })
         return succeeded || (found?.type === 'get' && Buffer.from(found.row?.value ?? []).toString() === claim)

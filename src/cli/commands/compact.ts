@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { toJson } from '../output.js'
-import { reachNode } from '../reach.js'
+import { reachNode, requestTimeout } from '../reach.js'
 import { reach, rights } from '../shared-options.js'
 import type { CompactionState } from '../../wire/index.js'
 import type { Command, Parsed, RunContext } from '../command.js'
@@ -11,7 +11,7 @@ const POLL_MS = 200
 
 async function compact (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const json = parsed.flag('json')
-  const limits = { signal, timeoutMs: parsed.number('timeout') ?? 10_000 }
+  const limits = { signal, timeoutMs: requestTimeout(parsed) }
   await using node = await reachNode(parsed, { signal })
   let state = await ask(node, true, limits)
   for (let shown = ''; state.running; state = await ask(node, false, limits)) {

@@ -4,7 +4,7 @@ import { ConflictError, UnavailableError, UnknownNamespaceError } from '../../er
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
-import { reachNode } from '../reach.js'
+import { reachNode, requestTimeout } from '../reach.js'
 import { reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import type { PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
@@ -23,7 +23,7 @@ function withPool (handler: PoolHandler): Command['run'] {
     const [pool] = parsed.positionals
     const { signal } = context
     checkNamespace(pool)
-    const init = { encryptionKey: await keyRing(parsed), timeoutMs: parsed.number('timeout') ?? 10_000, signal }
+    const init = { encryptionKey: await keyRing(parsed), timeoutMs: requestTimeout(parsed), signal }
     const { withPoolAdmin } = await import('../reach-pool.js')
     await using node = await reachNode(parsed, { signal })
     return await withPoolAdmin(node, pool, init, async admin => await handler(admin, parsed, { ...context, json: parsed.flag('json') }))
