@@ -19,3 +19,6 @@ export const presets: Readonly<Record<Preset, Readonly<Record<keyof TimeoutOptio
 
 /** The preset of `join` and `client`. */
 export const DEFAULT_PRESET: Preset = 'regional'
+
+/** Longest timeout of a request, in ms: a day. */
+export const MAX_REQUEST_MS = 24 * 60 * 60 * 1_000

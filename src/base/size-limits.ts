@@ -9,6 +9,3 @@ export const MAX_KEY_BYTES = 1 << 16
 /** Maximum bytes of a value. It leaves room in a command for the longest key. */
 export const MAX_VALUE_BYTES = MAX_COMMAND_BYTES - (1 << 17)
 export const MAX_BATCH_OPERATIONS = 1_000_000
-
-/** Longest timeout of a request, in ms: a day. */
-export const MAX_REQUEST_MS = 24 * 60 * 60 * 1_000

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../base/async/clock.js'
-import { MAX_REQUEST_MS } from '../base/size-limits.js'
+import { MAX_REQUEST_MS } from '../api/presets.js'
 import { UnavailableError } from '../errors.js'
 import { dataDirOf } from './data-dir.js'
 import type { Client, RaftNode } from '../api/api.js'

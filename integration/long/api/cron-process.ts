@@ -75,7 +75,7 @@ const methods: CronMethods = {
       log: silentLog,
       signal: new AbortController().signal,
       run: async () => { throw new Error('not for cron') }
-    }, { commandSet: async () => cluster().stats().commandSet })
+    }, { commandSet: async () => { throw new Error('A worker rewinds no job') } })
     await cron.run(job, async ({ tick, attempt, token }) => {
       emit('ran', { tick: tick.getTime(), attempt, token })
       if (stopAt === 'handler') await never()

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { resolveClientOptions, resolveJoinOptions } from '../../../src/api/options.js'
+import { resolveJoinOptions } from '../../../src/api/options.js'
 import { commands, execute, parseCommand } from '../../../src/cli/args.js'
 import { poolOptionsOf } from '../../../src/cli/commands/start-pool.js'
 import { joinOptions } from '../../../src/cli/commands/start.js'
@@ -124,7 +124,6 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
   'api/client.ts': (['request', 'attempt'] as const).map(option => [option, async ms => {
     await using own = guest.client(NS, { timeouts: { [option]: ms } })
     await own.set('key', 'value')
-    resolveClientOptions({ timeouts: { [option]: ms } })
   }]),
   'api/join-options.ts': [
     ['heartbeat', joins(heartbeat => ({ timeouts: { heartbeat } }))],
@@ -143,7 +142,7 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
   'api/pool.ts': [['repairAfter', repairAfter => resolvePoolOptions({ repairAfter }, true)]],
   'api/verification.ts': [['timeout', async timeout => await cluster.verify({ timeout })]],
   'recipes/command-session.ts': [['timeout', async (timeout, name) => {
-    const machine = new ExactlyOnce({ apply: command => command, snapshot: () => new Uint8Array(0), restore: () => {} })
+    const machine = new ExactlyOnce({ apply: all => all.map(() => new Uint8Array(0)), snapshot: () => Readable.from([]), restore: async () => {} })
     const group = await nodes.all[0].join(`/raft/${name}`, { bootstrap: { mode: 'force' }, machine })
     await (await openCommandSession(group)).apply(Uint8Array.of(1), { timeout })
   }]],

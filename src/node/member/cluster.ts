@@ -185,7 +185,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     return index
   }
 
-  async commandSet (): Promise<number> { return this.stats().commandSet }
+  async commandSet (): Promise<number> { return commandSetOf(this.stats()) }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
     this.host.kv.checkBuiltIn('watch')

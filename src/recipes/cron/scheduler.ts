@@ -171,8 +171,9 @@ export class CronScheduler {
     try {
       const { view } = state
       if (view === undefined) return
-      const next = plan(view, { wall: clock.wall(), now: clock.now(), random })
-      this.#warnIfAhead(state.name, next, stepState)
+      const wall = clock.wall()
+      const next = plan(view, { wall, now: clock.now(), random })
+      this.#warnIfAhead(state.name, next, wall, stepState)
       if (!isIdle(next, view)) void this.#write(state, view, next, stepState, signal)
       else if (next.delay !== undefined) this.#stepLater(Math.max(1, Math.min(next.delay, MAX_DELAY_MS)), state, stepState, signal)
     } catch (error) {
@@ -181,12 +182,11 @@ export class CronScheduler {
     }
   }
 
-  #warnIfAhead (name: string, { progress }: Plan, stepState: StepState): void {
-    const { clock, log } = this.context
-    const ahead = aheadBy(progress, clock.wall())
+  #warnIfAhead (name: string, { progress }: Plan, wall: number, stepState: StepState): void {
+    const ahead = aheadBy(progress, wall)
     if (ahead !== undefined && stepState.isAhead !== true) {
       const until = new Date(progress.cursor).toISOString()
-      logFailure(log, {
+      logFailure(this.context.log, {
         kind: 'clock',
         source: `job ${name}`,
         message: `the cron job ${name} rests until ${until}, because its ticks are decided for the next ${Math.round(ahead / 1_000)} s`,
