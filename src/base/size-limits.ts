@@ -9,3 +9,5 @@ export const MAX_KEY_BYTES = 1 << 16
 /** Maximum bytes of a value. It leaves room in a command for the longest key. */
 export const MAX_VALUE_BYTES = MAX_COMMAND_BYTES - (1 << 17)
 export const MAX_BATCH_OPERATIONS = 1_000_000
+/** Longest time to live of a key, in milliseconds: 100 years. It is the same in all namespaces. */
+export const MAX_KEY_TTL = 36_525 * 24 * 60 * 60 * 1_000

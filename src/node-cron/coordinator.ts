@@ -3,7 +3,7 @@ import { checkOptions } from '../base/arguments.js'
 import { RaftMeshError } from '../errors.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
-import { MAX_KEY_TTL } from '../machine/kv/commands/kv-types.js'
+import { MAX_KEY_TTL } from '../base/size-limits.js'
 import type { KeyValue } from '../recipes/key-value.js'
 
 export interface RaftmeshCoordinatorOptions {

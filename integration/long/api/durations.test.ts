@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -22,7 +23,7 @@ import type { HttpServer } from '../../../src/gateway/index.js'
 import type { Client, Cluster, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/durations'
-const SECRET = 'the secret of the gateway in this test'
+const SECRET = 'the secret of the gateway and the operator in this test'
 const VALUES = [2 ** 31, 2 ** 32, 2 ** 53, Infinity, 20_000.5, NaN]
 /** An overflow ends a timer after 1 ms. Whatever is still there after this time has none. */
 const SOON_MS = 100
@@ -39,7 +40,9 @@ const fresh = (): string => `name-${++names}`
 
 beforeAll(async () => {
   process.on('warning', onWarning)
-  nodes = await LocalNodes.start(['a'])
+  nodes = await LocalNodes.start([])
+  await nodes.add('a', { operatorToken: SECRET })
+  await writeFile(join(nodes.directory, 'token'), SECRET, { mode: 0o600 })
   cluster = await nodes.all[0].join(NS, { bootstrap: { mode: 'force' } })
   await cluster.waitForLeader()
   guest = await createNode({ bootstrap: nodes.all[0].addresses() })
@@ -99,9 +102,10 @@ async function isDelayed (queue: string, write: Promise<unknown>): Promise<void>
 /** Runs a job once with a handler that takes a moment, and expects that it is not aborted. */
 async function runsJob (name: string, options: object): Promise<void> {
   await client.cron.add({ name, schedule: '@yearly', delivery: 'at-least-once', ...options })
-  await using _worker = await client.cron.run(name, async ({ signal }) => { await sleep(SOON_MS, undefined, { signal }) })
+  const worker = await client.cron.run(name, async ({ signal }) => { await sleep(SOON_MS, undefined, { signal }) })
   await client.cron.trigger(name)
   await expect.poll(async () => await client.cron.history(name), { timeout: 20_000 }).toMatchObject([{ state: 'done', attempt: 1 }])
+  await worker.close()
 }
 
 /** Handles one item, and expects that it is not aborted. */
@@ -168,13 +172,14 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     }]
   ],
   'recipes/lock/turns.ts': [['wait', async (wait, name) => {
-    await using _held = await cluster.lock(name)
-    await waits(async signal => await client.lock(name, { wait, signal }))
+    await using held = await cluster.lock(name)
+    await waits(async signal => await client.lock(held.name, { wait, signal }))
   }]],
   'recipes/queue/queue-consumer.ts': [
     ['visibility', async (visibility, name) => await client.queue(name).pop({ visibility })],
     ['wait', async (wait, name) => { await waits(async signal => await client.queue(name).pop({ wait, signal })) }],
     ['visibility', async (visibility, name) => { await consumes(name, { visibility }) }],
+    ['timeout', async (timeout, name) => { await consumes(name, { timeout }) }],
     ['backoff', async (backoff, name) => { await consumes(name, { backoff }) }],
     ['delay', async (delay, name) => { await consumes(name, { retry: { delay } }) }],
     ['maxDelay', async (maxDelay, name) => { await consumes(name, { retry: { maxDelay } }) }]
@@ -267,7 +272,7 @@ describe('a duration of the command line works, or is refused by name', () => {
     'cron run': async (name, flag) => { await waits(async signal => { await run('cron run', [NS, name, ...flag, ...CHILD], signal) }) },
     'queue push': async (name, flag) => { await isDelayed(name, run('queue push', [NS, name, 'v', ...flag])) },
     'queue work': async (name, flag) => { await waits(async signal => { await run('queue work', [NS, name, ...flag, ...CHILD], signal) }) },
-    'queue limit': async (name, flag) => { await run('queue limit', [NS, name, '--rate', '1', ...flag]) }
+    'queue limits': async (name, flag) => { await run('queue limits', [NS, name, '--rate', '1', ...flag]) }
   }
 
   it.each(flags.filter(({ command, flag }) => command !== 'start' && flag !== 'timeout'))('$command --$flag', async ({ command, flag }) => {
@@ -284,7 +289,7 @@ describe('a duration of the command line works, or is refused by name', () => {
 
   for (const way of ['--data', '--peer']) {
     // Without the peer id, so that the command must connect to find it.
-    const reach = (): string[] | undefined => way === '--data' ? undefined : ['--peer', nodes.all[0].addresses()[0].toString().replace(/\/p2p\/.*/, '')]
+    const reach = (): string[] | undefined => way === '--data' ? undefined : ['--peer', nodes.all[0].addresses()[0].toString().replace(/\/p2p\/.*/, ''), '--token-file', join(nodes.directory, 'token')]
 
     it.each([['set', NS, 'key', 'value'], ['status', NS], ['compact'], ['lock', NS, 'free', ...CHILD]])(`%s ${way} takes every --timeout`, async (command, ...argv) => {
       const accepted = await check(/--timeout/, async ms => { await run(command, ['--timeout', String(ms), ...argv], undefined, reach()) })

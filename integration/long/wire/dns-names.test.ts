@@ -107,7 +107,7 @@ describe.skipIf(process.platform === 'darwin')('a name with several addresses', 
     expect(await client.get('key')).toEqual(new TextEncoder().encode('value'))
 
     const parsed = { list: () => [named('all.test')], text: () => undefined, number: () => undefined } as unknown as Parsed
-    await using remote = await RemoteNode.connect(parsed, soon())
+    await using remote = await RemoteNode.connect(parsed, { ...soon(), timeoutMs: 10_000 })
     const commands = await remote.client(NS, { encryptionKey: undefined, timeoutMs: 10_000, ...soon() })
     expect(await commands.get('key')).toEqual(new TextEncoder().encode('value'))
   })

@@ -15,7 +15,7 @@ const schedule = z.union([
   z.string().describe('A cron expression, such as "0 3 * * *"'),
   z.strictObject({ every: durationSchema(z.int().min(1_000)).describe('An interval in ms') }),
   z.strictObject({ at: time.describe('A single time') })
-])
+], 'must be a cron expression, {"every": a duration from 1s} or {"at": a time with a zone}')
 
 const retries = z.strictObject({ max: z.int(), backoff: durationSchema(), maxBackoff: durationSchema() }).partial()
 

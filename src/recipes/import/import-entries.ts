@@ -1,7 +1,6 @@
 import { QuotaExceededError, TooLargeError } from '../../errors.js'
 import { checkDuration, toBytes } from '../../base/arguments.js'
-import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
-import { MAX_KEY_TTL } from '../../machine/kv/commands/kv-types.js'
+import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyValue, Value } from '../key-value.js'

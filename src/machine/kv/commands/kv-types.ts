@@ -312,8 +312,7 @@ export const MIN_LEASE_TTL = 100
 export const MAX_LEASE_TTL = 24 * 60 * 60 * 1_000
 /** The replicated clock never gets here, and all due times are capped here. So sums of times are safe integers. */
 export const MAX_TIME = 2 ** 50
-/** Longest time to live of a key, in milliseconds: 100 years. */
-export const MAX_KEY_TTL = 36_525 * 24 * 60 * 60 * 1_000
+export { MAX_KEY_TTL } from '../../../base/size-limits.js'
 
 /**
  * Tables other than the rows. Their keys are: the id of a lease; lease and key of an attached row; lease and sequence of a session's
