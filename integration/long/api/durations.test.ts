@@ -253,7 +253,7 @@ describe('a duration of the command line works, or is refused by name', () => {
   const JOB = ['--delivery', 'at-least-once']
 
   async function run (command: string, argv: string[], signal = new AbortController().signal, reach = ['--data', join(nodes.directory, 'a')]): Promise<void> {
-    const code = await execute(parse([...command.split(' '), ...reach, ...argv]), { signal, output: { out: () => {}, err: () => {} } })
+    const code = await execute(parse([...command.split(' '), ...reach, ...argv], { RAFTMESH_TOKEN_FILE: join(nodes.directory, 'token') }), { signal, output: { out: () => {}, err: () => {} } })
     if (!signal.aborted) expect(code).toBe(0)
   }
 
@@ -289,7 +289,7 @@ describe('a duration of the command line works, or is refused by name', () => {
 
   for (const way of ['--data', '--peer']) {
     // Without the peer id, so that the command must connect to find it.
-    const reach = (): string[] | undefined => way === '--data' ? undefined : ['--peer', nodes.all[0].addresses()[0].toString().replace(/\/p2p\/.*/, ''), '--token-file', join(nodes.directory, 'token')]
+    const reach = (): string[] | undefined => way === '--data' ? undefined : ['--peer', nodes.all[0].addresses()[0].toString().replace(/\/p2p\/.*/, '')]
 
     it.each([['set', NS, 'key', 'value'], ['status', NS], ['compact'], ['lock', NS, 'free', ...CHILD]])(`%s ${way} takes every --timeout`, async (command, ...argv) => {
       const accepted = await check(/--timeout/, async ms => { await run(command, ['--timeout', String(ms), ...argv], undefined, reach()) })

@@ -6,6 +6,7 @@ import { MAX_WAITING } from '../../recipes/cron/types.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import { reach } from '../shared-options.js'
+import { unsetOptions } from '../unset-options.js'
 import { withClient } from '../with-client.js'
 import type {
   Delivery, Job, JobOptions, Missed, Overlap, RemovableOptions, Run, RunContext, Schedule, Skip, SkipReason
@@ -35,7 +36,8 @@ export async function addJob (client: Recipes, parsed: Parsed, { signal, output,
 export async function updateJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const [, name = ''] = parsed.positionals
   const isScheduled = ['schedule', 'every', 'at'].some(option => parsed.text(option) !== undefined)
-  const changes = { ...optionsOf(parsed, unsetOptions(parsed)), schedule: isScheduled ? scheduleOf(parsed) : undefined }
+  const removable = Object.keys(cronOptions).filter(flag => !['schedule', 'every', 'at', 'delivery'].includes(flag))
+  const changes = { ...optionsOf(parsed, unsetOptions(parsed, removable)), schedule: isScheduled ? scheduleOf(parsed) : undefined }
   const job = await client.cron.update(name, changes, { signal })
   output.out(json ? toJson(plain(job)) : `changed ${name}, next at ${time(job.next)}`)
   return 0
@@ -56,16 +58,6 @@ function optionsOf (parsed: Parsed, unset: readonly string[] = []): Changes<Remo
     history: number('history'),
     data: text('input')
   }
-}
-
-function unsetOptions (parsed: Parsed): readonly string[] {
-  const removable = Object.keys(cronOptions).filter(flag => !['schedule', 'every', 'at', 'delivery'].includes(flag))
-  const flags = parsed.list('unset')
-  for (const flag of flags) {
-    if (!removable.includes(flag)) throw new UsageError(`--unset must be one of ${removable.join(', ')}, got "${flag}"`, parsed.command)
-    if (parsed.text(flag) !== undefined) throw new UsageError(`Give either --${flag} or --unset ${flag}, not both`, parsed.command)
-  }
-  return flags
 }
 
 async function removeJob (
@@ -261,7 +253,7 @@ export const cronCommands = {
     summary: 'change the given options of a job',
     options: {
       ...cronOptions,
-      unset: { type: 'string', multiple: true, value: 'OPTION', help: 'remove an option, such as timeout-run (repeatable)' },
+      unset: { type: 'string', multiple: true, value: 'NAME', help: 'remove an option, such as timeout-run (repeatable)' },
       ...reach
     },
     run: withClient(updateJob)
