@@ -5,7 +5,7 @@ import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { highestRevision, openStoredGroup, storedEntries } from './stored-group.js'
-import { configurationEntry, firstConfiguration, newIdentity, raiseEntry, TERM_JUMP } from './successor.js'
+import { configurationEntry, firstConfiguration, newIdentity, POSITIONS, raiseEntry, startAbove, TERMS } from './successor.js'
 import { askVoters } from './voters.js'
 import { dataPath } from '../storage/directory/data-path.js'
 import type { StoredGroup } from './stored-group.js'
@@ -119,11 +119,11 @@ async function replace (store: NodeStore, group: StoredGroup): Promise<string> {
   const last = await lastEntry(group)
   const identity = newIdentity()
   // The log must go on at the next index. So only index and term together are never used twice.
-  const term = Math.max(initial.hardState.term, last.term) + TERM_JUMP
+  const term = startAbove(Math.max(initial.hardState.term, last.term), last.time, TERMS)
   const time = Math.max(last.time, Date.now())
   const entries: Entry[] = []
   const next = (): { index: number, term: number, time: number } => ({ index: last.index + entries.length + 1, term, time })
-  if (isKv) entries.push(raiseEntry(next(), await highestRevision(store, group)))
+  if (isKv) entries.push(raiseEntry(next(), startAbove(await highestRevision(store, group), last.time, POSITIONS)))
   const { policy } = initial.configurations.at(-1)?.configuration ?? {}
   const configuration = firstConfiguration(await identityOf(store), identity, policy, clusterIdOf(group))
   entries.push(configurationEntry(next(), configuration))

@@ -9,7 +9,7 @@ import { checkNamespace } from '../api/validate.js'
 import { decompress, sha256 } from '../storage/group/chunks.js'
 import { CodecError, openGroupStorage, openNodeStore } from '../storage/index.js'
 import { identityOf } from './node-identity.js'
-import { firstConfiguration, INDEX_JUMP, newIdentity, raiseEntry } from './successor.js'
+import { firstConfiguration, newIdentity, POSITIONS, raiseEntry, startAbove } from './successor.js'
 import type { BackupHeader, OpenedBackup } from '../backup/backup-file.js'
 import type { JoinOptions } from '../api/api.js'
 import type { SnapshotMeta } from '../raft/types.js'
@@ -31,7 +31,8 @@ export interface Restored { readonly clusterId: string, readonly header: BackupH
 /**
  * Makes a new group from a backup, on a node that is not running. When the node starts and joins the namespace, it is the only member, and
  * others can join. The group has the state of the backup, with all versions and the rules about who may join, read and write. Its next
- * revision is far above the last one, so that no fencing token is used twice.
+ * revision is above those of the old group and of earlier restores, so that no fencing token is used twice. That relies on this
+ * machine's clock.
  *
  * @throws BackupError if the backup is damaged or incomplete: nothing was restored; EncryptionKeyError if its key is missing; ConflictError
  * if the node has data of that namespace; StoreInUseError if the node is running
@@ -55,7 +56,7 @@ export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: 
 
 async function found (store: NodeStore, storage: GroupStorage, backup: OpenedBackup, signal: AbortSignal | undefined): Promise<string> {
   const { term, time, policy } = backup.manifest
-  const index = backup.manifest.index + INDEX_JUMP
+  const index = startAbove(backup.manifest.index, time, POSITIONS)
   const identity = newIdentity()
   const configuration = firstConfiguration(await identityOf(store), identity, policy)
   const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
@@ -68,7 +69,7 @@ async function found (store: NodeStore, storage: GroupStorage, backup: OpenedBac
     const promoted = storage.promoteStaged(ops, manifest)
     const next = { index: index + 1, term, time: Math.max(time, Date.now()) }
     const prepared = await prepareKv(machine, storage, manifest)
-    const entries = prepared === undefined ? [] : [raiseEntry(next, backup.header.revision ?? index)]
+    const entries = prepared === undefined ? [] : [raiseEntry(next, startAbove(backup.header.revision ?? backup.manifest.index, time, POSITIONS))]
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
     // Everything or nothing: until this batch is durable, the node has no such group.
     await store.store.batch([...ops, ...prepared?.ops ?? []], { sync: true })

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { hex } from '../base/bytes.js'
 import { COMMAND_SET } from '../base/command-set.js'
+import { InvalidArgumentError } from '../errors.js'
 import { factsOfSuccessor } from '../formation/index.js'
 import { encodeKvCommand } from '../machine/index.js'
 import { encodeConfiguration, makeConfiguration } from '../raft/configuration.js'
@@ -9,18 +10,40 @@ import { memberId } from '../wire/index.js'
 import type { Configuration, Entry } from '../raft/types.js'
 import type { GroupIdentity } from '../storage/index.js'
 
-/**
- * Distance between the last known revision of a group and the first one of its successor. The lost members may have used revisions that
- * nobody knows any more, and a fencing token must never be used twice.
- */
-const REVISION_JUMP = 1_000_000_000
+/** A number that only rises in a group, and that programs may use as a fencing token. */
+interface Counter {
+  /** More than any group counts in one ms. */
+  readonly perMs: number
+  /** More than lost members can have counted without anybody knowing. */
+  readonly jump: number
+}
+
+/** Revisions, and log indexes. At this rate they have at most 15 digits until 2056, and stay below {@link MAX_START} until 2151. */
+export const POSITIONS: Counter = { perMs: 1_000, jump: 1_000_000_000 }
+export const TERMS: Counter = { perMs: 1, jump: 1_000_000 }
+
+/** The time at which the clock gives a counter the value 0. It must never change. */
+const EPOCH = Date.UTC(2025, 0, 1)
+/** Leaves room for 5 * 10^14 writes below 2^52, the largest number in the rows of a queue. */
+const MAX_START = 4e15
 
 /**
- * The same for the log index after a restore, and for the term after a recovery. A state machine of the program's own has no revisions, but
- * it may use these as tokens.
+ * Returns the value from which a successor counts on. `last` is the highest known one, and `time` is that of the last known entry.
+ *
+ * Successors of the same data know nothing of each other, and may be on different machines. They share only the time of day. So each
+ * begins at the value of the clock, which no earlier group can have reached. A fixed distance on top of that would add up over
+ * generations, and put them ahead of the next successor of older data.
+ *
+ * @throws InvalidArgumentError if the value is above {@link MAX_START}
  */
-export const INDEX_JUMP = 1_000_000_000
-export const TERM_JUMP = 1_000_000
+export function startAbove (last: number, time: number, { perMs, jump }: Counter, now = Date.now()): number {
+  const byClock = (now - EPOCH) * perMs
+  // A counter is ahead of the clock only if this clock, or that of an earlier successor, is wrong.
+  const start = byClock > last ? byClock : last + jump + Math.max(0, now - time) * perMs
+  if (start <= MAX_START) return start
+  throw new InvalidArgumentError(`The new group would count on from ${start}, which is too high. ` +
+    `Check the clock of this machine: it shows ${new Date(now).toISOString()}`)
+}
 
 /** Identity of a new group, and of this node in it. */
 export function newIdentity (): GroupIdentity {
@@ -56,5 +79,5 @@ export function configurationEntry (at: Position, configuration: Configuration):
 
 /** Returns the command that makes revisions jump, and marks the history before as compacted. */
 export function raiseEntry (at: Position, revision: number): Entry {
-  return { ...at, kind: 'command', data: encodeKvCommand({ type: 'raise', revision: revision + REVISION_JUMP }) }
+  return { ...at, kind: 'command', data: encodeKvCommand({ type: 'raise', revision }) }
 }

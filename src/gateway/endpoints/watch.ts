@@ -21,7 +21,7 @@ export const toCompactedEvent = ({ message }: CompactedError): ServerEvent => ({
 export function lastEventId ({ headers }: RequestHead): number | undefined {
   const id = headers.get('last-event-id')
   if (id === null || id === '') return undefined
-  if (!/^\d{1,15}$/.test(id)) throw new InvalidArgumentError('Last-Event-ID must be the id of an event of this stream')
+  if (!/^\d{1,16}$/.test(id)) throw new InvalidArgumentError('Last-Event-ID must be the id of an event of this stream')
   return Number(id)
 }
 

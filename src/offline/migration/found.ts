@@ -2,7 +2,7 @@ import { hex } from '../../base/bytes.js'
 import { encodeKvCommand, KvMachine, MAX_REVOKED_LEASES } from '../../machine/index.js'
 import { encodeKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
 import { openGroupStorage } from '../../storage/index.js'
-import { configurationEntry, firstConfiguration, newIdentity, raiseEntry, TERM_JUMP } from '../successor.js'
+import { configurationEntry, firstConfiguration, newIdentity, POSITIONS, raiseEntry, TERMS } from '../successor.js'
 import type { Advance, MachineKind, Predecessor } from './types.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
@@ -38,7 +38,7 @@ export async function foundSuccessor (options: FoundOptions): Promise<string> {
   try {
     const identity = newIdentity()
     const configuration = firstConfiguration(self, identity, old.configuration?.policy, old.identity.clusterId)
-    const successor = { ...options, storage, identity, configuration, term: old.term + TERM_JUMP }
+    const successor = { ...options, storage, identity, configuration, term: old.term + TERMS.jump }
     await (machine === 'built-in' ? writeKv(successor) : writeOwn(successor))
     return hex(identity.clusterId)
   } finally {
@@ -77,7 +77,8 @@ async function writeKv (successor: Successor): Promise<void> {
       await machine.apply([{ ...next(), kind: 'command', data: encodeKvCommand({ type: 'revoke', leases, expired: false }) }])
       advance({ step: 'leases', namespace, done: total - machine.leaseCount, total })
     }
-    await machine.apply([raiseEntry(next(), machine.revision)])
+    // Not by the clock, so that a migration that is repeated gives the same state.
+    await machine.apply([raiseEntry(next(), machine.revision + POSITIONS.jump)])
     await machine.flush()
   } finally {
     await machine.close()
