@@ -156,7 +156,10 @@ export class ClientFinder implements PeerFinder {
     }, { timeoutMs, signal, keys: this.keys() })
     if (peerList !== undefined && !this.group.met(peerList, peer)) {
       if (!await this.group.follow(peer, { timeoutMs, signal, keys: this.keys() })) {
-        throw new ForeignClusterError(`is in another group that is named ${this.namespace}, cluster ${hex(peerList.clusterId)}`)
+        const finding = `is in another group that is named ${this.namespace}, cluster ${hex(peerList.clusterId)}`
+        this.routing.metForeign(new ForeignClusterError(`Peer ${peer.toString()} ${finding}, and no member of this client's group ` +
+          'responds. To use the other group, for example after a restore, make a new client'))
+        throw new ForeignClusterError(finding)
       }
       this.group.met(peerList, peer)
     }

@@ -12,7 +12,7 @@ import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
 import { peerTimeout, requireField } from '../protocol/requests.js'
-import { HandleClosedError, NoPeerError, retryRequest } from '../protocol/retry.js'
+import { HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
 import { RequestLostError } from '../../wire/index.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
 import type { FormingNotice } from '../peers/forming-notice.js'
@@ -154,10 +154,22 @@ export class ClientRequests {
         return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at, explain })
       } catch (error) {
         options.onFailedAttempt?.(error as Error)
-        throw error
+        throw at === undefined ? this.#forGroup(error, write) : error
       }
     }
     return await this.#retry(what, attempt, { signal, write, timeoutMs, at })
+  }
+
+  /**
+   * Returns what the failure of one peer means for the whole group. It is a ForeignClusterError exactly if only another group is left. A
+   * single request cannot tell that, because its timeout may end before it has tried every peer.
+   */
+  #forGroup (error: unknown, write: boolean): unknown {
+    const foreign = this.routing.onlyForeign()
+    if (error instanceof ForeignClusterError) return foreign ?? new NoPeerError(error.message, { cause: error })
+    const isUnserved = error instanceof NoPeerError || error instanceof UnknownNamespaceError ||
+      (error instanceof RequestLostError && !(write && error.sent))
+    return isUnserved ? foreign ?? error : error
   }
 
   /** An older member would ignore the access token, and carry out requests with the rights of this node. */
@@ -293,6 +305,8 @@ export class ClientRequests {
       else this.routing.noLeader(peer)
     } else if (error instanceof UnknownNamespaceError || error instanceof ForeignClusterError) this.routing.failed(peer, true)
     else if (isFailure(error)) this.routing.failed(peer)
+    if (error instanceof ForeignClusterError) this.routing.metForeign(error)
+    else if (rankOf(error) === RANK.member) this.routing.groupResponded()
   }
 
   /**

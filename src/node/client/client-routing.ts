@@ -1,5 +1,6 @@
 import { backoffMs } from '../../base/async/backoff.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
+import type { ForeignClusterError } from '../../errors.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** How long a peer is not used after a failure. */
@@ -12,6 +13,8 @@ const BUSY_MS = 1_000
  * How long a member that failed gets no polls of watches, if there are others. If it hangs, it would delay a watch at each of its turns.
  */
 const DISTRUST_MS = 30_000
+/** How long the response of a peer in another group counts. The client asks that peer again much earlier, if it is still there. */
+const FOREIGN_MS = 30_000
 
 interface PeerRecord {
   readonly id: PeerId
@@ -22,6 +25,8 @@ interface PeerRecord {
   hosting: boolean
   /** Number of failures since the last success. */
   failures: number
+  /** Number of responses that the group had given when this peer failed last. */
+  failedAfter?: number
   /** Gets no requests before this time (monotonic, ms). */
   restsUntil: number
   /** Gets no long polls before this time, see {@link BUSY_MS}. */
@@ -46,6 +51,10 @@ export class ClientRouting {
   #current: PeerRecord | undefined
   /** Counts polls of watches. Starts at a random number, so that the clients spread over the members. */
   #turn: number
+  /** Counts the responses of the client's own group. */
+  #responses = 0
+  /** The last refusal of another group since the client's own group responded. */
+  #foreign: { readonly refusal: ForeignClusterError, readonly until: number } | undefined
 
   /** `trusts`: whether a peer may be used at all. */
   constructor (private readonly clock: Clock, random: () => number, private readonly trusts: (peer: PeerId) => boolean = () => true) {
@@ -93,6 +102,7 @@ export class ClientRouting {
 
   /** The peer has served a request. `poll`: any member could serve it, so it does not make this peer the one for other requests. */
   served (id: PeerId, poll = false): void {
+    this.groupResponded()
     // Hot path: nothing changes as long as the leader works.
     if (this.#leaderRecord?.id === id) {
       this.#leaderRecord.problem = undefined
@@ -105,6 +115,22 @@ export class ClientRouting {
     record.restsUntil = 0
     record.problem = undefined
     if (!poll) this.#current = record
+  }
+
+  /** A member of the client's group has responded, perhaps with an error. */
+  groupResponded (): void {
+    this.#responses++
+    this.#foreign = undefined
+  }
+
+  /** A peer is in another group of the same name, which has not taken over the client's group. */
+  metForeign (refusal: ForeignClusterError): void { this.#foreign = { refusal, until: this.clock.now() + FOREIGN_MS } }
+
+  /** Returns the refusal of another group if only that group is left: every known peer has failed since the client's group responded. */
+  onlyForeign (): ForeignClusterError | undefined {
+    if (this.#foreign === undefined || this.clock.now() >= this.#foreign.until) return undefined
+    for (const { failedAfter } of this.#records.values()) if (failedAfter !== this.#responses) return undefined
+    return this.#foreign.refusal
   }
 
   /** A member named the leader. This is only a hint, and another member may name another one. */
@@ -130,6 +156,7 @@ export class ClientRouting {
     record.serving = record.serving && !gone
     record.hosting = record.hosting && !gone
     record.failures++
+    record.failedAfter = this.#responses
     record.distrustedUntil = this.clock.now() + DISTRUST_MS
     record.restsUntil = this.clock.now() + backoffMs(record.failures, REST)
   }

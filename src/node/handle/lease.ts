@@ -70,6 +70,8 @@ export class HeldLease implements Lease {
   #timer: Timer | undefined
   #keepTimer: Timer | undefined
   #revoking: Promise<void> | undefined
+  /** Why the keep-alives have failed since the last one that succeeded. */
+  #failure: unknown
 
   constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
     this.id = id
@@ -136,11 +138,13 @@ export class HeldLease implements Lease {
     const startedAt = clock.now()
     try {
       await this.#attempt(this.#lost.signal, async signal => { await leases.keepAlive(this.id, { signal, timeoutMs: interval * 0.75 }) })
+      this.#failure = undefined
       this.#until = Math.max(this.#until, startedAt + this.ttl)
       this.#keepAt(this.#nextAfter(startedAt))
     } catch (error) {
       if (error instanceof LeaseNotFoundError) this.#lose(error.message, error)
       if (this.#lost.aborted) return
+      this.#failure = error
       log('%s: lease %d was not kept alive, and is tried again: %s', namespace, this.id, (error as Error).message)
       this.#keepAt(clock.now() + Math.min(TRY_AGAIN_MS, interval / 4))
     }
@@ -175,7 +179,8 @@ export class HeldLease implements Lease {
 
   #check (): void {
     if (this.context.clock.now() < this.#until) return
-    this.#lose(`Lease ${this.id} was not kept alive for ${this.ttl} ms: it may have expired, and what it held may be another's`)
+    this.#lose(`Lease ${this.id} was not kept alive for ${this.ttl} ms: it may have expired, and what it held may be another's`,
+      this.#failure)
   }
 
   #lose (message: string, cause?: unknown): void {

@@ -34,6 +34,7 @@ export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOption
   const { clock, random, signal, timeoutMs } = options
   const endsAt = clock.now() + timeoutMs
   let last: RaftMeshError | undefined
+  let best: { error: RaftMeshError, rank: number } | undefined
   let keyless = 0
   return await retry(async () => {
     if (last === undefined) return await attempt(timeoutMs)
@@ -47,16 +48,34 @@ export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOption
       const error = checkAgain(failure, options)
       // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
       if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
-      // If no peer is left because all have failed, the error of the last one says more. So does that of a peer that hosts the namespace.
-      const saysLess = error instanceof NoPeerError || (error instanceof UnknownNamespaceError && last instanceof NoLeaderError)
-      // The last attempt may have had only a few ms, so its lack of a response says nothing about the peer.
-      const isCutOff = error instanceof RequestLostError && clock.now() >= endsAt
-      if (last === undefined || !(saysLess || isCutOff)) last = error
+      last = error
+      const rank = rankOf(error, clock.now() >= endsAt)
+      if (best === undefined || rank >= best.rank) best = { error, rank }
     },
     // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
     skipsPause: earlierFailures => earlierFailures < 2 && last instanceof NotLeaderError && last.leader !== undefined,
-    deadline: { at: endsAt, error: () => outOfTime(last as RaftMeshError, options) }
+    deadline: { at: endsAt, error: () => outOfTime(best?.error as RaftMeshError, options) }
   })
+}
+
+/** How much a failed attempt says about the group. After its timeout, a request reports the latest error of the highest rank. */
+export const RANK = {
+  /** No peer was asked, or the timeout cut off the attempt. */
+  nothing: 0,
+  /** The peer is out of reach, is closing, or does not host the namespace. */
+  absent: 1,
+  /** The peer hosts the namespace, with another cluster id or key. */
+  foreign: 2,
+  /** A member of the group has responded, so the group still exists. */
+  member: 3
+} as const
+
+/** Returns the {@link RANK} of an error. `isLate`: the attempt ended with the timeout, and may have had only a few ms. */
+export function rankOf (error: RaftMeshError, isLate = false): number {
+  if (error instanceof NoPeerError) return RANK.nothing
+  if (error instanceof RequestLostError) return isLate ? RANK.nothing : RANK.absent
+  if (error instanceof UnknownNamespaceError || error instanceof ClosedError) return RANK.absent
+  return error instanceof ForeignClusterError || error instanceof EncryptionKeyError ? RANK.foreign : RANK.member
 }
 
 /** Returns the error if another attempt is safe and can help. Otherwise throws the error for the caller. */

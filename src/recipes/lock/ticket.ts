@@ -1,4 +1,4 @@
-import { LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
+import { ForeignClusterError, LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
@@ -107,6 +107,8 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
     return new LockLostError(`${what}: the place in the line is lost, because its lease has ended`, { cause: error })
   }
   if (!held.aborted) return error
+  // After a LockLostError a program joins the line again, which cannot succeed in this case.
+  for (let cause: unknown = held.reason; cause instanceof Error; cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
   if (held.reason instanceof LockLostError) return held.reason
   return new LockLostError(`${what}: the place in the line is lost: ${describe(held.reason)}`, { cause: held.reason })
 }

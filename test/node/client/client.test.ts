@@ -1,7 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
-import { BusyError, ClosedError, InvalidArgumentError, NoLeaderError, NotLeaderError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
+import { BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
 import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { RequestLostError } from '../../../src/wire/index.js'
@@ -82,6 +82,34 @@ describe('a client with an access token', () => {
     const { clock, client, asked } = setup(new Map([[a, [state(4), written(7)]]]), { accessToken: 'token' })
     await expect(run(clock, client.set('k', 'v'))).rejects.toThrow('too old for the option accessToken')
     expect(asked.filter(({ body }) => body.propose !== undefined)).toEqual([])
+  })
+})
+
+describe('a client that meets another group of its name', () => {
+  /** Each refusal is followed by the client's question whether that group has replaced its own. */
+  const foreign = (): Answer[] => Array.from({ length: 500 }, () => [new ForeignClusterError('another group'), { id: 1 }]).flat()
+  const short = { timeouts: { request: 300, attempt: 300 } }
+
+  it('reports it in every call if its own members are gone, also in a call that does not ask that peer', async () => {
+    const { clock, client } = setup(new Map([[a, foreign()], [b, [new RequestLostError('dead', false)]]]), short)
+    for (let i = 0; i < 20; i++) {
+      await expect(run(clock, client.get('k'))).rejects.toThrow(ForeignClusterError)
+      await expect(run(clock, client.set('k', 'v'))).rejects.toThrow(ForeignClusterError)
+    }
+  })
+
+  it('does not report it while its own group only lacks a leader', async () => {
+    const { clock, client } = setup(new Map([[a, foreign()], [b, [new NoLeaderError('an election')]]]), short)
+    const names = new Set<string>()
+    for (let i = 0; i < 40; i++) await run(clock, client.get('k')).catch((error: Error) => names.add(error.name))
+    expect(names).toContain('NoLeaderError')
+    expect(names).not.toContain('ForeignClusterError')
+  })
+
+  it('does not report it before it has tried all members', async () => {
+    const { clock, client } = setup(new Map<PeerId, Answer[]>([[a, foreign()], [b, ['no stream']], [await makePeer(), [got('v')]]]), short)
+    await expect(run(clock, client.get('k'))).rejects.toThrow(UnavailableError)
+    expect(await run(clock, client.getText('k'))).toBe('v')
   })
 })
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { BusyError, ClosedError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
+import { BusyError, ClosedError, ForeignClusterError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
 import { HandleClosedError, NoPeerError, retryRequest } from '../../../src/node/protocol/retry.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
@@ -99,6 +99,16 @@ describe('retryRequest', () => {
       await new Promise((_resolve, reject) => { clock.setTimer(ms, () => { reject(new RequestLostError('time is up', true)) }) })
     }
     await expect(run(clock, retryAfter(new UnknownNamespaceError('not here'), cutOff, options))).rejects.toThrow('not here')
+  })
+
+  it.each<[Error, Error]>([
+    [new ForeignClusterError('x'), new RequestLostError('dead', false)], [new ForeignClusterError('x'), new UnknownNamespaceError('x')],
+    [new ForeignClusterError('x'), new ClosedError('x')], [new NoLeaderError('x'), new ForeignClusterError('x')]
+  ])('reports %o and not %o, in whichever order they come', async (better, worse) => {
+    const { clock, options } = setup()
+    for (const [first, later] of [[better, worse], [worse, better]]) {
+      await expect(run(clock, retryAfter(first, async () => { throw later }, options))).rejects.toMatchObject({ name: better.name })
+    }
   })
 
   it('stops if two members name each other as leader', async () => {

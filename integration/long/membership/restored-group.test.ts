@@ -1,0 +1,114 @@
+import { createReadStream, createWriteStream } from 'node:fs'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { createNode, ForeignClusterError, restoreGroup } from '../../../src/index.js'
+import { recoverGroup } from '../../../src/offline/recover.js'
+import type { Cluster, JoinOptions, RaftNode } from '../../../src/index.js'
+
+const NS = '/raft/orders'
+const alone: JoinOptions = { preset: 'local', bootstrap: { mode: 'force' } }
+let directory: string
+const nodes = new Set<RaftNode>()
+beforeEach(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-restored-')) })
+afterEach(async () => {
+  await stop(...nodes)
+  await rm(directory, { recursive: true, force: true })
+})
+
+async function start (name: string, bootstrap: string[] = [], listen = '/ip4/127.0.0.1/tcp/0'): Promise<RaftNode> {
+  const node = await createNode({ dataDir: join(directory, name), listen: [listen], bootstrap })
+  nodes.add(node)
+  return node
+}
+
+async function stop (...some: RaftNode[]): Promise<void> {
+  for (const node of some) nodes.delete(node)
+  await Promise.all(some.map(async node => { await node.stop() }))
+}
+
+async function startGroup (name: string, size: number): Promise<{ members: RaftNode[], cluster: Cluster }> {
+  const members = [await start(`${name}0`)]
+  for (let i = 1; i < size; i++) members.push(await start(`${name}${i}`, members[0].addresses().map(String)))
+  const clusters = await Promise.all(members.map(async node => await node.join(NS, { bootstrap: { mode: 'expect', expect: size } })))
+  await Promise.all(clusters.map(async cluster => { await cluster.ready({ timeout: 60_000 }) }))
+  return { members, cluster: clusters[0] }
+}
+
+async function save (cluster: Cluster, file: string): Promise<void> { await pipeline(cluster.backup(), createWriteStream(join(directory, file))) }
+
+async function restore (file: string, name: string): Promise<void> {
+  await restoreGroup(createReadStream(join(directory, file)), { dataDir: join(directory, name), namespace: NS })
+}
+
+/** Starts the only member of a group, and returns the token of a lock. Leaves a backup with the name of the node. */
+async function tokenOf (name: string): Promise<number> {
+  const node = await start(name)
+  const cluster = await node.join(NS, alone)
+  const lock = await cluster.lock('x')
+  await lock.release()
+  await cluster.queue('jobs').push('job')
+  await (await cluster.queue('jobs').pop())[0].ack()
+  await save(cluster, `${name}.backup`)
+  await stop(node)
+  return lock.token
+}
+
+it('gives higher tokens after each restore, of the same backup or of a later one', async () => {
+  let last = await tokenOf('source')
+  for (const [from, to] of [['source', 'a'], ['source', 'b'], ['b', 'c'], ['b', 'd'], ['source', 'e']]) {
+    await restore(`${from}.backup`, to)
+    const token = await tokenOf(to)
+    expect(token, `${from} as ${to}`).toBeGreaterThan(last)
+    last = token
+  }
+})
+
+it('gives higher tokens after each recovery of copies of one node', async () => {
+  await stop(...(await startGroup('old', 2)).members)
+  let last = 0
+  for (const name of ['a', 'b']) {
+    await cp(join(directory, 'old0'), join(directory, name), { recursive: true })
+    await recoverGroup({ dataDir: join(directory, name), namespace: NS, confirm: async () => true })
+    const token = await tokenOf(name)
+    expect(token).toBeGreaterThan(last)
+    last = token
+  }
+})
+
+it.each(['the same', 'another'])('ends all work of a client after a restore at the old address, with %s peer id', async kind => {
+  const { members, cluster } = await startGroup('old', 3)
+  const address = String(members[0].addresses()[0]).split('/p2p/')[0]
+  const client = (await start('client', [address])).client(NS, { timeouts: { request: 2_000 } })
+  await save(cluster, 'backup')
+  await cluster.lock('x')
+  await cluster.election('x').campaign('old')
+  await client.cron.add({ name: 'job', delivery: 'at-most-once', schedule: '0 0 1 1 *' })
+  const lease = await client.lease({ ttl: 15_000 })
+  const work = {
+    watch: (await client.watch({ prefix: 'k' })).next(),
+    consumer: client.queue('jobs').consume(() => {}),
+    worker: (await client.cron.subscribe('job', () => {})).closed,
+    lock: client.lock('x', { ttl: 15_000 }),
+    campaign: client.election('x').campaign('new', { ttl: 15_000 }),
+    observer: (async () => { for await (const leader of client.election('x').observe()) expect(leader).toBeDefined() })(),
+    lease: new Promise((_resolve, reject) => { lease.signal.addEventListener('abort', () => { reject((lease.signal.reason as Error).cause) }) })
+  }
+  const ended = Promise.all(Object.entries(work).map(async ([name, one]) => [name, await one.catch((error?: Error) => error?.name)]))
+  await client.set('other', 'x')
+  await stop(...members.slice(1))
+  await stop(members[0])
+
+  const name = kind === 'the same' ? 'old0' : 'new'
+  if (kind === 'the same') {
+    const node = await start(name)
+    await node.raft.dropData(NS)
+    await stop(node)
+  }
+  await restore('backup', name)
+  await (await start(name, [], address)).join(NS, alone)
+  expect(await ended).toEqual(Object.keys(work).map(one => [one, 'ForeignClusterError']))
+  for (let i = 0; i < 3; i++) await expect(client.set('k', 'v')).rejects.toThrow(ForeignClusterError)
+}, 120_000)
