@@ -90,7 +90,7 @@ it.each(['the same', 'another'])('ends all work of a client after a restore at t
   const work = {
     watch: (await client.watch({ prefix: 'k' })).next(),
     consumer: client.queue('jobs').consume(() => {}),
-    worker: (await client.cron.subscribe('job', () => {})).closed,
+    worker: (await client.cron.run('job', () => {})).closed,
     lock: client.lock('x', { ttl: 15_000 }),
     campaign: client.election('x').campaign('new', { ttl: 15_000 }),
     observer: (async () => { for await (const leader of client.election('x').observe()) expect(leader).toBeDefined() })(),

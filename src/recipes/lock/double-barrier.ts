@@ -1,4 +1,4 @@
-import { ConflictError, LockLostError } from '../../errors.js'
+import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { equalBytes } from '../../base/bytes.js'
 import { Line } from './line.js'
@@ -6,12 +6,14 @@ import { ownPrefix } from '../shared/names.js'
 import { giveUpOnError } from './ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import type { LineView, Ticket } from './ticket.js'
+import type { Ticket } from './ticket.js'
 import type { LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export const MAX_COUNT = 1_000
+/** A round is named after the create revision of its last ticket. */
+const ROUND = /^round (\d+)$/
 
 /**
  * Makes `count` participants start together and finish together. Each participant takes a ticket for a line. The last of the first `count`
@@ -69,7 +71,7 @@ class LineDoubleBarrier implements DoubleBarrier {
     const { ticket, round } = this.#entered
     const signal = options.signal ?? this.context.signal
     await retryTransient(this.context, signal, async () => { await ticket.leave({ signal }) })
-    await this.#waitFor(signal, ({ tickets }) => tickets.some(({ value }) => equalBytes(value, round)) ? undefined : round)
+    await this.#waitForEnd(round, signal)
     this.#entered = undefined
     this.#entering = false
   }
@@ -77,18 +79,37 @@ class LineDoubleBarrier implements DoubleBarrier {
   /** Waits until the ticket belongs to a round, and returns the round. */
   async #waitForRound (ticket: Ticket, caller: AbortSignal | undefined): Promise<Uint8Array> {
     using linked = new LinkedSignal([caller, ticket.signal])
-    return await this.#waitFor(linked.signal, async ({ tickets }) => {
-      const mine = tickets.find(row => row.createRevision === ticket.token)
-      if (mine === undefined) throw new LockLostError(`${this.#line.what}: the place is lost, because its lease has ended`)
-      if (!isWaiting(mine)) return mine.value
-      const waiting = tickets.filter(isWaiting)
-      // The first participant determines the count.
-      this.#checkCounts(waiting.slice(0, waiting.indexOf(mine)))
-      const group = waiting.slice(0, this.count)
-      // Only the last one of the group starts the round. If it dies before that, the next participant becomes the last one.
-      if (group.length === this.count && group.at(-1) === mine) await this.#startRound(group, linked.signal)
-      return undefined
-    })
+    const { signal } = linked
+    // The waiting tickets ahead only become fewer. So one that is not the last of its group never will be, and needs only its own row.
+    for (let count = this.count; ;) {
+      const { own, tickets, revision } = await retryTransient(this.context, signal, async () => {
+        const view = await this.#line.readAhead(ticket, { count, where: isWaiting }, { signal })
+        if (!isWaiting(view.own) || count === 0) return view
+        // The first participant determines the count.
+        this.#checkCounts(view.tickets)
+        // Only the last one of the group starts the round. If it dies before that, the next participant becomes the last one.
+        if (view.tickets.length === count - 1) await this.#startRound([...view.tickets, view.own], signal)
+        return view
+      })
+      if (!isWaiting(own)) return own.value
+      if (tickets.length < count - 1) count = 0
+      const ahead = count === 0 ? [] : tickets.slice(-count)
+      await this.#line.waitForChange([own, ...ahead].map(({ key }) => key), revision, signal)
+    }
+  }
+
+  /**
+   * Waits until no ticket of the round is left. It watches one at a time, from either end in turn. So few of them wake it, whether the
+   * participants leave in the order of their arrival or in the opposite one.
+   */
+  async #waitForEnd (round: Uint8Array, signal: AbortSignal): Promise<void> {
+    const last = Number(ROUND.exec(new TextDecoder().decode(round))?.[1] ?? Number.MAX_SAFE_INTEGER)
+    for (let reverse = true; ; reverse = !reverse) {
+      const { tickets, revision } = await retryTransient(this.context, signal,
+        async () => await this.#line.find(last, ({ value }) => equalBytes(value, round), reverse, { signal }))
+      if (tickets.length === 0) return
+      await this.#line.waitForChange([tickets[0].key], revision, signal)
+    }
   }
 
   /** Starts a round for the whole group or, if one of its participants has died in the meantime, for nobody. */
@@ -106,18 +127,6 @@ class LineDoubleBarrier implements DoubleBarrier {
       if (theirs !== this.count) {
         throw new ConflictError(`${this.#line.what} waits for ${theirs} participants, not ${this.count}: all must pass the same count`)
       }
-    }
-  }
-
-  /** Reads the line after every change until `find` returns a result. */
-  async #waitFor<T> (signal: AbortSignal, find: (view: LineView) => T | undefined | Promise<T | undefined>): Promise<T> {
-    for (;;) {
-      const { found, revision } = await retryTransient(this.context, signal, async () => {
-        const view = await this.#line.read({ signal })
-        return { found: await find(view), revision: view.revision }
-      })
-      if (found !== undefined) return found
-      await this.#line.waitForChange(revision, signal)
     }
   }
 }

@@ -48,7 +48,8 @@ export function election (context: RecipeContext, name: string): Election {
       return new HeldLeadership(context, name, await takeTurn(context, line, { value: bytes, permits: 1 }, options))
     },
     async leader (options = {}) {
-      return leaderOf((await line.read(options)).tickets)
+      const first = await line.first(options)
+      return leaderOf(first === undefined ? [] : [first])
     },
     observe (options = {}) {
       checkOptions(options, ['signal'], 'the options of observe')

@@ -6,20 +6,35 @@ import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { LineView } from './ticket.js'
-import type { LeaseOptions, Row } from '../key-value.js'
+import type { KeyRange, LeaseOptions, Page, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** A new ticket, and those ahead of it if they are known without a read. */
 export interface Place { readonly ticket: Ticket, readonly ahead: LineView | undefined }
 
-/** Checks other tickets in the line, and throws if this participant does not match them. */
-export type CheckTickets = (others: readonly Row[]) => void
+/** How many participants may hold at a time, and an optional check of other tickets, which throws if they do not match this one. */
+export interface TurnRule { readonly permits: number, readonly check?: (others: readonly Row[]) => void }
+
+/** Which tickets ahead a read looks for. It ends when it has `count` of them. */
+export interface Wanted { readonly count: number, readonly where?: (ticket: Row) => boolean }
+
+/** Rows in the first page of a search, and at most in later ones. */
+const FIRST_PAGE = 8
+const MAX_PAGE = 10_000
+/** Up to this number of revisions between a ticket's lease and its key, one scan reads the tickets that came in between, too. */
+const FEW_BETWEEN = 64
+
+/** Returns how many tickets ahead a waiter keeps track of. A view with fewer than these is complete. */
+const windowOf = (permits: number): number => 2 * permits + 1
 
 /**
  * A waiting line, the basis of locks, semaphores, elections and double barriers. Each participant creates a key under `prefix`, with a
  * lease of its own. The line is ordered by the create revisions of these keys. The log gives later writes higher revisions, so nobody can
  * get ahead of an existing ticket. Once nobody is ahead of a participant, it stays first for as long as its lease lives.
+ *
+ * A key ends with the id of its lease, which is the revision of the grant. So no ticket ahead has a key above one's own create revision,
+ * and the nearest keys below one's own are mostly those of the nearest tickets. A participant therefore reads only a part of a long line.
  *
  * A ticket costs one small key, which is deleted with its lease. A group has at most 100,000 leases.
  */
@@ -77,84 +92,154 @@ export class Line {
    * that leave during the read may or may not be included, but everyone who is there all the time is.
    */
   async read (options: AbortOptions): Promise<LineView> {
-    const { kv } = this.context
-    const rows: Row[] = []
-    let page = await kv.scan({ ...options, prefix: this.prefix })
-    const { revision } = page
-    rows.push(...page.rows)
-    while (page.next !== undefined) {
-      page = await kv.scan({ ...options, prefix: this.prefix, after: page.next })
-      rows.push(...page.rows)
+    const tickets: Row[] = []
+    let revision: number | undefined
+    for await (const page of this.#pages({ prefix: this.prefix }, false, MAX_PAGE, options)) {
+      revision ??= page.revision
+      tickets.push(...page.rows)
     }
-    return { tickets: rows.sort((a, b) => a.createRevision - b.createRevision), revision }
+    return { tickets: tickets.sort(byArrival), revision: revision as number }
+  }
+
+  /** Returns the first ticket of the line. */
+  async first (options: AbortOptions): Promise<Row | undefined> {
+    let first: Row | undefined
+    for await (const { rows } of this.#pages({ prefix: this.prefix }, false, FIRST_PAGE, options)) {
+      for (const row of rows) {
+        if (first === undefined || row.createRevision < first.createRevision) first = row
+        if (Buffer.compare(row.key, this.#endOf(first.createRevision)) >= 0) return first
+      }
+    }
+    return first
+  }
+
+  /** Returns a ticket that was created up to the revision `token` and that `where` accepts. The view is empty if there is none. */
+  async find (token: number, where: (ticket: Row) => boolean, reverse: boolean, options: AbortOptions): Promise<LineView> {
+    let revision: number | undefined
+    for await (const page of this.#pages({ from: this.prefix, to: this.#endOf(token) }, reverse, FIRST_PAGE, options)) {
+      revision ??= page.revision
+      const found = page.rows.find(where)
+      if (found !== undefined) return { tickets: [found], revision }
+    }
+    return { tickets: [], revision: revision as number }
   }
 
   /** Returns whether fewer than `permits` tickets are taken. */
-  async hasRoom (permits: number, options: AbortOptions, check?: CheckTickets): Promise<boolean> {
+  async hasRoom ({ permits, check }: TurnRule, options: AbortOptions): Promise<boolean> {
     const { rows } = await this.context.kv.scan({ ...options, prefix: this.prefix, limit: permits })
     check?.(rows)
     return rows.length < permits
   }
 
-  /** Returns the tickets ahead of a place, the nearest one last. Reads them if they are not known. `check` may reject them. */
-  async ahead ({ ticket, ahead: known }: Place, caller: AbortSignal | undefined, check?: CheckTickets): Promise<LineView> {
-    const ahead = known ?? await this.#readAhead(ticket, caller)
-    check?.(ahead.tickets)
+  /** Returns the tickets ahead of a place, the nearest one last. In a long line these are only the nearest, but more than `permits`. */
+  async ahead ({ ticket, ahead: known }: Place, { permits, check }: TurnRule, caller: AbortSignal | undefined): Promise<LineView> {
+    const count = windowOf(permits)
+    const { tickets, revision } = known ?? await this.#readWindow(ticket, count, caller)
+    check?.(tickets)
     // If the process was paused while it waited for the response, the lease may have ended in the meantime.
     ticket.throwIfEnded()
-    return ahead
+    return { tickets: tickets.slice(-count), revision }
   }
 
-  /** Waits for any change after the given revision. */
-  async waitForChange (revision: number, signal: AbortSignal): Promise<void> {
-    await watchUntil(this.context, { prefix: this.prefix }, revision, signal, () => true)
+  /**
+   * Reads a ticket's own row, and the wanted tickets ahead of it. Returns fewer than `count` only if there are no more.
+   *
+   * @throws LockLostError if the ticket is gone
+   */
+  async readAhead (ticket: Ticket, { count, where }: Wanted, options: AbortOptions): Promise<LineView & { readonly own: Row }> {
+    const { key, token, lease } = ticket
+    const [afterOwn, end] = [keyAfter(key), this.#endOf(token)]
+    const isFar = token - lease.id > FEW_BETWEEN
+    const ranges = isFar ? [{ from: this.prefix, to: afterOwn }, { from: afterOwn, to: end }] : [{ from: this.prefix, to: end }]
+    const tickets: Row[] = []
+    let own: Row | undefined
+    let revision: number | undefined
+    search: for (const range of ranges) {
+      for await (const page of this.#pages(range, true, count + FIRST_PAGE, options)) {
+        revision ??= page.revision
+        for (const row of page.rows) {
+          if (row.createRevision === token && equalBytes(row.key, key)) own = row
+          else if (row.createRevision < token && where?.(row) !== false) tickets.push(row)
+        }
+        if (own !== undefined && tickets.length >= count) break search
+      }
+    }
+    if (own === undefined) throw this.#lost()
+    return { own, tickets: tickets.sort(byArrival), revision: revision as number }
   }
 
-  async #readAhead (ticket: Ticket, caller: AbortSignal | undefined): Promise<LineView> {
+  /** Waits until one of some keys changes after a revision. Also resolves after a gap in the history. */
+  async waitForChange (keys: readonly Uint8Array[], revision: number, signal: AbortSignal): Promise<void> {
+    const names = new Set(keys.map(key => byteString(key)))
+    await watchUntil(this.context, rangeOf(keys), revision, signal, batch => batch.some(({ key }) => names.has(byteString(key))))
+  }
+
+  async #readWindow (ticket: Ticket, count: number, caller: AbortSignal | undefined): Promise<LineView> {
     using linked = new LinkedSignal([caller, ticket.signal])
     const { signal } = linked
-    const { tickets, revision } = await retryTransient(this.context, signal, async () => await this.read({ signal }))
-    const mine = tickets.findIndex(row => row.createRevision === ticket.token && equalBytes(row.key, ticket.key))
-    if (mine === -1) throw this.#lost()
-    return { tickets: tickets.slice(0, mine), revision }
+    return await retryTransient(this.context, signal, async () => await this.readAhead(ticket, { count }, { signal }))
   }
+
+  /** Yields the pages of a range. Each is twice as long as the one before, so that a search reads little more than it needs. */
+  async * #pages (range: KeyRange, reverse: boolean, first: number, options: AbortOptions): AsyncGenerator<Page> {
+    let after: Uint8Array | undefined
+    for (let limit = first; ; limit *= 2) {
+      const page = await this.context.kv.scan({ ...options, ...range, reverse, after, limit: Math.min(limit, MAX_PAGE) })
+      yield page
+      after = page.next
+      if (after === undefined) return
+    }
+  }
+
+  /** Returns the key behind those of all tickets that were created up to a revision. */
+  #endOf (token: number): Uint8Array { return keyAfter(numberedKey(this.prefix, token)) }
 
   /**
    * Waits until fewer than `permits` of the tickets `ahead` are left. Rejects when the signal aborts or the place is lost.
    *
-   * Far back in the line of a lock, a participant watches only the ticket that is two places ahead, and reads the line when that goes. So a
-   * release wakes two waiters and not all, and the first of them needs no read.
+   * Far back in the line, a participant watches only the nearest tickets, and reads again when `permits` + 1 of them are left. So a release
+   * wakes a few waiters and not all, and the first of them needs no read. For a lock, that is one key: the ticket two places ahead.
    */
-  async waitForTurn (ticket: Ticket, ahead: LineView, permits: number, caller: AbortSignal | undefined): Promise<void> {
+  async waitForTurn (ticket: Ticket, ahead: LineView, rule: TurnRule, caller: AbortSignal | undefined): Promise<void> {
     using linked = new LinkedSignal([caller, ticket.signal])
     const { signal } = linked
-    for (let view = ahead; view.tickets.length >= permits; view = await this.#readAhead(ticket, signal)) {
+    const { permits } = rule
+    for (let view = ahead; view.tickets.length >= permits; view = await this.ahead({ ticket, ahead: undefined }, rule, signal)) {
       const { tickets, revision } = view
-      if (permits === 1 && tickets.length > 2) {
+      if (tickets.length < windowOf(permits)) {
+        if (await this.#follow(ticket, view, permits, signal)) break
+      } else if (permits === 1) {
         const { key } = tickets[tickets.length - 2]
         await watchUntil(this.context, { key }, revision, signal, batch => batch.some(({ type }) => type === 'delete'))
-      } else if (await this.#follow(ticket, view, permits, signal)) break
+      } else await this.#follow(ticket, view, permits + 2, signal)
     }
     // See `ahead`.
     ticket.throwIfEnded()
   }
 
   /**
-   * Follows the tickets ahead and this one in one watch, because its lease may be revoked without its knowing. Returns true once it is this
-   * ticket's turn, and false after a gap in the history.
+   * Follows the tickets ahead and this one in one watch, because its lease may be revoked without its knowing. Returns true once fewer than
+   * `below` of those ahead are left, and false after a gap in the history.
    */
-  async #follow (ticket: Ticket, { tickets, revision }: LineView, permits: number, signal: AbortSignal): Promise<boolean> {
+  async #follow (ticket: Ticket, { tickets, revision }: LineView, below: number, signal: AbortSignal): Promise<boolean> {
     const staying = new Set(tickets.map(({ key }) => byteString(key)))
-    const keys = [ticket.key, ...tickets.map(({ key }) => key)].sort((a, b) => Buffer.compare(a, b))
-    return await watchUntil(this.context, { from: keys[0], to: keyAfter(keys[keys.length - 1]) }, revision, signal, batch => {
+    return await watchUntil(this.context, rangeOf([ticket.key, ...tickets.map(({ key }) => key)]), revision, signal, batch => {
       for (const { type, key } of batch) {
         if (type !== 'delete') continue
         if (equalBytes(key, ticket.key)) throw this.#lost()
         staying.delete(byteString(key))
       }
-      return staying.size < permits
+      return staying.size < below
     })
   }
 
   #lost (): LockLostError { return new LockLostError(`${this.what}: the place in the line is lost, because its lease has ended`) }
+}
+
+const byArrival = (a: Row, b: Row): number => a.createRevision - b.createRevision
+
+/** Returns the smallest range that contains all of these keys. */
+function rangeOf (keys: readonly Uint8Array[]): KeyRange {
+  const sorted = keys.toSorted((a, b) => Buffer.compare(a, b))
+  return { from: sorted[0], to: keyAfter(sorted[sorted.length - 1]) }
 }

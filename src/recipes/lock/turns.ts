@@ -2,7 +2,7 @@ import { UnavailableError } from '../../errors.js'
 import { giveUpOnError } from './ticket.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
-import type { CheckTickets, Line } from './line.js'
+import type { Line, TurnRule } from './line.js'
 import type { Ticket } from './ticket.js'
 import type { LeaseOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -22,10 +22,8 @@ const JOIN_TIMEOUT_MS = 10_000
 /** `wait` is over because others were ahead. Tells this case apart from a group that could not be reached. */
 export class WaitOverError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
-/**
- * The value for the ticket, how many participants may hold at a time, and an optional check of the tickets ahead.
- */
-export interface TurnRequest { readonly value: Uint8Array, readonly permits: number, readonly check?: CheckTickets }
+/** The rule of a line, and the value for the ticket. */
+export interface TurnRequest extends TurnRule { readonly value: Uint8Array }
 
 /** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
@@ -48,12 +46,12 @@ export async function takeTurn (
   const joining = joinLimit?.signal ?? signal
   const place = await line.enter(value, check !== undefined, { ttl, signal: joining })
   const { ticket } = place
-  const ahead = await giveUpOnError(ticket, joining, async () => await line.ahead(place, joining, check))
+  const ahead = await giveUpOnError(ticket, joining, async () => await line.ahead(place, turn, joining))
   if (ahead.tickets.length < permits) return ticket
 
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
   const waiting = waitLimit?.signal ?? signal
-  await giveUpOnError(ticket, waiting, async () => { await line.waitForTurn(ticket, ahead, permits, waiting) })
+  await giveUpOnError(ticket, waiting, async () => { await line.waitForTurn(ticket, ahead, turn, waiting) })
   return ticket
 }
 
@@ -61,10 +59,10 @@ export async function takeTurn (
 export async function takeIfFree (line: Line, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Ticket | undefined> {
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
-  if (!await line.hasRoom(turn.permits, { signal }, turn.check)) return undefined
+  if (!await line.hasRoom(turn, { signal })) return undefined
   const place = await line.enter(turn.value, turn.check !== undefined, { ttl, signal })
   const { ticket } = place
-  const ahead = await giveUpOnError(ticket, signal, async () => await line.ahead(place, signal, turn.check))
+  const ahead = await giveUpOnError(ticket, signal, async () => await line.ahead(place, turn, signal))
   if (ahead.tickets.length < turn.permits) return ticket
   await ticket.giveUp()
   return undefined
