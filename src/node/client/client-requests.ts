@@ -13,7 +13,7 @@ import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
 import { peerTimeout, requireField } from '../protocol/requests.js'
 import { HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
-import { RequestLostError } from '../../wire/index.js'
+import { RequestLostError, UnreachableError } from '../../wire/index.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
 import type { FormingNotice } from '../peers/forming-notice.js'
 import type { CurrentGroup } from '../peers/own-join.js'
@@ -167,7 +167,7 @@ export class ClientRequests {
   #forGroup (error: unknown, write: boolean): unknown {
     const foreign = this.routing.onlyForeign()
     if (error instanceof ForeignClusterError) return foreign ?? new NoPeerError(error.message, { cause: error })
-    const isUnserved = error instanceof NoPeerError || error instanceof UnknownNamespaceError ||
+    const isUnserved = error instanceof NoPeerError || error instanceof UnknownNamespaceError || error instanceof UnreachableError ||
       (error instanceof RequestLostError && !(write && error.sent))
     return isUnserved ? foreign ?? error : error
   }

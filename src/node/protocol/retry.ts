@@ -4,7 +4,7 @@ import {
   NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError,
   UnknownOutcomeError
 } from '../../errors.js'
-import { RequestLostError } from '../../wire/index.js'
+import { RequestLostError, UnreachableError } from '../../wire/index.js'
 import type { Clock } from '../../base/async/clock.js'
 
 const RETRY = { minMs: 5, maxMs: 250 }
@@ -73,7 +73,7 @@ export const RANK = {
 /** Returns the {@link RANK} of an error. `isLate`: the attempt ended with the timeout, and may have had only a few ms. */
 export function rankOf (error: RaftMeshError, isLate = false): number {
   if (error instanceof NoPeerError) return RANK.nothing
-  if (error instanceof RequestLostError) return isLate ? RANK.nothing : RANK.absent
+  if (error instanceof RequestLostError || error instanceof UnreachableError) return isLate ? RANK.nothing : RANK.absent
   if (error instanceof UnknownNamespaceError || error instanceof ClosedError) return RANK.absent
   return error instanceof ForeignClusterError || error instanceof EncryptionKeyError ? RANK.foreign : RANK.member
 }
@@ -133,6 +133,7 @@ function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: Ret
   if (last instanceof ForeignClusterError) return new ForeignClusterError(message, { cause: last })
   if (last instanceof NotLeaderError || last instanceof NoLeaderError) return new NoLeaderError(message, { cause: last })
   // Keeps the class of the last error, such as BusyError. RequestLostError is internal, so callers never see it.
-  if (write && !(last instanceof RequestLostError)) return Object.assign(last, { message })
+  // All requests that waited for one connection share its UnreachableError, so that one must not be changed.
+  if (write && !(last instanceof RequestLostError || last instanceof UnreachableError)) return Object.assign(last, { message })
   return new UnavailableError(message, { cause: last })
 }

@@ -3,12 +3,13 @@ import { raceSignal } from 'race-signal'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import { ClosedError, UnavailableError, asError } from '../../errors.js'
+import { ClosedError, asError } from '../../errors.js'
 import { CommandConnection } from './command-connection.js'
 import { COMMAND_PROTOCOL } from '../protocol-names.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { LogLimit } from '../stream/log-limit.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
+import { UnreachableError } from '../stream/errors.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { ComponentLogger, Logger, PeerId } from '@libp2p/interface'
 import type { Dialer } from '../stream/dialer.js'
@@ -121,7 +122,7 @@ export class CommandConnections implements AsyncDisposable {
       return connection
     } catch (err) {
       if (err instanceof ClosedError) throw err
-      throw new UnavailableError(`cannot open a command stream to ${peer}: ${asError(err).message}`, { cause: err })
+      throw new UnreachableError(`cannot open a command stream to ${peer}: ${asError(err).message}`, { cause: err })
     }
   }
 }

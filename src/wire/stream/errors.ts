@@ -1,4 +1,4 @@
-import { MalformedFrameError, RaftMeshError } from '../../errors.js'
+import { MalformedFrameError, RaftMeshError, UnavailableError } from '../../errors.js'
 import type { Outcome } from '../../errors.js'
 
 /**
@@ -17,3 +17,6 @@ export class RequestLostError extends RaftMeshError {
 
 /** A sealed box names a key that this node has, but cannot be opened with it, or is repeated or out of order. Its stream must be closed. */
 export class BrokenSealError extends MalformedFrameError { static override readonly name: string = 'MalformedFrameError' }
+
+/** No stream to the peer could be opened. Unlike a plain UnavailableError, it is no response of the peer. */
+export class UnreachableError extends UnavailableError { static override readonly name: string = 'UnavailableError' }

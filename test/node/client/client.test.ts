@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
 import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
-import { RequestLostError } from '../../../src/wire/index.js'
+import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { ClientRouting } from '../../../src/node/client/client-routing.js'
@@ -91,7 +91,7 @@ describe('a client that meets another group of its name', () => {
   const short = { timeouts: { request: 300, attempt: 300 } }
 
   it('reports it in every call if its own members are gone, also in a call that does not ask that peer', async () => {
-    const { clock, client } = setup(new Map([[a, foreign()], [b, [new RequestLostError('dead', false)]]]), short)
+    const { clock, client } = setup(new Map([[a, foreign()], [b, [new RequestLostError('dead', false), new UnreachableError('dead')]]]), short)
     for (let i = 0; i < 20; i++) {
       await expect(run(clock, client.get('k'))).rejects.toThrow(ForeignClusterError)
       await expect(run(clock, client.set('k', 'v'))).rejects.toThrow(ForeignClusterError)

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { BusyError, ClosedError, ForeignClusterError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
 import { HandleClosedError, NoPeerError, retryRequest } from '../../../src/node/protocol/retry.js'
-import { RequestLostError } from '../../../src/wire/index.js'
+import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { Attempt, RetryOptions } from '../../../src/node/protocol/retry.js'
 
@@ -103,7 +103,7 @@ describe('retryRequest', () => {
 
   it.each<[Error, Error]>([
     [new ForeignClusterError('x'), new RequestLostError('dead', false)], [new ForeignClusterError('x'), new UnknownNamespaceError('x')],
-    [new ForeignClusterError('x'), new ClosedError('x')], [new NoLeaderError('x'), new ForeignClusterError('x')]
+    [new ForeignClusterError('x'), new UnreachableError('x')], [new ForeignClusterError('x'), new ClosedError('x')], [new NoLeaderError('x'), new ForeignClusterError('x')]
   ])('reports %o and not %o, in whichever order they come', async (better, worse) => {
     const { clock, options } = setup()
     for (const [first, later] of [[better, worse], [worse, better]]) {
