@@ -69,7 +69,8 @@ async function found (store: NodeStore, storage: GroupStorage, backup: OpenedBac
     const promoted = storage.promoteStaged(ops, manifest)
     const next = { index: index + 1, term, time: Math.max(time, Date.now()) }
     const prepared = await prepareKv(machine, storage, manifest)
-    const entries = prepared === undefined ? [] : [raiseEntry(next, startAbove(backup.header.revision ?? backup.manifest.index, time, POSITIONS))]
+    const revision = startAbove(backup.header.revision ?? backup.manifest.index, time, POSITIONS)
+    const entries = prepared === undefined ? [] : [raiseEntry(next, revision)]
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
     // Everything or nothing: until this batch is durable, the node has no such group.
     await store.store.batch([...ops, ...prepared?.ops ?? []], { sync: true })

@@ -155,7 +155,8 @@ export class Line {
     let own: Row | undefined
     let revision: number | undefined
     search: for (const range of ranges) {
-      for await (const page of this.#pages(range, true, count + FIRST_PAGE, options)) {
+      // The keys above one's own are mostly of later tickets, so that range is read to its end.
+      for await (const page of this.#pages(range, true, range.from === afterOwn ? MAX_PAGE : count + FIRST_PAGE, options)) {
         revision ??= page.revision
         for (const row of page.rows) {
           if (row.createRevision === token && equalBytes(row.key, key)) own = row
