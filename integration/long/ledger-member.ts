@@ -8,6 +8,11 @@ import type { Raftmesh } from '../../test/compatibility/old-version.js'
 export const KV = '/raft/upgrade'
 export const LEDGER = '/raft/upgrade-ledger'
 
+/** Errors that the documentation allows while a member dies or the leader changes. Any other error fails the test. */
+export const EXPECTED_ERRORS = new Set(['UnknownOutcomeError', 'NoLeaderError', 'UnavailableError', 'LockLostError'])
+/** Makes the logs grow faster than the states. A member takes a snapshot only when its log has outgrown the last one. */
+export const PADDING = ' '.repeat(32 * 1024)
+
 export interface LedgerMethods { ledger: (args: null) => Promise<Ledger['entries']> }
 
 /** The methods that only members of this version have. */

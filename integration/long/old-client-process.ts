@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { serve } from '../../test/support/rpc.js'
 import { importBuilt } from '../../test/compatibility/old-version.js'
 import { writeAsHolder } from './lock-holder.js'
-import { KV, LEDGER } from './ledger-member.js'
+import { EXPECTED_ERRORS, KV, LEDGER, PADDING } from './ledger-member.js'
 import type { Client, CommandSession, RaftNode } from '../../src/index.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
 
@@ -32,11 +32,7 @@ export interface OldClientMethods {
   finish: (args: null) => Promise<Observations>
 }
 
-/** Errors that the documentation allows while a member dies or the leader changes. Any other error fails the test. */
-const EXPECTED_ERRORS = new Set(['UnknownOutcomeError', 'NoLeaderError', 'UnavailableError', 'LockLostError'])
 const STUCK_MS = 90_000
-/** Makes the logs grow faster than the states. A member takes a snapshot only when its log has outgrown the last one. */
-const PADDING = ' '.repeat(32 * 1024)
 
 const tolerated: string[] = []
 const seen: Observations = { written: [], watched: [], tokens: [], pushed: [], consumed: [], applied: [] }

@@ -8,9 +8,11 @@ import { Mesh } from '../../test/support/mesh.js'
 import { NodeProcess } from '../../test/support/node.js'
 import { programPath } from '../../test/support/program.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { BASELINE, buildCommit, hasCommit, importBuilt } from '../../test/compatibility/old-version.js'
+import { createNode } from '../../src/index.js'
+import { BASELINE, buildCommit, hasCommit, importBuilt, SET_5_RELEASE } from '../../test/compatibility/old-version.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import { KV, LEDGER } from './ledger-member.js'
+import { TimedWork } from './timed-work.js'
 import { Writer } from './writer.js'
 import type { LedgerMethods, NewMemberMethods, OldMemberMethods } from './ledger-member.js'
 import type { Observations, OldClientMethods } from './old-client-process.js'
@@ -41,6 +43,21 @@ async function makeLeader (mesh: Mesh, node: NodeProcess, namespaces: readonly s
     const leader = await mesh.leader(namespace)
     if (leader !== node) await leader.call('transferLeadership', { namespace, to: node.peer })
   }
+}
+
+/** Starts a stopped member again when the others have compacted their logs, and checks that it installs their snapshots. */
+async function returnBySnapshot (
+  mesh: Mesh, namespaces: readonly string[], progress: () => Promise<void>, name: string, program?: string
+): Promise<void> {
+  const taken = async (): Promise<number[]> => await Promise.all(mesh.nodes.flatMap(node => {
+    return namespaces.map(async namespace => (await node.call('stats', { namespace })).snapshotsTaken)
+  }))
+  const before = await taken()
+  // The first may have been under way already, and a few entries before a snapshot stay in the log.
+  while ((await taken()).some((count, i) => count < (before[i] ?? 0) + 3)) await progress()
+  console.warn(`The others have new snapshots: starting ${name}`)
+  const node = await startAgain(mesh, name, namespaces, program)
+  for (const namespace of namespaces) expect((await node.call('stats', { namespace })).snapshotsInstalled).toBeGreaterThan(0)
 }
 
 /** Checks that all members have the same rows, and every acknowledged write. */
@@ -153,19 +170,6 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
     return Object.assign(child, { [Symbol.asyncDispose]: async () => { await child.kill() } })
   }
 
-  /** Starts a stopped member again when the others have compacted their logs, and checks that it installs their snapshots. */
-  async function returnBySnapshot (mesh: Mesh, client: Child<OldClientMethods>, name: string, program: string): Promise<void> {
-    const taken = async (): Promise<number[]> => await Promise.all(mesh.nodes.flatMap(node => {
-      return namespaces.map(async namespace => (await node.call('stats', { namespace })).snapshotsTaken)
-    }))
-    const before = await taken()
-    // The first may have been under way already, and a few entries before a snapshot stay in the log.
-    while ((await taken()).some((count, i) => count < (before[i] ?? 0) + 3)) await client.call('progress', 1)
-    console.warn(`The others have new snapshots: starting ${name}`)
-    const node = await startAgain(mesh, name, namespaces, program)
-    for (const namespace of namespaces) expect((await node.call('stats', { namespace })).snapshotsInstalled).toBeGreaterThan(0)
-  }
-
   function expectConsistent ({ written, watched, tokens }: Observations): void {
     // A write with an unknown outcome may be watched too.
     const acknowledged = new Set(written.map(({ key }) => key))
@@ -214,13 +218,14 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
 
     await using writer = new Writer(mesh, KV)
     await using client = await startOldClient(mesh, 'early')
+    const progress = async (): Promise<void> => { await client.call('progress', 1) }
     await client.call('progress', 5)
     for (const name of NAMES) {
       console.warn(`Upgrading ${name}`)
       // `b` stops cleanly. The others are killed, so that the new version has to replay the old one's log.
       if (name === 'b') await mesh.node(name).call('close', null)
       await mesh.node(name).kill()
-      await returnBySnapshot(mesh, client, name, NEW_MEMBER)
+      await returnBySnapshot(mesh, namespaces, progress, name, NEW_MEMBER)
       for (const node of mesh.nodes) {
         await makeLeader(mesh, node, namespaces)
         await Promise.all([writer.written(10), client.call('progress', 4)])
@@ -229,7 +234,7 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
       if (name === 'b') {
         console.warn('Restarting c with the old version, among new members only')
         await mesh.node('c').kill()
-        await returnBySnapshot(mesh, client, 'c', OLD_MEMBER)
+        await returnBySnapshot(mesh, namespaces, progress, 'c', OLD_MEMBER)
         await expectHeldUp(mesh, mesh.node('a'), mesh.node('c'))
         await expectOneHolder([mesh.node('a'), mesh.node('b')], client)
         await expectNewCommandRefused(mesh, mesh.node('c'))
@@ -291,6 +296,64 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
     // No log is compacted, so the old node is sent entries.
     await expectOldNodeKeptOut(mesh)
   })
+})
+
+it(`a rolling upgrade from ${SET_5_RELEASE} loses no item, and ends no delay or ttl early, whichever version leads`, async ({ skip }) => {
+  if (process.env.SET_5_CHECKOUT === undefined && !await hasCommit(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
+  await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
+  const checkout = resolve(process.env.SET_5_CHECKOUT ?? await buildCommit(SET_5_RELEASE, join(mesh.directory, 'previous')))
+  const program = join(checkout, 'dist/test/support/node-process.js')
+  for (const name of NAMES) await mesh.start(name, { program })
+  await mesh.joinAll(KV, options)
+  await mesh.leader(KV)
+
+  const bootstrap = mesh.nodes.map(({ address }) => address)
+  // Handlers fail on purpose, and each failure would be a warning.
+  const logger = { debug: () => {}, info: () => {}, warn: console.warn, error: () => {} }
+  await using oldNode = await (await importBuilt<Raftmesh>(checkout, 'index.js')).createNode({ bootstrap, logger })
+  await using newNode = await createNode({ bootstrap, logger })
+  const clients = { old: oldNode.client(KV), new: newNode.client(KV) }
+  for (const [version, client] of Object.entries(clients)) {
+    await client.set(`lasting/${version}`, version, { ttl: '1d' })
+    await client.queue('lasting').pushMany([{ value: version, delay: '1d' }, { value: version, at: new Date(Date.now() + 24 * 60 * 60_000) }])
+  }
+  await using writer = new Writer(mesh, KV)
+  await using work = new TimedWork()
+  for (const [version, client] of Object.entries(clients)) await work.add(version, client)
+  const progress = async (): Promise<void> => { await work.progress() }
+
+  /** Lets each member lead, and checks that all have the same state and this command set. */
+  async function expectEachLeads (commandSet: number): Promise<void> {
+    for (const node of mesh.nodes) {
+      await makeLeader(mesh, node, [KV])
+      await expect.poll(async () => (await node.call('stats', { namespace: KV })).commandSet, POLL).toBe(commandSet)
+      await Promise.all([writer.written(10), progress()])
+    }
+    expect(await asNew(mesh.node('a')).call('verify', KV)).toMatchObject({ ok: true, members: NAMES.map(() => ({ result: 'equal' })) })
+  }
+
+  await progress()
+  for (const name of NAMES) {
+    console.warn(`Upgrading ${name}`)
+    // `b` stops cleanly. The others are killed, so that the new version has to replay the old one's log.
+    if (name === 'b') await mesh.node(name).call('close', null)
+    await mesh.node(name).kill()
+    await returnBySnapshot(mesh, [KV], progress, name, NEW_MEMBER)
+    if (name === 'b') {
+      console.warn('Restarting c with the old version, among new members only')
+      await mesh.node('c').kill()
+      await returnBySnapshot(mesh, [KV], progress, 'c', program)
+    }
+    await expectEachLeads(name === 'c' ? COMMAND_SET : 5)
+  }
+
+  await Promise.all([writer.stop(), work.finish()])
+  await expectEqualRows(mesh, writer.acknowledged)
+  for (const client of Object.values(clients)) {
+    expect(await client.keys({ prefix: 'lasting/' })).toEqual(['lasting/new', 'lasting/old'])
+    expect(await client.queue('lasting').counts()).toMatchObject({ ready: 0, delayed: 4 })
+    expect(await client.queue('lasting').list('delayed')).toHaveLength(4)
+  }
 })
 
 /** The commit or tag of the last test. The default is the last one with format 2 of the data directory. */

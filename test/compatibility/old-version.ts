@@ -10,6 +10,9 @@ export type Raftmesh = typeof current
 /** The version whose stored data, API and messages all later versions support. */
 export const BASELINE = '078fb78'
 
+/** The release with format 6 and command set 5. All later versions support it too. */
+export const SET_5_RELEASE = '13e678f'
+
 const run = promisify(execFile)
 
 /** Root of the repository, also for the compiled copy of this file. */
@@ -18,6 +21,17 @@ export const root = fileURLToPath(new URL(import.meta.url.endsWith('.js') ? '../
 /** Returns whether git is installed and this clone has the commit. */
 export async function hasCommit (commit: string): Promise<boolean> {
   return await run('git', ['cat-file', '-e', commit], { cwd: root }).then(() => true, () => false)
+}
+
+/** Writes these files and folders of a commit into an existing directory. */
+export async function extractCommit (commit: string, paths: readonly string[], directory: string): Promise<void> {
+  await run('git', ['archive', '--output', join(directory, 'commit.tar'), commit, ...paths], { cwd: root })
+  await run('tar', ['-xf', 'commit.tar'], { cwd: directory })
+}
+
+/** Returns the paths of the files that a commit has in these folders. */
+export async function listFiles (commit: string, folders: readonly string[]): Promise<string[]> {
+  return (await run('git', ['ls-tree', '-r', '--name-only', commit, ...folders], { cwd: root })).stdout.trimEnd().split('\n')
 }
 
 /** Checks out a commit in the new directory `checkout` and builds it. Returns that directory. */
