@@ -1,0 +1,52 @@
+/** Runs the tests of an earlier release against today's build. `-t gateway.test.ts` selects one of its files. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, readFile, realpath, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { EXCLUDED } from '../../test/compatibility/old-programs/differences.js'
+import { listOldTests, makeProject } from '../../test/compatibility/old-programs/project.js'
+import { BASELINE, hasCommit, root } from '../../test/compatibility/old-version.js'
+import { DeadPorts } from '../support/dead-ports.js'
+
+interface Report { numPassedTests: number, numTotalTests: number }
+
+// Without git, or in a shallow clone, there is nothing to run.
+const isThere = await hasCommit(BASELINE)
+const all = isThere ? await listOldTests() : []
+const files = all.filter(file => !Object.keys(EXCLUDED).some(start => file.startsWith(start)))
+
+describe.runIf(isThere)(`the programs of ${BASELINE}`, () => {
+  let directory: string
+
+  beforeAll(async () => {
+    directory = await realpath(await mkdtemp(join(tmpdir(), 'raftmesh-old-programs-')))
+    await makeProject(directory)
+  })
+  afterAll(async () => { await rm(directory, { recursive: true }) })
+
+  /** Runs a program of a dependency in the project, and fails with its output unless it succeeds. */
+  async function runTool (program: string, args: readonly string[], signal: AbortSignal): Promise<void> {
+    await using dead = await DeadPorts.open()
+    const env = { ...process.env, DEAD_ADDRESS: dead.address }
+    const child = spawn(process.execPath, [join(root, 'node_modules', program), ...args], { cwd: directory, env, signal })
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => { output += data.toString() })
+    const [code] = await once(child, 'close') as [number | null]
+    expect(code, output).toBe(0)
+  }
+
+  it('have a file for each exclusion', () => {
+    expect(Object.keys(EXCLUDED).filter(start => !all.some(file => file.startsWith(start)))).toEqual([])
+  })
+
+  for (const file of files) {
+    it(`pass ${file}`, async ({ signal }) => {
+      const reportFile = join(directory, 'report.json')
+      await runTool('vitest/vitest.mjs', ['run', join(directory, file), '--reporter=default', '--reporter=json', `--outputFile=${reportFile}`], signal)
+      const { numPassedTests, numTotalTests } = JSON.parse(await readFile(reportFile, 'utf8')) as Report
+      console.warn(`${file}: ${numPassedTests} of ${numTotalTests} tests ran`)
+    })
+  }
+})

@@ -1,0 +1,48 @@
+/** Lists where the tests of 078fb78 do not run as they were written, and why. */
+
+/** Files that do not run, by the start of their path. */
+export const EXCLUDED: Readonly<Record<string, string>> = {
+  'integration/wire-': 'tests internal classes of the transport',
+  'integration/faults/': 'tests the tools that inject faults, which are no part of the package',
+  'integration/harness.test.ts': 'tests the helpers of the tests and the benchmark',
+  'integration/cli-child.test.ts': 'tests an internal function of the command line',
+  'integration/admission.test.ts': 'builds frames with internal encoders',
+  'integration/bad-input.test.ts': 'builds frames with internal encoders',
+  'integration/flood.test.ts': 'builds frames with internal encoders',
+  'integration/impostors.test.ts': 'builds frames with internal encoders',
+  'integration/sealed.test.ts': 'reads frames with internal decoders',
+  'integration/false-removal.test.ts': 'builds a peer from internal classes of the transport',
+  'integration/long/false-removal.test.ts': 'builds a peer from internal classes of the transport',
+  'integration/long/memory.test.ts': 'measures with the benchmark of the release',
+  'integration/long/upgrade.test.ts': 'builds another commit. integration/long/upgrade.test.ts of today does that'
+}
+
+export interface Edit { readonly file: string, readonly from: string, readonly to: string, readonly reason: string }
+
+/** Changes of single expectations, so that the rest of their tests still runs. */
+export const EDITS: readonly Edit[] = [
+  ...['integration/service-cli.test.ts', 'integration/start-order.test.ts'].map(file => ({
+    file,
+    from: "'/ip4/127.0.0.1/tcp/1",
+    to: "process.env.DEAD_ADDRESS + '",
+    reason: 'another program may listen on port 1, so the test gets a port that we hold'
+  })),
+  {
+    file: 'integration/gateway.test.ts',
+    from: `'if-match': 'W/"1"' } })).toBe(400)`,
+    to: `'if-match': 'W/"1"' } })).toBe(412)`,
+    reason: 'a weak ETag is valid and never matches, as RFC 9110 says. The write is still refused'
+  },
+  {
+    file: 'integration/gateway.test.ts',
+    from: "http.json('/v1/queues')).toEqual(",
+    to: "http.json('/v1/queues')).toMatchObject(",
+    reason: 'the response has new fields'
+  },
+  {
+    file: 'integration/gateway-cli.test.ts',
+    from: "toEqual(['letters'])",
+    to: "toContain('letters')",
+    reason: 'the sample data of raftmesh dev has more queues'
+  }
+]
