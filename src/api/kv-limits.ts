@@ -101,7 +101,8 @@ function check (command: KvCommand, limits: Limits): void {
     case 'grant': case 'revoke': case 'compact': case 'quota-set': return
     case 'quota-count': throw new InvalidArgumentError('Only a leader can count the rows for a quota: use setQuota')
     case 'import': case 'raise': throw new InvalidArgumentError('Only a leader can import the state of another group: use a transaction')
-    case 'stamped': case 'tick': throw new InvalidArgumentError('Only a leader can advance the clock: send the command without a time')
+    case 'stamped': case 'tick': case 'date-tick':
+      throw new InvalidArgumentError('Only a leader can advance the clock: send the command without a time')
     case 'require': throw new InvalidArgumentError('Only a leader can require a version of the members')
     case 'owned': throw new InvalidArgumentError('Only a leader can add the owner of a lease to a command: send the command without it')
     case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':

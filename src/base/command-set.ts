@@ -10,18 +10,24 @@ import type { Configuration } from '../raft/types.js'
  * 3. Appointed voters in the policy's record of members.
  * 4. Further commands and operations of the key-value machine: see `neededSet`.
  * 5. Quotas, and the deletion of the namespace in the policy.
- * 6. Items that wait for a date. Ranges that spare the rows of the clock. Takes with a claim. The rewind of cron jobs.
+ * 6. Items that wait for a date. Ranges that spare the rows of the clock. Rates that keep the clock stored. Takes with a claim. The rewind
+ *    of cron jobs.
  */
 export const COMMAND_SET = 6
 
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
   marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5,
-  dates: 6, sparedClock: 6, claimedTakes: 6, cronRewind: 6
+  dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, cronRewind: 6
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
 export function commandSetOf ({ commandSet }: Pick<Configuration, 'commandSet'>): number { return commandSet ?? 1 }
+
+/** Returns whether a command runs in a group that has the command set `needed`. A context that names none has the newest. */
+export function hasSet (context: { readonly commandSet?: number }, needed: number): boolean {
+  return (context.commandSet ?? COMMAND_SET) >= needed
+}
 
 /** Returns the field that names a command set. It is absent for set 1, because nodes that know only that one would misread it. */
 export function commandSetField (commandSet: number): Pick<Configuration, 'commandSet'> { return commandSet > 1 ? { commandSet } : {} }

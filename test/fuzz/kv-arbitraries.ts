@@ -19,6 +19,7 @@ const op: fc.Arbitrary<KvOp> = fc.oneof(
 
 const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   op,
+  fc.record({ type: type('push'), queue, value, priority: count, delay: fc.constant(0), at: fc.integer({ min: 1, max: 2 ** 50 }) }),
   fc.record({ type: type('push'), queue, id: key, value, priority: count, delay: count }, { requiredKeys: ['type', 'queue', 'value', 'priority', 'delay'] }),
   fc.record({ type: type('ack'), queue, lease: count, sequence: count }),
   fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some }, { requiredKeys: ['type', 'key', 'by'] }),
@@ -56,6 +57,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'), prefix: key.map(rest => Uint8Array.of(0, ...rest)), value }),
   fc.record({ type: type('line-cancel'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count }),
   fc.record({ type: type('tick') }),
+  fc.record({ type: type('date-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }) }),
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.constant(true), noted: fc.constant(true as const) }),
   fc.record({ type: type('compact'), revision: count }),
   fc.record({ type: type('raise'), revision: count }),

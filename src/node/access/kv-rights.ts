@@ -34,7 +34,7 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
     case 'compact': return [{ role: 'admin', what: 'compact history' }]
     case 'import': case 'raise': return [{ role: 'admin', what: 'import the state of another group' }]
     case 'require': return [{ role: 'admin', what: 'require a version of the members' }]
-    case 'stamped': case 'tick': return [{ role: 'admin', what: 'advance the clock' }]
+    case 'stamped': case 'tick': case 'date-tick': return [{ role: 'admin', what: 'advance the clock' }]
     case 'session': return rightsForCommand(decodeKvCommand(command.command))
     case 'owned': return [{ role: 'admin', what: 'grant leases for another peer' }]
     default: return [rightToQueue(command.queue)]

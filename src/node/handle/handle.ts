@@ -11,6 +11,7 @@ import { readResult, readResultOf, unreadableResult } from '../protocol/kv-resul
 import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'
 import { holdLease, keepLease } from './lease.js'
+import { sendWithDates } from './dated-writes.js'
 import type { KeptLeases } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
@@ -152,7 +153,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkWrite(options, 'txn')
     const command = toTxn(txn, this.context.clock)
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    return await noteAcknowledgements(txn, this.#transact('txn', command, reads ? { ...options, alone: true } : options))
+    const send = (own: TxnCommand): Promise<TxnResult> => this.#transact('txn', own, reads ? { ...options, alone: true } : options)
+    return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, send))
   }
 
   async compact (revision: number, options?: WriteOptions): Promise<Written> {

@@ -1,105 +1,127 @@
-import { Repeater } from '../../base/async/repeater.js'
 import { equalBytes } from '../../storage/index.js'
-import { messageOf } from '../../errors.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { messageOf, NotLeaderError } from '../../errors.js'
 import { encodeKvCommand, MAX_TIME } from '../../machine/index.js'
 import { withStamp } from '../../machine/kv/commands/needs-time.js'
-import { decodeClock, DUE_ROWS, dueOf, dueSpan, HEAD_KEY, NOW_KEY, readTime } from '../../machine/kv/rules/clock.js'
+import { decodeClock, NOW_KEY, TIMES } from '../../machine/kv/rules/clock.js'
+import { peerOf } from '../../wire/index.js'
+import { DateKeeper } from './date-keeper.js'
+import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
+import { MemberClock } from './member-clock.js'
+import type { TimedGroup } from './due-watcher.js'
+import type { ClockReading } from './member-clock.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvChange, KvRow, KvState } from '../../machine/index.js'
 import type { Log } from '../../base/log.js'
 
-/** Shortest time between two ticks, unless the first has left entries behind. Entries that are due in between share a tick. */
-const TICK_GAP_MS = 10
-const TRY_AGAIN_MS = 250
-/** Limits of the time after which the leader stores the clock while something waits. A restart of all members loses that much. */
-const STORE_AFTER = { minMs: 5_000, maxMs: 60_000 }
+/** A member that has just started stores the clock after this many ms, and then whenever it has run twice as long. */
+const FIRST_STORE_MS = 1_000
 
 const TICK = encodeKvCommand({ type: 'tick' })
 
+/** The clocks of a member, as it tells them to another one. `wall`: its time of day, in ms since 1970. */
+export interface MemberClocks { readonly wall: number, readonly reading?: ClockReading | undefined }
+
 export interface ClockKeeperInit {
+  readonly group: TimedGroup
   readonly state: Pick<KvState, 'observe' | 'rowNow' | 'rows'>
   readonly clock: Clock
   readonly log: Log
-  /** Returns the present term, or undefined if the group's command set has no clock yet. */
-  readonly term: () => number | undefined
-  /** Resolves once the command is applied here. */
-  readonly propose: (command: Uint8Array) => Promise<unknown>
+  /** Tells a peer this member's clocks, and resolves with its own. */
+  readonly exchange: (peer: string, own: MemberClocks) => Promise<MemberClocks>
 }
 
+/** The state of a member while it leads in `term`. `tickedAt`: the time of the last tick that it has proposed. */
+interface Leading { readonly term: number, readonly times: DueWatcher, readonly dates: DateKeeper, tickedAt: number }
+
 /**
- * Runs the replicated clock of a namespace. The leader stamps commands with its time, and proposes a tick when something is due.
- *
- * Every member notes when it has applied the stored time, by its monotonic clock. As a leader, it continues from the stored time plus what
- * has passed since. It has applied that time after it was stamped, so the clock never gains on real time and nothing is early. A change of
- * the leader loses only the delay of replication. A member that has just started continues from the stored time, because it cannot know how
- * long it was down.
+ * Runs the replicated clock of a namespace. The leader stamps commands with its time, and proposes a tick when something is due. Members
+ * compare their clocks whenever the leader changes, so that one that was away does not lose the time in which the others ran.
  */
 export class ClockKeeper {
-  /** The stored time, as it was at `#since`. It is read when it is first needed. */
-  #base: number | undefined
+  readonly #time: MemberClock
   /** Monotonic time in ms. */
-  #since: number
-  /** The last term in which this member has stamped a command. */
-  #ownTerm: number | undefined
-  /** Set while this member leads. */
-  #ticker: Repeater | undefined
-  /** The ticker looks at the index by this time of the replicated clock. Infinity while it reads the index. */
-  #planned = Infinity
-  /** Time of the last tick that this member has proposed. */
-  #tickedAt = -Infinity
+  readonly #startedAt: number
+  #leading: Leading | undefined
+  /** Whether this member must still compare its clock with others. That waits until a time is stored. */
+  #mustCompare = false
   readonly #stopObserving: () => void
 
   constructor (private readonly init: ClockKeeperInit) {
-    this.#since = init.clock.now()
+    this.#time = new MemberClock(init.state, init.clock)
+    this.#startedAt = init.clock.now()
     this.#stopObserving = init.state.observe({
       changed: changes => { this.#changed(changes) },
       replaced: () => {
-        this.#restart()
-        this.#ticker?.kick()
+        this.#time.applied()
+        this.#compareSoon()
+        this.#leading?.times.kick()
+        this.#leading?.dates.kick()
       }
     })
   }
 
-  /** Call this whenever the leader may have changed. `leading` is true only once this member has applied an entry of its own term. */
-  update (leading: boolean): void {
-    if (leading === (this.#ticker !== undefined)) return
-    const { clock, log } = this.init
-    void this.#ticker?.stop()
-    this.#ticker = leading
-      ? new Repeater(clock, async stopping => await this.#step(stopping), error => { log('no tick: %s', messageOf(error)) }, TRY_AGAIN_MS)
-      : undefined
-    this.#tickedAt = -Infinity
-    this.#ticker?.kick()
+  get clocks (): MemberClocks { return { wall: this.#wall(), reading: this.#time.reading(this.#leading?.term) } }
+
+  /** See {@link DateKeeper.checking}. */
+  get checkingDates (): Promise<void> | undefined { return this.#leading?.dates.checking }
+
+  /** Takes a reading of another member, or of this member's last run. */
+  offer (reading: ClockReading | undefined): void {
+    if (reading === undefined || !(reading.now < MAX_TIME)) return
+    this.#time.offer(reading)
+    this.#leading?.times.kick()
   }
 
-  /** Returns a command or bundle as it goes into the log. Call it on the leader, in the same turn as the proposal. */
+  /** Call this whenever the leader may have changed. `term`: the term in which this member leads, once it has applied an entry of it. */
+  update (term: number | undefined): void {
+    this.#compareSoon()
+    if (term === this.#leading?.term) return
+    this.#stopLeading()
+    if (term !== undefined) this.#leading = this.#lead(term)
+  }
+
+  /**
+   * Returns a command or bundle as it goes into the log. Call it in the same turn as the proposal.
+   *
+   * @throws NotLeaderError if the command needs the time, and this member does not lead. Another leader may have set the clock back.
+   */
   stamp (command: Uint8Array): Uint8Array {
     return withStamp(command, () => {
-      const term = this.init.term()
-      if (term === undefined) return undefined
-      this.#ownTerm = term
-      return { now: this.#now(), wall: Math.max(0, Math.floor(this.init.clock.wall())), term }
+      const { namespace } = this.init.group
+      const { role, term, configuration } = this.init.group.status()
+      if (commandSetOf(configuration) < NEEDED_SETS.kvCommands) return undefined
+      if (role !== 'leader' || term !== this.#leading?.term) throw noStampError(namespace)
+      return { now: this.#time.stamp(term), wall: this.#wall(), term }
     })
   }
 
   /** Returns the time of the replicated clock, as far as this member knows it. */
-  time (): number { return this.#now() }
+  time (): number { return this.#time.now(this.#leading?.term) }
 
   close (): void {
-    this.update(false)
+    this.#stopLeading()
     this.#stopObserving()
+    this.#mustCompare = false
   }
 
-  #now (): number {
-    this.#base ??= this.#stored()
-    return this.#base + Math.floor(this.init.clock.now() - this.#since)
+  #wall (): number { return Math.max(0, Math.floor(this.init.clock.wall())) }
+
+  #lead (term: number): Leading {
+    const { group, state, clock, log } = this.init
+    const leading: Leading = {
+      term,
+      tickedAt: -Infinity,
+      times: new DueWatcher(TIMES, this.init, async due => await this.#step(leading, due)),
+      dates: new DateKeeper({ group, state, clock, log, askWall: async peer => (await this.#exchange(peer))?.wall })
+    }
+    return leading
   }
 
-  #stored (): number { return decodeClock(this.init.state.rowNow(NOW_KEY)?.value).now }
-
-  #restart (): void {
-    this.#base = undefined
-    this.#since = this.init.clock.now()
+  #stopLeading (): void {
+    this.#leading?.times.stop()
+    this.#leading?.dates.stop()
+    this.#leading = undefined
   }
 
   #changed (changes: readonly KvChange[]): void {
@@ -110,30 +132,62 @@ export class ClockKeeper {
 
   #written ({ key, value }: KvRow): void {
     if (equalBytes(key, NOW_KEY)) {
-      // A leader that started again from its own stamps would lose the time of each commit.
-      if (decodeClock(value).term !== this.#ownTerm) this.#restart()
-    } else if (this.#ticker !== undefined && equalBytes(key.subarray(0, DUE_ROWS.length), DUE_ROWS) && dueOf(key) < this.#planned) {
-      this.#planned = dueOf(key)
-      // Deferred, because an observer must not read or propose in the middle of `apply`.
-      queueMicrotask(() => { this.#ticker?.kick() })
+      this.#time.applied(decodeClock(value).term)
+      if (this.#mustCompare) this.#compareSoon()
+      return
+    }
+    this.#leading?.times.written(key)
+    this.#leading?.dates.written(key)
+  }
+
+  /** Deferred, because an observer must not read in the middle of `apply`. */
+  #compareSoon (): void {
+    this.#mustCompare = true
+    void Promise.resolve().then(() => { this.#compare() }).catch((error: unknown) => {
+      this.init.log('the clock is not compared: %s', messageOf(error))
+    })
+  }
+
+  /** A follower compares with its leader. Without one, it compares with all voters, because any of them may lead next. */
+  #compare (): void {
+    const { group, state } = this.init
+    if (!this.#mustCompare || state.rowNow(NOW_KEY) === undefined) return
+    this.#mustCompare = false
+    const { leader, configuration: { voters } } = group.status()
+    for (const member of leader === undefined ? voters : [leader]) if (member !== group.self) void this.#exchange(peerOf(member))
+  }
+
+  /** Resolves with undefined if the peer does not respond, or is too old for the request. */
+  async #exchange (peer: string): Promise<MemberClocks | undefined> {
+    try {
+      const clocks = await this.init.exchange(peer, this.clocks)
+      this.offer(clocks.reading)
+      return clocks
+    } catch (error) {
+      this.init.log('%s has not told its clock: %s', peer, messageOf(error))
+      return undefined
     }
   }
 
   /** Proposes a tick if it is time for one. Resolves with the pause until the next step, in ms. */
-  async #step (stopping: { readonly aborted: boolean }): Promise<number> {
-    const { state, term, propose } = this.init
-    this.#planned = Infinity
-    const span = dueSpan(readTime(state.rowNow(HEAD_KEY)?.value), MAX_TIME)
-    const [first] = (await state.rows({ ...span, limit: 1, keysOnly: true })).rows
-    if (first === undefined || stopping.aborted) return Infinity
-    if (term() === undefined) return STORE_AFTER.minMs
-    const [due, stored, now] = [dueOf(first.key), this.#stored(), this.#now()]
-    const storeAt = stored + Math.min(Math.max(Math.ceil((due - stored) / 4), STORE_AFTER.minMs), STORE_AFTER.maxMs)
-    const at = Math.min(storeAt, due <= this.#tickedAt ? due : Math.max(due, this.#tickedAt + TICK_GAP_MS))
-    this.#planned = Math.min(due, at)
+  async #step (leading: Leading, due: number): Promise<number> {
+    const { group, clock } = this.init
+    if (due === Infinity) return Infinity
+    if (commandSetOf(group.status().configuration) < NEEDED_SETS.kvCommands) return lookAgainIn(0)
+    const { stored } = this.#time
+    const now = this.#time.now(leading.term)
+    // A crash of all members loses the time that is not stored. Runs that are always short must advance the clock too.
+    const ranBeforeStored = clock.now() - this.#startedAt - (now - stored)
+    const storeAt = stored + Math.min(lookAgainIn(due - stored), Math.max(FIRST_STORE_MS, Math.ceil(ranBeforeStored)))
+    const at = Math.min(storeAt, due <= leading.tickedAt ? due : Math.max(due, leading.tickedAt + TICK_GAP_MS))
     if (at > now) return at - now
-    this.#tickedAt = now
-    await propose(this.stamp(TICK))
+    leading.tickedAt = now
+    await group.propose([this.stamp(TICK)])
     return 0
   }
+}
+
+/** Returns the refusal of a command that needs the time, on a member that does not lead. */
+export function noStampError (namespace: string): NotLeaderError {
+  return new NotLeaderError(`The write in ${namespace} was not proposed, because this node stopped leading: try again`)
 }

@@ -1,15 +1,19 @@
 import { InvalidArgumentError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand } from '../../machine/index.js'
+import { hasDatedPush } from '../../machine/kv/commands/dated-pushes.js'
+import { withStamp } from '../../machine/kv/commands/needs-time.js'
 import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
-import { ClockKeeper } from '../leader/clock-keeper.js'
+import { ClockKeeper, noStampError } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../protocol/group-view.js'
 import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
+import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
+import type { ClockReading } from '../leader/member-clock.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
@@ -44,6 +48,7 @@ export interface LocalKvInit {
    */
   readonly readIndex: (lease: boolean, options: RequestOptions) => Promise<number>
   readonly makeScheduler: () => CronScheduler
+  readonly exchangeClocks: ClockKeeperInit['exchange']
 }
 
 /** The KV, as new as the caller wants it. */
@@ -107,18 +112,38 @@ export class LocalKv {
     }
   }
 
-  /** Adds the time to the commands that need it. Call this on a member that leads, in the same turn as the proposal. */
-  stamp (command: Uint8Array): Uint8Array { return this.#open?.time.stamp(command) ?? command }
+  /** This member's time of the replicated clock. Undefined while no KV is open, or if the group has never stored a time. */
+  get clockReading (): ClockReading | undefined { return this.#open?.time.clocks.reading }
 
-  open (group: GroupHandle, state: KvState): void {
-    const { clock, log, makeScheduler } = this.init
+  /** See {@link ClockKeeper.stamp}. */
+  stamp (command: Uint8Array): Uint8Array {
+    // The group closes later than the KV, and would take the command without its time.
+    return this.#open?.time.stamp(command) ?? withStamp(command, () => { throw noStampError(this.init.member.namespace) })
+  }
+
+  /** Takes the clocks of another member, and returns this member's. */
+  compareClocks ({ reading }: MemberClocks): MemberClocks {
+    if (this.#open === undefined) throw this.#loading()
+    this.#open.time.offer(reading)
+    return this.#open.time.clocks
+  }
+
+  /**
+   * Returns what the result of an applied write must wait for, if anything. An item whose date has passed is then ready when its push
+   * resolves.
+   */
+  datesCheckedAfter (command: Uint8Array): Promise<void> | undefined {
+    const checking = this.#open?.time.checkingDates
+    return checking !== undefined && hasDatedPush(command) ? checking : undefined
+  }
+
+  /** `lastReading`: the {@link clockReading} at the end of this member's last run. */
+  open (group: GroupHandle, state: KvState, lastReading?: ClockReading): void {
+    const { clock, log, makeScheduler, exchangeClocks } = this.init
     const feed = new ChangeFeed(state)
     const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
-    const term = (): number | undefined => {
-      const status = group.status()
-      return commandSetOf(status.configuration) >= NEEDED_SETS.kvCommands ? status.term : undefined
-    }
-    const time = new ClockKeeper({ state, clock, log, term, propose: async command => await group.propose([command]) })
+    const time = new ClockKeeper({ group, state, clock, log, exchange: exchangeClocks })
+    time.offer(lastReading)
     const open = this.#open = { group, state, feed, cron, time, readableFrom: 0 }
     if (isMember(group.status().configuration, group.self)) return
     open.readableFrom = Infinity
@@ -141,7 +166,7 @@ export class LocalKv {
     services?.live.lead(term)
     services?.history.update(leads)
     services?.quota.update(leads)
-    open.time.update(leads)
+    open.time.update(term)
     if (leads) open.cron.start()
     else open.cron.stop()
   }

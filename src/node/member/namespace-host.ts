@@ -5,7 +5,7 @@ import { logFailure, logInfo, rareLog } from '../../base/log.js'
 import { GREETING_MS } from '../../formation/index.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
 import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
-import { incarnationOf } from '../../wire/index.js'
+import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { timeLimit } from '../../base/async/signals.js'
 import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
@@ -20,6 +20,7 @@ import { Membership } from './membership/membership.js'
 import { Repair } from './damage/repair.js'
 import { Scrubber } from './damage/scrubber.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
+import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import { splitWarning } from './membership/split-warning.js'
 import { closesLog, isDeleted } from '../access/policy.js'
 import { LocalKv } from '../local-kv/local-kv.js'
@@ -27,6 +28,7 @@ import { MemberQueries } from '../local-kv/member-queries.js'
 import { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../protocol/deletion.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
+import { requireField } from '../protocol/requests.js'
 import type { Log } from '../../base/log.js'
 import type { ClusterHost } from './cluster.js'
 import type { RequestHost } from './requests/command-handlers.js'
@@ -48,6 +50,8 @@ const CLOSE_TIMEOUT_MS = 5_000
 const HURRY_TIMEOUTS = 5
 /** Longest wait for a read of this member's own state, in ms, while it imports the state of another group. */
 const OWN_ROW_MS = 3_000
+/** Longest wait for the clocks of another member, in ms. */
+const CLOCKS_MS = 3_000
 
 /**
  * One namespace on this node, from `join` to the end: opens its storage, forms or joins its group, opens that, and comes back as a new
@@ -114,12 +118,17 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     this.operations = new MemberOperations({
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
-      scrubber: () => this.scrubber, stamp: command => this.kv.stamp(command)
+      scrubber: () => this.scrubber, stamp: command => this.kv.stamp(command),
+      datesCheckedAfter: command => this.kv.datesCheckedAfter(command)
     })
     this.kv = new LocalKv({
       member, clock, options, log,
       readIndex: async (lease, options) => await this.operations.readIndex(lease, options),
-      makeScheduler: () => this.cluster.makeScheduler(this.workers)
+      makeScheduler: () => this.cluster.makeScheduler(this.workers),
+      exchangeClocks: async (peer, memberClocks) => {
+        const response = await this.membership.peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)
+        return requireField(response.memberClocks, 'its clocks', peerIdOf(peer))
+      }
     })
     this.workers = new CronWorkerPresence({
       log,
@@ -422,6 +431,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const engine = node.engine as Engine
     const { keys, timings, snapshots, limits, leaseReads } = this.options
     const machine = this.#makeMachine(storage, scrubsAll ? undefined : node.scrubs)
+    const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
     this.#isMachineUsed = true
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
     if (storage.identity !== undefined) node.keyRings?.open(storage.identity.clusterId, { namespace, keys })
@@ -434,7 +444,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     member.group = group
     member.upToDateAt = -Infinity
-    if (machine instanceof KvMachine) this.kv.open(group, machine)
+    if (machine instanceof KvMachine) this.kv.open(group, machine, lastReading)
     this.scrubber = new Scrubber({ group, machine, storage, member, node, peers: this.membership.peers, log: this.log })
     let announced: LeaderChange | undefined
     group.addEventListener('leader', ({ detail }) => {
@@ -557,8 +567,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.#electionTimer?.cancel()
     this.route.stop()
     this.snapshots.close()
+    const storing = this.#storeClock()
     this.kv.close()
     await this.#running
+    await storing
     await Promise.all([this.membership.stop(), this.scrubber?.close()])
     try {
       const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
@@ -568,6 +580,16 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       await this.#anyStorage?.close()
       await this.#guest?.close()
       await this.#end()
+    }
+  }
+
+  /** A failure does not fail the close, because it only makes delays and ttls end later. */
+  async #storeClock (): Promise<void> {
+    try {
+      const reading = this.kv.clockReading
+      if (reading !== undefined) await writeStoredClock(this.node.store as OrderedStore, this.#storage as GroupStorage, reading)
+    } catch (error) {
+      this.log('the time of the clock was not stored: %e', error)
     }
   }
 

@@ -149,8 +149,9 @@ function queueKind (row: KvRow, queue: string, table: string, { queuesAreFull, t
   if (queuesAreFull || (table === 'w' && !hasClock)) return { type: 'quarantine' }
   const { id, value } = decodeItem(row.value)
   const item = { queue, value, ...(id === undefined ? {} : { id }) }
-  const { priority, delay } = timings?.get(row) ?? { priority: 0, delay: 0 }
-  if (hasClock && priority + delay > 0) return { type: 'operation', op: { type: 'push', ...item, priority, delay } }
+  const timing = timings?.get(row) ?? { priority: 0, delay: 0 }
+  const isPlain = timing.priority + timing.delay === 0 && timing.at === undefined
+  if (hasClock && !isPlain) return { type: 'operation', op: { type: 'push', ...item, ...timing } }
   return { type: 'push', push: { type: 'queue-push', ...item } }
 }
 

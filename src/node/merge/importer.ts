@@ -1,4 +1,5 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
+import { withDelays } from '../../machine/kv/commands/dated-pushes.js'
 import { planImport, progressKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readItemTimings } from './other-items.js'
@@ -12,6 +13,8 @@ export interface ImporterPorts {
   readonly read: ReadRows
   /** Whether this group's command set has the replicated clock. `propose` must stamp the commands then. Default: false. */
   readonly hasClock?: boolean
+  /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
+  readonly wall?: (() => number) | undefined
   /** Reads a row of this group as this leader has applied it. */
   readonly own: (key: Uint8Array) => Promise<KvRow | undefined>
   /** Appends commands to this group's log. Resolves with their results once they are applied. Rejects if this member no longer leads. */
@@ -22,7 +25,7 @@ export interface ImporterPorts {
 const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
-export async function importState ({ source, read, own, propose, hasClock }: ImporterPorts, onSplit: OnSplit): Promise<void> {
+export async function importState ({ source, read, own, propose, hasClock, wall }: ImporterPorts, onSplit: OnSplit): Promise<void> {
   const now = await readOtherClock(read)
   let queuesAreFull = false
   let maxRows = MAX_ROWS
@@ -36,7 +39,7 @@ export async function importState ({ source, read, own, propose, hasClock }: Imp
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, timings, hasClock }, own, onSplit)
-    const result = await run(propose, command)
+    const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
     if (!result.ok && result.reason !== 'queue-full') {
       throw new Error(`this group refused to import a part of the state of cluster ${source}: ${result.reason}`)
     }

@@ -227,6 +227,7 @@ export class Merger {
     const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
     await importState({
       hasClock: commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
+      wall: commandSetOf(group.status().configuration) >= NEEDED_SETS.dates ? undefined : () => this.init.clock.wall(),
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),

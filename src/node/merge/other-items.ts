@@ -1,13 +1,15 @@
 import { byteString, equalBytes } from '../../storage/index.js'
+import { MAX_TIME } from '../../machine/index.js'
 import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
-import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { dateOf, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import type { KvRow } from '../../machine/index.js'
+import type { ItemNotes } from '../../machine/kv/rules/queue-extras.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { ReadRows } from './other-expiries.js'
 
-/** The priority of an item of the other group, and the ms for which it still has to wait. */
-export interface ItemTiming { readonly priority: number, readonly delay: number }
+/** The priority of an item of the other group, and the ms for which it still has to wait, or the date until which it waits. */
+export interface ItemTiming { readonly priority: number, readonly delay: number, readonly at?: number }
 
 interface Items { readonly keys: QueueKeys, readonly rows: Map<number, KvRow> }
 
@@ -25,14 +27,19 @@ export async function readItemTimings (read: ReadRows, rows: readonly KvRow[], n
       const notes = page.rows.filter(({ key }) => Buffer.compare(key, last) <= 0)
       for (const { key, value } of notes) {
         const item = items.get(sequenceOf(key) ?? -1)
-        const { priority, due } = decodeNotes(value)
-        if (item !== undefined) timings.set(item, { priority, delay: Math.min(Math.max(0, due - now), MAX_QUEUE_DELAY) })
+        if (item !== undefined) timings.set(item, timingOf(decodeNotes(value), now))
         from = key
       }
       more = page.more && notes.length > 0 && notes.length === page.rows.length
     }
   }
   return timings
+}
+
+function timingOf (notes: ItemNotes, now: number): ItemTiming {
+  const at = dateOf(notes)
+  if (at !== undefined) return { priority: notes.priority, delay: 0, at: Math.min(at, MAX_TIME) }
+  return { priority: notes.priority, delay: Math.min(Math.max(0, notes.due - now), MAX_QUEUE_DELAY) }
 }
 
 function itemsByQueue (rows: readonly KvRow[]): Iterable<Items> {

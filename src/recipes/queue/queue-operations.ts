@@ -25,15 +25,16 @@ export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 
   return { type: 'ack', queue, lease: checkToken(token), sequence: checkSequence(sequence) }
 }
 
-/** Checks the options of a new item. `at` becomes a delay, so no member's time of day has a say in it. */
+/** Checks the options of a new item. */
 export function checkItemOptions (
   { id, priority = 0, delay, at }: ItemOptions, clock: Pick<Clock, 'wall'>
-): { id?: Uint8Array, priority: number, delay: number } {
+): { id?: Uint8Array, priority: number, delay: number, at?: number } {
   if (delay !== undefined && at !== undefined) throw new InvalidArgumentError('An item has both delay and at: give only one of them')
   return {
     ...(id === undefined ? {} : { id: encodeText(id, MAX_QUEUE_ID, 'The id') }),
     priority: checkInteger(priority, 0, MAX_QUEUE_PRIORITY, 'priority'),
-    delay: at === undefined ? checkDelay(delay, 0, 'delay') : delayUntil(at, clock)
+    delay: checkDelay(delay, 0, 'delay'),
+    ...(at === undefined ? {} : { at: checkDate(at, clock) })
   }
 }
 
@@ -45,12 +46,12 @@ export function checkDelay (delay: unknown, fallback: number, what: string): num
 export const checkToken = (token: number): number => checkInteger(token, 1, Number.MAX_SAFE_INTEGER, 'The token')
 export const checkSequence = (sequence: number): number => checkInteger(sequence, 0, Number.MAX_SAFE_INTEGER, 'A sequence')
 
-function delayUntil (at: unknown, clock: Pick<Clock, 'wall'>): number {
+/** Returns a date in whole ms since 1970. The log has no date before the first ms. */
+function checkDate (at: unknown, clock: Pick<Clock, 'wall'>): number {
   const time = at instanceof Date ? at.getTime() : at
   if (typeof time !== 'number' || !Number.isFinite(time)) {
     throw new InvalidArgumentError(`at must be a valid Date or a number of ms since 1970, got ${describe(at)}`)
   }
-  const delay = Math.max(0, Math.ceil(time - clock.wall()))
-  if (delay > MAX_QUEUE_DELAY) throw new InvalidArgumentError(`at is more than 10 years ahead: ${time} ms since 1970`)
-  return delay
+  if (time - clock.wall() > MAX_QUEUE_DELAY) throw new InvalidArgumentError(`at is more than 10 years ahead: ${time} ms since 1970`)
+  return Math.max(1, Math.ceil(time))
 }

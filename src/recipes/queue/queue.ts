@@ -139,9 +139,11 @@ export class Queue {
   async push (value: Value, options: PushOptions = {}): Promise<Pushed> {
     checkOptions(options, [...ITEM_OPTIONS, ...WRITE], 'the options of push')
     const write = { signal: options.signal, forward: options.forward }
-    const { priority, delay, ...id } = checkItemOptions(options, this.#context.clock)
+    const { priority, delay, at, ...id } = checkItemOptions(options, this.#context.clock)
     const bytes = toBytes(value, 'The value')
-    if (priority + delay > 0) return (await this.pushMany([{ id: options.id, priority, delay, value: bytes }], write))[0]
+    if (priority + delay > 0 || at !== undefined) {
+      return (await this.pushMany([{ id: options.id, priority, ...at === undefined ? { delay } : { at }, value: bytes }], write))[0]
+    }
     const { sequence, fresh } = await this.#run('pushed', { type: 'queue-push', queue: this.name, ...id, value: bytes }, write)
     return { sequence, fresh }
   }

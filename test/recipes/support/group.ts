@@ -2,8 +2,8 @@ import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
-import { DUE_ROWS, dueOf } from '../../../src/machine/kv/rules/clock.js'
-import type { Stamp } from '../../../src/machine/kv/commands/kv-types.js'
+import { DATES, dueOf, isEntryOf, TIMES } from '../../../src/machine/kv/rules/clock.js'
+import type { KvCommand, Stamp } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
 import type { KvChange } from '../../../src/machine/kv/commands/kv-types.js'
@@ -29,7 +29,7 @@ export class SimGroup {
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
     const { revision, answer, changes, granted, ended } = this.kv.apply(withStamp(command, () => this.stamp()), this.clock.wall())
-    for (const change of changes) if (change.type === 'put' && isDueRow(change.row.key)) this.tickAt(dueOf(change.row.key))
+    for (const change of changes) if (change.type === 'put') this.planTick(change.row.key)
     for (const { id, ttl } of granted) this.extend(id, ttl)
     for (const id of ended) this.deadlines.delete(id)
     if (changes.length > 0) for (const { wake } of this.waiters) wake()
@@ -122,8 +122,10 @@ export class SimGroup {
 
   private stamp (): Stamp { return { now: Math.floor(this.clock.now()), wall: Math.floor(this.clock.wall()), term: 1 } }
 
-  private tickAt (due: number): void {
-    this.clock.setTimer(Math.max(0, due - this.clock.now()) + 1, () => { this.apply(encodeKvCommand({ type: 'tick' })) })
+  private planTick (key: Uint8Array): void {
+    const tick = (ms: number, command: KvCommand): void => { this.clock.setTimer(Math.max(0, ms) + 1, () => { this.apply(encodeKvCommand(command)) }) }
+    if (isEntryOf(TIMES, key)) tick(dueOf(key, TIMES) - this.clock.now(), { type: 'tick' })
+    if (isEntryOf(DATES, key)) tick(dueOf(key, DATES) - this.clock.wall(), { type: 'date-tick', date: dueOf(key, DATES) })
   }
 
   private extend (id: number, ttl: number): void {
@@ -134,5 +136,3 @@ export class SimGroup {
     })
   }
 }
-
-const isDueRow = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, DUE_ROWS.length), DUE_ROWS) === 0

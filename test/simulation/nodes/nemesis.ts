@@ -24,6 +24,7 @@ export class Nemesis {
   private active = false
   /** Number of lost or damaged disks. A group can only survive a limited number of them. */
   private losses = 0
+  private isDeposing = false
   /** Removals that have not ended, with the member that was asked. */
   private readonly removals = new Set<{ readonly host: NamespaceHost }>()
 
@@ -161,6 +162,7 @@ export class Nemesis {
       case 'removeUnheard': this.removeUnheard(); break
       case 'foreign': this.foreigner.speak(); break
       case 'vote': this.vote(); break
+      case 'comeback': void this.comeback(); break
       case 'transfer': this.transfer(); break
       case 'clockJump': node.wallOffset += random.int(-60_000, 60_000); break
       case 'snapshot':
@@ -293,6 +295,28 @@ export class Nemesis {
       const end = (outcome: string): void => { this.world.trace(`vote by hand: ${outcome}`) }
       host.cluster.promote(this.random.pick(learners).peer).then(() => { end('ok') }, (error: Error) => { end(error.name) })
     }
+  }
+
+  /** Pauses a leader while all others crash and return, until one of them leads. Then the old leader goes on, and gets its place back. */
+  private async comeback (): Promise<void> {
+    const { random, world } = this
+    const { name } = world.plan.namespaces[0]
+    const leads = (node: SimNode): boolean => node.hosts.get(name)?.leading === true
+    const old = this.members.find(leads)
+    if (old === undefined || this.isDeposing) return
+    this.isDeposing = true
+    const { life } = old
+    const others = this.members.filter(node => node !== old)
+    life?.pause()
+    for (const node of others) if (node.up) this.crash(node)
+    while (this.active && !others.some(leads)) await world.sleep(5)
+    await world.sleep(random.int(0, 50))
+    life?.resume(false)
+    await world.sleep(random.int(20, 150))
+    const leader = this.active ? others.find(leads) : undefined
+    leader?.hosts.get(name)?.cluster.transferLeadership(old.peer).catch(() => { /* refused, or the outcome is unknown */ })
+    await world.sleep(random.int(100, 300))
+    this.isDeposing = false
   }
 
   private transfer (): void {

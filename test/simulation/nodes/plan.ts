@@ -66,7 +66,7 @@ export interface Plan {
 
 export const faultKinds = [
   'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove', 'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign',
-  'stoppedRow', 'runningRow', 'olderCopy', 'verify', 'vote'
+  'stoppedRow', 'runningRow', 'olderCopy', 'verify', 'vote', 'comeback'
 ] as const
 export type FaultKind = typeof faultKinds[number]
 
@@ -126,6 +126,7 @@ export function drawPlan (random: Random): Plan {
       snapshot: every(0.2, 200, 600),
       foreign: every(0.2, 50, 300),
       vote: Infinity,
+      comeback: Infinity,
       ...NO_DAMAGE
     },
     programs: [],
@@ -147,6 +148,13 @@ export function withVotes (plan: Plan, random: Random): Plan {
   return { ...plan, every: { ...plan.every, vote: random.int(100, 400) } }
 }
 
+/** Adds leaders that are deposed and lead again, and programs that depend on their clocks. It has its own random generator, too. */
+export function withComebacks (plan: Plan, random: Random): Plan {
+  if (plan.nodes < 3 || plan.meetAfterMs !== undefined || !random.chance(0.06)) return plan
+  const programs = programKinds.filter(kind => plan.programs.includes(kind) || kind === 'pollers' || kind === 'expirers')
+  return { ...plan, programs, chaosMs: plan.chaosMs + 1_500, every: { ...plan.every, comeback: random.int(100, 300) } }
+}
+
 /** Gives some nodes an older version, and adds programs whose commands depend on the set. It has its own random generator, too. */
 export function withOlderNodes (plan: Plan, random: Random): Plan {
   const first = random.int(0, plan.nodes - 1)
@@ -161,8 +169,8 @@ export function withOlderNodes (plan: Plan, random: Random): Plan {
 
 /** Draws the programs. They have their own random generator, so a new kind of program does not change the rest of a seed. */
 export function drawPrograms (random: Random): ProgramKind[] {
-  // Timekeepers take the most time. Readers only run if the plan has removals.
-  const chances: Partial<Record<ProgramKind, number>> = { timekeepers: 0.06, readers: 0.7 }
+  // Timekeepers take the most time. Readers only run if the plan has removals, and pollers only with comebacks.
+  const chances: Partial<Record<ProgramKind, number>> = { timekeepers: 0.06, readers: 0.7, pollers: 0 }
   return programKinds.filter(kind => random.chance(chances[kind] ?? 0.2))
 }
 

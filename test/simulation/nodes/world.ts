@@ -2,7 +2,7 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms, withDamage, withOlderNodes, withVotes } from './plan.js'
+import { drawPlan, drawPrograms, withComebacks, withDamage, withOlderNodes, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
 import { Upgrades } from './upgrades.js'
@@ -54,6 +54,7 @@ const CLOSE_MS = 30_000
 const DAMAGE_SEED = 0x5bd1e995
 const VOTES_SEED = 0x707e5
 const OLDER_SEED = 0x01de5
+const COMEBACK_SEED = 0xc03eb
 const MIXED_SHARE = 0.2
 /** Time limit for the leaders to learn that all members are new, in ms. It is shorter than the longest timeout of a request. */
 const TELLING_MS = 2_000
@@ -85,7 +86,8 @@ export class World {
   constructor (readonly seed: number, protected readonly options: RunOptions = {}) {
     this.random = new Random(seed)
     const drawn = withVotes(withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), new Random(seed ^ VOTES_SEED))
-    const plan = { ...drawn, programs: drawPrograms(new Random(~seed)), ...options.plan }
+    const whole = { ...drawn, programs: drawPrograms(new Random(~seed)) }
+    const plan = options.plan === undefined ? withComebacks(whole, new Random(seed ^ COMEBACK_SEED)) : { ...whole, ...options.plan }
     const versions = new Random(seed ^ OLDER_SEED)
     const isDrawn = versions.chance(MIXED_SHARE) && options.plan === undefined
     this.plan = (options.mixed ?? isDrawn) && options.plan?.older === undefined ? withOlderNodes(plan, versions) : plan

@@ -31,6 +31,7 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *   stamped  15, time of the replicated clock, time of day, term, command to the end
  *   tick     65
  *   put      66, ttl, key length, key, value to the end: a put with a ttl
+ *   tick     67, date: a tick of the index of dates
  *   revoke   47, number of leases, leases: a revoke that is `expired` and `noted`
  *   quota    80, limits (see quota-codec.ts)
  *   count    81, number of rows: a step of the count for a quota
@@ -58,6 +59,7 @@ const REQUIRE = 14
 const STAMPED = 15
 const TICK = 65
 const PUT_EXPIRING = 66
+const DATE_TICK = 67
 const REVOKE_NOTED = 47
 const QUOTA_SET = 80
 const QUOTA_COUNT = 81
@@ -96,6 +98,7 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
     case 'stamped':
       return out.byte(STAMPED).number(command.stamp.now).number(command.stamp.wall).number(command.stamp.term).raw(command.command).finish()
     case 'tick': return out.byte(TICK).finish()
+    case 'date-tick': return out.byte(DATE_TICK).number(command.date).finish()
     case 'delete': return out.byte(DELETE).raw(command.key).finish()
     case 'batch': return out.byte(BATCH).list(command.ops, op => { writeOp(out, op) }).finish()
     case 'txn': return writeTxn(out.byte(TXN), command).finish()
@@ -162,6 +165,7 @@ function readCommand (input: Input, tag: number): KvCommand {
     case PUT_EXPIRING: return { type: 'put', ttl: readTtl(input), key: input.key(), value: input.rest() }
     case STAMPED: return readStamped(input)
     case TICK: return { type: 'tick' }
+    case DATE_TICK: return readDateTick(input)
     case TXN: return readTxn(input)
     case GRANT: return { type: 'grant', ttl: input.number() }
     case REVOKE: {
@@ -211,6 +215,12 @@ function readStamped (input: Input): KvCommand {
   if (stamp.now >= MAX_TIME) throw malformed(`a stamp has the time ${stamp.now}`)
   if (command.length === 0 || command[0] === STAMPED) throw malformed('a stamped command has no command, or two stamps')
   return { type: 'stamped', stamp, command }
+}
+
+function readDateTick (input: Input): KvCommand {
+  const date = input.number()
+  if (date > MAX_TIME) throw malformed(`a tick has the date ${date}`)
+  return { type: 'date-tick', date }
 }
 
 function readPush (input: Input): QueuePush {

@@ -90,6 +90,8 @@ export type KvCommand = KvOp
   | { readonly type: 'stamped', readonly stamp: Stamp, readonly command: Uint8Array }
   /** Handles what is due by the replicated clock. Only the leader creates this command, and stamps it. */
   | { readonly type: 'tick' }
+  /** Handles what waits for `date` (ms since 1970) or an earlier one. Only the leader creates this command. */
+  | { readonly type: 'date-tick', readonly date: number }
   /** Compacts the history up to `revision`. */
   | { readonly type: 'compact', readonly revision: number }
   /**
@@ -227,10 +229,13 @@ export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 
 /** An operation of a transaction on a queue. */
 export type QueueOp =
-  /** A push. Items with a higher `priority` are taken first. The item is ready after `delay` milliseconds. */
+  /**
+   * A push. Items with a higher `priority` are taken first. The item is ready after `delay` milliseconds, or at the date `at`, in ms since
+   * 1970. With a date, the delay is 0.
+   */
   | {
     readonly type: 'push', readonly queue: string, readonly id?: Uint8Array, readonly value: Uint8Array, readonly priority: number,
-    readonly delay: number
+    readonly delay: number, readonly at?: number
   }
   /** Deletes an item that is done. The transaction is refused unless `lease` holds the item. */
   | { readonly type: 'ack', readonly queue: string, readonly lease: number, readonly sequence: number }

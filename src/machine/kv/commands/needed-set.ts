@@ -20,6 +20,7 @@ export function neededSet (command: KvCommand): number {
     case 'revoke': return command.noted === true ? NEEDED_SETS.kvCommands : 1
     case 'queue-take': return command.taker === undefined ? 1 : NEEDED_SETS.claimedTakes
     case 'quota-set': case 'quota-count': return NEEDED_SETS.quotas
+    case 'date-tick': return NEEDED_SETS.dates
     case 'grant': case 'compact': case 'raise': case 'require':
     case 'queue-push': case 'queue-ack': case 'queue-release':
     case 'queue-redrive': case 'queue-discard': case 'queue-configure':
@@ -35,7 +36,8 @@ function setOfOperation (op: TxnOp): number {
   switch (op.type) {
     case 'put': return op.ttl === undefined ? 1 : NEEDED_SETS.kvCommands
     case 'delete': case 'get': case 'delete-range': case 'append': return 1
-    case 'increment': case 'scan': case 'count': case 'push': case 'ack': return NEEDED_SETS.kvCommands
+    case 'push': return op.at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates
+    case 'increment': case 'scan': case 'count': case 'ack': return NEEDED_SETS.kvCommands
   }
 }
 

@@ -14,7 +14,7 @@ export function needsTime (command: KvCommand): boolean {
     case 'txn': return command.then.some(operationNeedsTime) || command.else.some(operationNeedsTime)
     case 'import': return needsTime(command.txn) || command.pushes.some(needsTime)
     case 'stamped': case 'delete': case 'grant': case 'revoke': case 'compact': case 'raise': case 'require':
-    case 'line-join': case 'line-cancel': case 'quota-set': case 'quota-count':
+    case 'date-tick': case 'line-join': case 'line-cancel': case 'quota-set': case 'quota-count':
     case 'queue-push': case 'queue-ack': case 'queue-release': case 'queue-redrive': case 'queue-discard': case 'queue-configure':
     case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
       return false

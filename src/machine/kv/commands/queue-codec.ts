@@ -1,4 +1,4 @@
-import { CLAIM_BYTES } from './kv-types.js'
+import { CLAIM_BYTES, MAX_TIME } from './kv-types.js'
 import { writeClaim } from './line-codec.js'
 import type { Input, Output } from './kv-bytes.js'
 import type { ItemTable, QueueCommand, QueueOp, TxnOp } from './kv-types.js'
@@ -27,6 +27,7 @@ import type { ItemTable, QueueCommand, QueueOp, TxnOp } from './kv-types.js'
  *
  *   push       32, priority, delay, id length or 0, id, value length, value
  *   ack        33, lease, sequence
+ *   push       34, like 32 with a date in the place of the delay
  */
 const PUSH = 16
 const PUSH_ID = 17
@@ -47,6 +48,7 @@ const TAKE_CLAIMED = 31
 
 const PUSH_OP = 32
 const ACK_OP = 33
+const PUSH_AT_OP = 34
 
 const MAX_NAME = 255
 export const MAX_QUEUE_PRIORITY = 255
@@ -63,7 +65,7 @@ export const ITEM_TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', '
 const NO_ID = new Uint8Array(0)
 
 export const isQueueTag = (tag: number): boolean => tag >= PUSH && tag <= TAKE_CLAIMED
-export const isQueueOpTag = (tag: number): boolean => tag === PUSH_OP || tag === ACK_OP
+export const isQueueOpTag = (tag: number): boolean => tag >= PUSH_OP && tag <= PUSH_AT_OP
 export const isQueueOp = (op: TxnOp): op is QueueOp => op.type === 'push' || op.type === 'ack'
 
 export function writeQueueCommand (out: Output, command: QueueCommand): Output {
@@ -131,14 +133,19 @@ export function readQueueCommand (input: Input, tag: number): QueueCommand {
 
 export function writeQueueOp (out: Output, op: QueueOp): void {
   if (op.type === 'ack') out.byte(ACK_OP).text(op.queue).number(op.lease).number(op.sequence)
-  else out.byte(PUSH_OP).text(op.queue).number(op.priority).number(op.delay).bytes(op.id ?? NO_ID).bytes(op.value)
+  else {
+    out.byte(op.at === undefined ? PUSH_OP : PUSH_AT_OP).text(op.queue).number(op.priority).number(op.at ?? op.delay)
+    out.bytes(op.id ?? NO_ID).bytes(op.value)
+  }
 }
 
 export function readQueueOp (input: Input, tag: number): QueueOp {
   const queue = readName(input)
   if (tag === ACK_OP) return { type: 'ack', queue, lease: input.number(), sequence: input.number() }
-  const [priority, delay, id] = [input.number(), input.number(), input.bytes()]
-  return { type: 'push', queue, priority, delay, ...(id.length === 0 ? {} : { id }), value: input.bytes() }
+  const [priority, time, id] = [input.number(), input.number(), input.bytes()]
+  if (tag === PUSH_AT_OP && (time === 0 || time > MAX_TIME)) throw input.fail(`the date of an item is ${time}`)
+  const wait = tag === PUSH_AT_OP ? { delay: 0, at: time } : { delay: time }
+  return { type: 'push', queue, priority, ...wait, ...(id.length === 0 ? {} : { id }), value: input.bytes() }
 }
 
 const SETTINGS = ['maxAttempts', 'maxLength', 'dedupe'] as const

@@ -19,7 +19,7 @@ export function takesSpace (command: KvCommand): boolean {
     case 'txn': return branchTakesSpace(command.then) || branchTakesSpace(command.else)
     case 'line-join': return command.value.length > SMALL_BYTES
     case 'delete': case 'grant': case 'revoke': case 'tick': case 'compact': case 'raise': case 'require':
-    case 'line-cancel': case 'quota-set': case 'quota-count':
+    case 'date-tick': case 'line-cancel': case 'quota-set': case 'quota-count':
     case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':
     case 'queue-configure': case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
       return false

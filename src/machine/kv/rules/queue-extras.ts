@@ -47,9 +47,9 @@ export interface StoredFailure {
 /** Facts about an item that do not fit into its row, whose encoding is fixed. */
 export interface ItemNotes {
   readonly priority: number
-  /** Time of the group's clock at which a delayed item becomes ready. 0 for other items. */
+  /** Time of the group's clock at which a delayed item becomes ready. 0 for other items, and for those that wait for a date. */
   readonly due: number
-  /** The same as a time of day, for people. No command decides anything by it. */
+  /** The same as a time of day, for people. Without `due`, it is the date that the item waits for: see {@link dateOf}. */
   readonly dueWall: number
   /** The last failures, the oldest first. */
   readonly failures: readonly StoredFailure[]
@@ -63,6 +63,9 @@ export const MAX_KEPT_FAILURES = 5
 const PERIOD_PARTS = 32
 /** No real number reaches this. One that a program wrote directly could overflow into a number that cannot be encoded. */
 const MAX_NUMBER = 2 ** 52
+
+/** Returns the date that a delayed item waits for, or undefined if it waits for the replicated clock. */
+export const dateOf = ({ due, dueWall }: ItemNotes): number | undefined => due === 0 && dueWall > 0 ? dueWall : undefined
 
 export function encodeLimits ({ paused, concurrency, rate, period }: StoredLimits): Uint8Array {
   return new Output().byte(paused ? 1 : 0).number(concurrency).number(rate).number(period).finish()
@@ -93,7 +96,7 @@ export function decodeExtras (value: Uint8Array | undefined): QueueExtras {
 
 /** Returns undefined if there is nothing to store. */
 export function encodeNotes ({ priority, due, dueWall, failures }: ItemNotes): Uint8Array | undefined {
-  if (priority + due + failures.length === 0) return undefined
+  if (priority + due + dueWall + failures.length === 0) return undefined
   const out = new Output().number(priority).number(due).number(dueWall)
   return out.list(failures, ({ attempt, time, expired, worker, message }) => {
     out.number(attempt).number(time).byte(expired ? 1 : 0).text(worker).text(message)

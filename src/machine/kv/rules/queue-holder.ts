@@ -1,4 +1,4 @@
-import { COMMAND_SET, NEEDED_SETS } from '../../../base/command-set.js'
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { Output } from '../commands/kv-bytes.js'
 import { MAX_WORKER_NAME } from '../commands/queue-codec.js'
 import { deleteLease, leaseAt } from './leases.js'
@@ -27,7 +27,7 @@ export function decodeHolder (value: Uint8Array | undefined): StoredHolder | und
 /** Returns the holder of a take's lease, if it has one. */
 export function holderOf ({ view, keys, context }: QueueState, lease: number): StoredHolder | undefined {
   // Before set 6, only a program can have written this row.
-  if ((context.commandSet ?? COMMAND_SET) < NEEDED_SETS.claimedTakes) return undefined
+  if (!hasSet(context, NEEDED_SETS.claimedTakes)) return undefined
   const row = view.row(keys.holder(lease))
   return row?.lease === lease ? decodeHolder(row.value) : undefined
 }

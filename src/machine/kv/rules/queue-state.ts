@@ -1,9 +1,9 @@
 import { keyAfter } from '../../../base/bytes.js'
-import { COMMAND_SET, NEEDED_SETS } from '../../../base/command-set.js'
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { equalBytes, u64 } from '../../../storage/index.js'
-import { DueKind, schedule, unschedule } from './clock.js'
+import { DATES, DueKind, schedule, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
-import { decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
+import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
 import {
   decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, sequenceOf, withoutRowsOfSet4
 } from './queue-rows.js'
@@ -30,7 +30,7 @@ export class QueueState {
 
   constructor (readonly view: View, keys: QueueKeys, readonly context: CommandContext) {
     // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
-    this.keys = (context.commandSet ?? COMMAND_SET) < NEEDED_SETS.kvCommands ? withoutRowsOfSet4(keys) : keys
+    this.keys = hasSet(context, NEEDED_SETS.kvCommands) ? keys : withoutRowsOfSet4(keys)
     this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }
     this.settings = decodeSettings(view.row(keys.settings)?.value)
     const extras = view.row(this.keys.extras)?.value
@@ -203,6 +203,9 @@ export class QueueState {
   }
 
   #dueEntry (sequence: number): DueEntry {
-    return { due: this.notes(sequence).due, kind: DueKind.queue, subject: this.keys.item('delayed', sequence) }
+    const notes = this.notes(sequence)
+    const date = hasSet(this.context, NEEDED_SETS.dates) ? dateOf(notes) : undefined
+    const when = date === undefined ? { due: notes.due } : { due: date, index: DATES }
+    return { ...when, kind: DueKind.queue, subject: this.keys.item('delayed', sequence) }
   }
 }

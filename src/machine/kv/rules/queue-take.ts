@@ -1,4 +1,5 @@
 import { hex } from '../../../base/bytes.js'
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { dueKey, DueKind, schedule, timeOf } from './clock.js'
 import { grant } from './leases.js'
 import { decodeLimits, withTake } from './queue-extras.js'
@@ -41,7 +42,7 @@ function takenBefore (queue: QueueState, lease: number, repeated: boolean): KvRe
 
 /** Takes the first ready items that the limits of the queue allow: the highest priority first, and then in the order of their pushes. */
 function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: string): KvResult {
-  const { view, context, counters, extras } = queue
+  const { view, context, counters } = queue
   const { revision } = context
   const none: KvResult = { ok: true, type: 'taken', revision, items: [] }
   if (counters.ready === 0) return none
@@ -61,13 +62,14 @@ function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: stri
     items.push({ sequence, attempts: attempts + 1, ...item })
   }
   if (items.length === 0) return none
-  if (limits.rate > 0) extras.takes = withTake(extras.takes, { time: timeOf(view, context), count: items.length }, limits.period)
+  if (limits.rate > 0) countTake(queue, items.length, limits.period)
   queue.save()
   return { ok: true, type: 'taken', revision, items }
 }
 
 /** Returns how many items the limits allow now. If the rate allows none, arranges that waiting consumers are woken when it may. */
-function allowance ({ view, context, keys, counters, extras }: QueueState, { paused, concurrency, rate, period }: StoredLimits): number {
+function allowance (queue: QueueState, { paused, concurrency, rate, period }: StoredLimits): number {
+  const { view, context, counters, extras } = queue
   const free = paused ? 0 : concurrency === 0 ? Infinity : concurrency - counters.taken
   if (free <= 0 || rate === 0) return free
   const now = timeOf(view, context)
@@ -75,9 +77,25 @@ function allowance ({ view, context, keys, counters, extras }: QueueState, { pau
   extras.takes = extras.takes.filter(({ time }) => time + period >= now)
   const left = extras.takes.reduce((left, { count }) => left - count, rate)
   if (left > 0) return Math.min(free, left)
-  const wake = { due: extras.takes[0].time + period + 1, kind: DueKind.queue, subject: keys.counters }
-  if (view.rowMetadata(dueKey(wake)) === undefined) schedule(view, wake, context)
+  wakeAt(queue, extras.takes[0].time + period + 1)
   return 0
+}
+
+/** The wake-ups of {@link countTake} are at least this far apart, in ms. */
+const MIN_WAKE_STEP = 1_000
+
+function countTake (queue: QueueState, count: number, period: number): void {
+  const { view, context, extras } = queue
+  const time = timeOf(view, context)
+  extras.takes = withTake(extras.takes, { time, count }, period)
+  // The leader stores the clock only while something waits. Without that, a crash of all members would forget that the period has passed.
+  const step = Math.max(period, MIN_WAKE_STEP)
+  if (hasSet(context, NEEDED_SETS.timedRates)) wakeAt(queue, (Math.floor(time / step) + 2) * step)
+}
+
+function wakeAt ({ view, context, keys }: QueueState, due: number): void {
+  const wake = { due, kind: DueKind.queue, subject: keys.counters }
+  if (view.rowMetadata(dueKey(wake)) === undefined) schedule(view, wake, context)
 }
 
 /**

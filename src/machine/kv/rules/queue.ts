@@ -3,7 +3,7 @@ import { equalBytes } from '../../../storage/index.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { dueIn } from './clock.js'
-import { decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
+import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import { endTakeIfEmpty } from './queue-holder.js'
 import {
   decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
@@ -22,7 +22,7 @@ import type { Found } from './queue-state.js'
 const MAX_FORGOTTEN_IDS = 100
 
 type Command<T extends QueueCommand['type']> = Extract<QueueCommand, { type: T }>
-type NewItem = Pick<StoredItem, 'id' | 'value'> & { readonly priority?: number, readonly delay?: number }
+type NewItem = Pick<StoredItem, 'id' | 'value'> & { readonly priority?: number, readonly delay?: number, readonly at?: number }
 
 /**
  * Runs a command of a queue. If it is refused, the caller undoes its changes.
@@ -102,7 +102,14 @@ export const queueDue: DueHandler = (view, { due, subject }, context) => {
     return 0
   }
   const sequence = sequenceOf(subject)
-  return sequence === undefined ? 0 : queue.promote(sequence, due)
+  return sequence === undefined ? 0 : queue.promote(sequence, notes => notes.due === due)
+}
+
+/** Handles the date of an item. The subject is the item's key. */
+export const queueDated: DueHandler = (view, { due, subject }, context) => {
+  const [keys, sequence] = [queueOfRow(subject), sequenceOf(subject)]
+  if (keys === undefined || sequence === undefined) return 0
+  return new Queue(view, keys, context).promote(sequence, notes => dateOf(notes) === due)
 }
 
 /** Checks a command. The queue recipe checks it too, but commands also come from other nodes. */
@@ -138,14 +145,15 @@ class Queue extends QueueState {
   }
 
   /** Adds an item unless its id is known. Returns undefined if the queue is full. The caller saves the counters. */
-  add ({ id, value, priority = 0, delay = 0 }: NewItem): { sequence: number, fresh: boolean } | undefined {
+  add ({ id, value, priority = 0, delay = 0, at }: NewItem): { sequence: number, fresh: boolean } | undefined {
     // With `dedupe` 0, ids from before that setting don't count, even if they are not all forgotten yet.
     const known = id === undefined || this.settings.dedupe === 0 ? undefined : this.sequenceOfId(id)
     if (known !== undefined) return { sequence: known, fresh: false }
     if (this.length >= this.settings.maxLength) return undefined
     const sequence = this.counters.next++
-    if (priority + delay > 0) this.setNotes(sequence, { ...NO_NOTES, priority, ...delay > 0 ? this.#dueIn(delay) : {} })
-    this.put(delay > 0 ? 'delayed' : 'ready', sequence, { attempts: 0, id, value })
+    const wait = at !== undefined ? { dueWall: at } : delay > 0 ? this.#dueIn(delay) : undefined
+    if (priority > 0 || wait !== undefined) this.setNotes(sequence, { ...NO_NOTES, priority, ...wait })
+    this.put(wait === undefined ? 'ready' : 'delayed', sequence, { attempts: 0, id, value })
     if (id !== undefined && this.settings.dedupe > 0) this.rememberId(id, sequence)
     return { sequence, fresh: true }
   }
@@ -184,10 +192,10 @@ class Queue extends QueueState {
     this.save()
   }
 
-  /** Makes a delayed item ready, if it is still waiting for this time. Returns its size. */
-  promote (sequence: number, due: number): number {
+  /** Makes a delayed item ready, if its notes say that it `isDue`. Returns its size. */
+  promote (sequence: number, isDue: (notes: ItemNotes) => boolean): number {
     const [row, notes] = [this.row('delayed', sequence), this.notes(sequence)]
-    if (row === undefined || notes.due !== due) return 0
+    if (row === undefined || !isDue(notes)) return 0
     this.remove('delayed', sequence)
     this.setNotes(sequence, { ...notes, due: 0, dueWall: 0 })
     this.putBack(sequence, decodeItem(row.value), true)

@@ -92,7 +92,7 @@ function obeysQuota (view: View, command: KvCommand): boolean {
     // The command inside is judged by itself.
     case 'session': case 'owned': case 'stamped': return false
     case 'import': case 'delete': case 'grant': case 'revoke': case 'tick': case 'compact': case 'raise': case 'require':
-    case 'line-cancel': case 'quota-set': case 'quota-count':
+    case 'date-tick': case 'line-cancel': case 'quota-set': case 'quota-count':
     case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':
     case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
       return false

@@ -9,7 +9,7 @@ import { runQueueCommand } from './queue.js'
 import { runMetered, runQuotaCommand } from './quota.js'
 import { revoke } from './revoke.js'
 import { runSession } from './sessions.js'
-import { runTick } from './tick.js'
+import { runDateTick, runTick } from './tick.js'
 import { runBatch, runTxn } from './txn.js'
 import { deleteKey } from './write-row.js'
 import type { CommandContext, KvCommand, KvResult, RefusalReason, View } from '../commands/kv-types.js'
@@ -56,6 +56,7 @@ export function runCommand (view: View, command: KvCommand, context: CommandCont
       return written(undefined, context)
     case 'grant': return written(grant(view, command.ttl, context), context)
     case 'tick': return runTick(view, context)
+    case 'date-tick': return runDateTick(view, command.date, context)
     case 'compact': return compact(view, command.revision, context)
     case 'raise':
       view.revision = Math.max(view.revision, command.revision)
@@ -69,7 +70,8 @@ export function runCommand (view: View, command: KvCommand, context: CommandCont
 }
 
 /** Commands that need no `attempt`, because they check before they change anything. */
-type Plain = 'session' | 'owned' | 'stamped' | 'tick' | 'put' | 'delete' | 'grant' | 'compact' | 'raise' | 'require' | 'revoke'
+type Plain =
+  | 'session' | 'owned' | 'stamped' | 'tick' | 'date-tick' | 'put' | 'delete' | 'grant' | 'compact' | 'raise' | 'require' | 'revoke'
 
 function runMany (view: View, command: Exclude<KvCommand, { type: Plain }>, context: CommandContext): KvResult {
   switch (command.type) {

@@ -1,5 +1,7 @@
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { concat, equalBytes, u64 } from '../../../storage/index.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
+import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
 import { increment } from './increment.js'
 import { QueueOperations } from './queue.js'
@@ -25,8 +27,8 @@ export function runBatch (view: View, ops: readonly KvOp[], context: CommandCont
 
 /** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link runBatch}. */
 export function runTxn (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext): KvResult {
-  loadRanges(view, then)
-  loadRanges(view, otherwise)
+  loadRanges(view, then, context)
+  loadRanges(view, otherwise, context)
   const succeeded = compare.every(one => matches(view, one))
   const run = new TxnRun(view, context)
   const results: TxnOpResult[] = []
@@ -43,16 +45,29 @@ export function runTxn (view: View, { compare, then, else: otherwise }: TxnComma
  * Loads all ranges before the command does anything. Each range that is not in memory makes the command start again, so 32 ranges could
  * cost 32 times its work. Ranges beyond the number of keys that a command may delete are not loaded.
  */
-function loadRanges (view: View, ops: readonly TxnOp[]): void {
+function loadRanges (view: View, ops: readonly TxnOp[], context: CommandContext): void {
   const ranges = ops.filter(op => op.type === 'delete-range' || op.type === 'scan' || op.type === 'count').slice(0, MAX_TXN_RANGES)
   // A single range can be loaded where it is needed.
   if (ranges.length < 2) return
   let found = 0
-  for (const { type, from, to, limit = Infinity } of ranges) {
+  for (const range of ranges) {
+    const { type, limit = Infinity } = range
     if (found > MAX_RANGE_DELETE) return
     const wanted = type === 'scan' ? limit + 1 : limit
-    found += view.rows({ from, to, limit: Math.min(wanted, MAX_RANGE_DELETE + 1), withoutValues: true }).length
+    found += rowsOf(view, range, Math.min(wanted, MAX_RANGE_DELETE + 1), context).length
   }
+}
+
+type RangeOp = Extract<TxnOp, { type: 'delete-range' | 'scan' | 'count' }>
+
+/** Returns the first rows of a range. They may lack their values. A deletion leaves out the rows of the clock, or no ttl would end. */
+function rowsOf (view: View, op: RangeOp, limit: number, context: CommandContext): KvRow[] {
+  const { type, from, to } = op
+  const read = (from: Uint8Array, to: Uint8Array | undefined, limit: number): KvRow[] => view.rows({ from, to, limit, withoutValues: true })
+  if (type !== 'delete-range' || !spansClock(op) || !hasSet(context, NEEDED_SETS.sparedClock)) return read(from, to, limit)
+  const before = Buffer.compare(from, CLOCK_ROWS) < 0 ? read(from, CLOCK_ROWS, limit) : []
+  const goesOn = before.length < limit && (to === undefined || Buffer.compare(to, AFTER_CLOCK_ROWS) > 0)
+  return goesOn ? [...before, ...read(AFTER_CLOCK_ROWS, to, limit - before.length)] : before
 }
 
 function matches (view: View, compare: Compare): boolean {
@@ -152,10 +167,11 @@ class TxnRun {
    * Returns the first `limit` rows of a range, and `ahead` further ones. They may lack their values. The limits apply to all ranges of a
    * command together.
    */
-  #range ({ from, to, limit = Infinity }: { from: Uint8Array, to?: Uint8Array, limit?: number }, ahead = 0): KvRow[] | RefusalReason {
+  #range (op: RangeOp, ahead = 0): KvRow[] | RefusalReason {
+    const { limit = Infinity } = op
     if (++this.#ranges > MAX_TXN_RANGES) return 'too-many-ranges'
     const left = MAX_RANGE_DELETE - this.#rangeKeys
-    const rows = this.view.rows({ from, to, limit: Math.min(limit + ahead, left + 1), withoutValues: true })
+    const rows = rowsOf(this.view, op, Math.min(limit + ahead, left + 1), this.context)
     this.#rangeKeys += Math.min(rows.length, limit)
     return this.#rangeKeys > MAX_RANGE_DELETE ? 'too-many-keys' : rows
   }

@@ -1,8 +1,11 @@
+import { NEEDED_SETS } from '../../../base/command-set.js'
 import { MembershipError } from '../../../errors.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, isBundle, neededSet } from '../../../machine/index.js'
+import { spansClock } from '../../../machine/kv/rules/clock.js'
 import { failureOf } from '../../../wire/index.js'
 import { featureOf } from '../../protocol/outdated.js'
 import type { CommandSets } from '../membership/command-sets.js'
+import type { KvCommand } from '../../../machine/index.js'
 import type { Proposed } from '../../protocol/proposed.js'
 import type { RefusedItem } from '../../protocol/refused-items.js'
 
@@ -24,6 +27,9 @@ export async function proposeKnown (
     const needed = neededSet(command)
     try {
       if (needed > current) await sets.require(needed, featureOf(command))
+      if (current >= NEEDED_SETS.kvCommands && current < NEEDED_SETS.sparedClock && deletesClock(command)) {
+        await sets.require(NEEDED_SETS.sparedClock, 'The deletion of a range that includes the keys under "\\0clock/"')
+      }
       accepted.push(part)
     } catch (error) {
       if (!(error instanceof MembershipError) || !isBundle(bytes)) throw error
@@ -33,4 +39,10 @@ export async function proposeKnown (
   if (refused.length === 0) return await propose(bytes)
   const rest = encodeBundle(accepted)
   return { ...accepted.length === 0 ? { index: 0, result: rest } : await propose(rest), refused }
+}
+
+/** Returns whether a command would delete rows of the clock on members that do not spare them. */
+function deletesClock (command: KvCommand): boolean {
+  if (command.type === 'session') return deletesClock(decodeKvCommand(command.command))
+  return command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'delete-range' && spansClock(op))
 }

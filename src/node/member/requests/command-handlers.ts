@@ -162,6 +162,7 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
   if (request.destroy !== undefined) return await destroy(host, request.destroy, options, sender)
   if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
   if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
+  if (request.memberClocks !== undefined) return memberClocks(host, request.memberClocks, sender)
   if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
   throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
 }
@@ -331,6 +332,11 @@ function readDigest ({ member, membership, scrubber }: RequestHost, { index }: {
   if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their states`)
   if (scrubber === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
   return { stateDigest: scrubber.digestAt(index) }
+}
+
+function memberClocks ({ member, membership, kv }: RequestHost, clocks: NonNullable<Request['memberClocks']>, { peer }: Caller): Answer {
+  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their clocks`)
+  return { memberClocks: kv.compareClocks(clocks) }
 }
 
 const changePolicy: Handler<NonNullable<Request['changePolicy']>> = async (host, { expectedIndex, ...edit }, options, { by }) => {

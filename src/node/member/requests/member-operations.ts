@@ -56,6 +56,8 @@ export interface MemberOperationsInit {
   readonly revision: () => number | undefined
   /** Adds the time of the replicated clock to the commands of the KV that need it. */
   readonly stamp: (command: Uint8Array) => Uint8Array
+  /** Returns what the result of an applied write of the KV must wait for, if anything. */
+  readonly datesCheckedAfter: (command: Uint8Array) => Promise<void> | undefined
 }
 
 interface Latest { readonly index: number, readonly revision?: number | undefined }
@@ -151,7 +153,10 @@ export class MemberOperations {
             return proposeKnown(sets, bytes, async known => await entries.append(known, options.leaseOwner, waitMs))
           }
           const done = noSpace === undefined ? propose(command) : proposeWithoutGrowth(command, noSpace, propose)
-          return done.then(proposed => withQuotaErrors(proposed, namespace))
+          return done.then(proposed => {
+            const result = withQuotaErrors(proposed, namespace)
+            return this.init.datesCheckedAfter(command)?.then(() => result) ?? result
+          })
         },
         action: { propose: { command, kv } },
         read: (response, peer) => {

@@ -537,6 +537,7 @@ export interface Request {
   readQuota?: ReadQuota
   diskReport?: DiskReport
   compact?: Compact
+  memberClocks?: MemberClocks
 }
 
 export namespace Request {
@@ -777,6 +778,11 @@ export namespace Request {
         if (obj.compact != null) {
           w.uint32(450)
           Compact.codec().encode(obj.compact, w)
+        }
+
+        if (obj.memberClocks != null) {
+          w.uint32(458)
+          MemberClocks.codec().encode(obj.memberClocks, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1054,6 +1060,12 @@ export namespace Request {
               })
               break
             }
+            case 57: {
+              obj.memberClocks = MemberClocks.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.memberClocks
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1108,6 +1120,7 @@ export interface Response {
   deleted?: Deleted
   quotaState?: QuotaState
   compaction?: CompactionState
+  memberClocks?: MemberClocks
 }
 
 export namespace Response {
@@ -1268,6 +1281,11 @@ export namespace Response {
         if (obj.compaction != null) {
           w.uint32(450)
           CompactionState.codec().encode(obj.compaction, w)
+        }
+
+        if (obj.memberClocks != null) {
+          w.uint32(458)
+          MemberClocks.codec().encode(obj.memberClocks, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1457,6 +1475,12 @@ export namespace Response {
             case 56: {
               obj.compaction = CompactionState.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.compaction
+              })
+              break
+            }
+            case 57: {
+              obj.memberClocks = MemberClocks.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.memberClocks
               })
               break
             }
@@ -6405,6 +6429,149 @@ export namespace StateDigest {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StateDigest>): StateDigest {
     return decodeMessage(buf, StateDigest.codec(), opts)
+  }
+}
+
+export interface MemberClocks {
+  wall: number
+  reading?: ClockReading
+}
+
+export namespace MemberClocks {
+  let _codec: Codec<MemberClocks>
+
+  export const codec = (): Codec<MemberClocks> => {
+    if (_codec == null) {
+      _codec = message<MemberClocks>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.wall != null && obj.wall !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.wall)
+        }
+
+        if (obj.reading != null) {
+          w.uint32(18)
+          ClockReading.codec().encode(obj.reading, w)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          wall: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.wall = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.reading = ClockReading.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.reading
+              })
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<MemberClocks>): Uint8Array {
+    return encodeMessage(obj, MemberClocks.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MemberClocks>): MemberClocks {
+    return decodeMessage(buf, MemberClocks.codec(), opts)
+  }
+}
+
+export interface ClockReading {
+  revision: number
+  now: number
+}
+
+export namespace ClockReading {
+  let _codec: Codec<ClockReading>
+
+  export const codec = (): Codec<ClockReading> => {
+    if (_codec == null) {
+      _codec = message<ClockReading>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.revision != null && obj.revision !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.revision)
+        }
+
+        if ((obj.now != null && obj.now !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.now)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          revision: 0,
+          now: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.revision = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.now = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ClockReading>): Uint8Array {
+    return encodeMessage(obj, ClockReading.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ClockReading>): ClockReading {
+    return decodeMessage(buf, ClockReading.codec(), opts)
   }
 }
 

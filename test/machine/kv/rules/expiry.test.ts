@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { checkKvCommand, MAX_EXPIRING_BATCH } from '../../../../src/api/kv-limits.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, neededSet } from '../../../../src/machine/index.js'
 import { withStamp } from '../../../../src/machine/kv/commands/needs-time.js'
-import { CLOCK_ROWS, clockRow, DUE_ROWS, dueAt, HEAD_KEY, NOW_KEY } from '../../../../src/machine/kv/rules/clock.js'
+import { CLOCK_ROWS, clockRow, DUE_ROWS, HEAD_KEY, NOW_KEY } from '../../../../src/machine/kv/rules/clock.js'
+import { runCommand } from '../../../../src/machine/kv/rules/run-command.js'
 import { MAX_TICK_ENTRIES } from '../../../../src/machine/kv/rules/tick.js'
 import { concat, prefixEnd, u64 } from '../../../../src/storage/index.js'
 import { bytes, random } from '../../../storage/support.js'
@@ -120,9 +121,27 @@ describe('the replicated clock', () => {
     expect(kv.at(9, { type: 'txn', compare, then: [expiring('k', 5)], else: [] })).toMatchObject({ isNew: false, result: { revision: 0 } })
   })
 
-  it('converts a time of day by the stamp, and not by the time of the entry', () => {
-    const context = { revision: 1, time: 9e12, stamp: { now: 50, wall: 1_000, term: 1 } }
-    expect([1_300, 400].map(at => dueAt(new MemoryKv().view, context, at))).toEqual([351, 50])
+  it.each([
+    { from: '\0', to: '\x01', left: ['k'] }, { from: '', to: 'a', left: ['k'] }, { from: '\0c', to: '\0clock/h', left: ['\0a', '\0z', 'k'] },
+    { from: '\0b', to: '\0clock0', left: ['\0a', '\0z', 'k'] }
+  ])('still ends after the deletion of the range $from to $to', ({ from, to, left }) => {
+    const kv = new TimedKv()
+    kv.at(0, txn(expiring('k', 5), kvPut('\0a', 'v'), kvPut('\0z', 'v')))
+    const range: TxnOp = { type: 'delete-range', from: bytes(from), to: bytes(to) }
+    expect(kv.apply(txn(range, range)).result).toMatchObject({ results: [{ deleted: 3 - left.length }, { deleted: 0 }] })
+    expect(['\0a', '\0z', 'k'].filter(key => kv.text(key) !== undefined)).toEqual(left)
+    kv.tick(10)
+    expect(kv.keys).toEqual([])
+  })
+
+  it('is not counted for the limit of a deletion, and is deleted by members before command set 6', () => {
+    const kv = new TimedKv()
+    kv.at(0, txn(expiring('k', 5), kvPut('\0a', 'v'), kvPut('\0y', 'v'), kvPut('\0z', 'v')))
+    const all = { type: 'delete-range', from: bytes('\0'), to: bytes('\x01') } as const
+    kv.apply(txn({ ...all, limit: 2 }))
+    expect(['\0a', '\0y', '\0z'].map(key => kv.text(key))).toEqual([undefined, undefined, 'v'])
+    runCommand(kv.view, txn(all), { revision: 9, time: 0, commandSet: 5 })
+    expect(kv.entries).toBe(0)
   })
 
   it('is stamped only on the commands of a bundle that need it', () => {
@@ -138,7 +157,7 @@ describe('the replicated clock', () => {
   it('cannot be written or advanced by a peer', () => {
     const limits = { key: 1_000, value: 1_000, command: 10_000, batch: 100 } as Parameters<typeof checkKvCommand>[1]
     const commands: KvCommand[] = [
-      { type: 'tick' }, { type: 'stamped', stamp: { now: 9, wall: 0, term: 1 }, command: encodeKvCommand(kvPut('k', 'v')) },
+      { type: 'tick' }, { type: 'date-tick', date: 9 }, { type: 'stamped', stamp: { now: 9, wall: 0, term: 1 }, command: encodeKvCommand(kvPut('k', 'v')) },
       { type: 'put', key: NOW_KEY, value: u64(9) }, { type: 'delete', key: HEAD_KEY }, txn({ type: 'increment', key: NOW_KEY, by: 1 }),
       txn({ type: 'append', prefix: DUE_ROWS, value: u64(9) }), txn({ type: 'delete-range', from: CLOCK_ROWS })
     ]

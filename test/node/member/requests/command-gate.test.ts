@@ -35,6 +35,12 @@ describe('a leader whose group lacks the newest command set', () => {
     expect((await proposeKnown(behind, encodeBundle([NEW, NEW]), echo)).index).toBe(0)
   })
 
+  it('keeps the deletion of a range off the rows of the clock, until all members spare them', async () => {
+    const deletion = (from: number): Uint8Array => encodeKvCommand({ type: 'txn', compare: [], then: [], else: [{ type: 'delete-range', from: Uint8Array.of(from) }] })
+    await expect(proposeKnown({ ...behind, current: 5 }, deletion(0), echo)).rejects.toThrow(/^The deletion of a range that includes .* newer version/)
+    for (const [current, from] of [[5, 1], [1, 0], [6, 0]]) expect((await proposeKnown({ ...behind, current }, deletion(from), echo)).index).toBe(1)
+  })
+
   it('proposes a new command once the group has moved to its set', async () => {
     const required: number[] = []
     expect((await proposeKnown({ current: 3, require: async set => { required.push(set) } }, NEW, echo)).result).toBe(NEW)

@@ -72,9 +72,9 @@ export class QueueOrder extends NodeOracle {
   }
 
   private checkPushes ({ command, result }: Step, after: Items, at: string): void {
-    const check = (sequence: number, { priority, delay }: { priority: number, delay: number }): void => {
+    const check = (sequence: number, { priority, delay, at: date }: { priority: number, delay: number, at?: number }): void => {
       const item = after.get(sequence)
-      if (item?.table !== (delay > 0 ? 'delayed' : 'ready') || item.priority !== priority) this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
+      if (item?.table !== (delay > 0 || date !== undefined ? 'delayed' : 'ready') || item.priority !== priority) this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
     }
     if (!result.ok) return
     if (command?.type === 'queue-push' && result.type === 'pushed' && result.fresh) check(result.sequence, { priority: 0, delay: 0 })

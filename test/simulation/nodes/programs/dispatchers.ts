@@ -35,6 +35,8 @@ const DELAYS = [30, 150, 600]
 const PATIENCE_MS = 2_000
 /** Clocks are rounded to whole ms. */
 const ROUNDING_MS = 2
+/** For this long, a leader continues the time of day of another voter by its own clock, which may run fast. */
+const TRUSTED_WALL_MS = 1_000
 
 const text = new TextDecoder()
 
@@ -121,8 +123,13 @@ export class Dispatchers extends Program {
     const job = { value, id: value, priority: random.pick([0, 0, 1, 200]) }
     if (random.chance(0.5)) return job
     const delay = random.pick(DELAYS)
-    ledger.waits.push({ value, token: 0, until: this.now + this.atLeast(delay) })
-    return random.chance(0.7) ? { ...job, delay } : { ...job, at: life.clock.wall() + delay }
+    const { every, programs, drift } = this.world.plan
+    // A date follows the time of day. With clocks that jump back, it could be minutes away.
+    const hasDate = !random.chance(0.7) && every.clockJump === Infinity
+    const until = this.now + this.atLeast(delay) - (hasDate ? drift * TRUSTED_WALL_MS : 0)
+    // Timekeepers move all clocks forward.
+    if (!hasDate || !programs.includes('timekeepers')) ledger.waits.push({ value, token: 0, until })
+    return hasDate ? { ...job, at: life.clock.wall() + delay } : { ...job, delay }
   }
 
   private async produce (place: Place): Promise<void> {

@@ -2,6 +2,7 @@ import { Expirers } from './expirers.js'
 import { Dispatchers } from './dispatchers.js'
 import { Handlers } from './handlers.js'
 import { Lockers } from './lockers.js'
+import { Pollers } from './pollers.js'
 import { Readers } from './readers.js'
 import { Timekeepers } from './timekeepers.js'
 import { Versions } from './versions.js'
@@ -10,9 +11,9 @@ import { Writers } from './writers.js'
 import type { Program } from './program.js'
 import type { World } from '../world.js'
 
-export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers', 'expirers', 'dispatchers'] as const
+export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers', 'expirers', 'dispatchers', 'pollers'] as const
 export type ProgramKind = typeof programKinds[number]
 
-const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers, expirers: Expirers, dispatchers: Dispatchers }
+const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers, expirers: Expirers, dispatchers: Dispatchers, pollers: Pollers }
 
 export const programsOf = (world: World, kinds: readonly ProgramKind[]): Program[] => kinds.map(kind => new makers[kind](world))

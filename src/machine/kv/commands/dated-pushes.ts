@@ -1,0 +1,27 @@
+import { decodeBundle, isBundle } from './bundle.js'
+import { decodeKvCommand, isPlainWrite } from './kv-command.js'
+import { MAX_QUEUE_DELAY } from './queue-codec.js'
+import type { TxnCommand, TxnOp } from './kv-types.js'
+
+export const isDatedPush = (op: TxnOp): op is Extract<TxnOp, { type: 'push' }> & { readonly at: number } => {
+  return op.type === 'push' && op.at !== undefined
+}
+
+/** Returns whether a valid command or bundle pushes an item that waits for a date. */
+export function hasDatedPush (bytes: Uint8Array): boolean {
+  if (isPlainWrite(bytes)) return false
+  if (isBundle(bytes)) return decodeBundle(bytes).some(hasDatedPush)
+  const command = decodeKvCommand(bytes)
+  if (command.type === 'session') return hasDatedPush(command.command)
+  return command.type === 'txn' && (command.then.some(isDatedPush) || command.else.some(isDatedPush))
+}
+
+/** Turns dates into delays, for a group whose command set has no dates. `wall`: the time of day now, in ms since 1970. */
+export function withDelays (txn: TxnCommand, wall: number): TxnCommand {
+  const convert = (op: TxnOp): TxnOp => {
+    if (!isDatedPush(op)) return op
+    const { at, ...push } = op
+    return { ...push, delay: Math.min(Math.max(0, Math.ceil(at - wall)), MAX_QUEUE_DELAY) }
+  }
+  return { ...txn, then: txn.then.map(convert), else: txn.else.map(convert) }
+}
