@@ -88,7 +88,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} cron jobs of {{ $labels.namespace }} rest, because a clock was ahead'
+          summary: '{{ $value }} cron jobs of {{ or $labels.exported_namespace $labels.namespace }} rest, because a clock was ahead'
           description: Correct the clocks of the nodes. "raftmesh cron ls" marks the jobs, and "raftmesh cron rewind" lets one go on.
 
       - alert: RaftPoolLacksCopies

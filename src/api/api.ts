@@ -17,7 +17,7 @@ export type { Duration, Size } from '../base/values.js'
 // All of its types except those that only recipes need.
 export type {
   BatchOperation, Changes, Comparison, Complete, Condition, Consistency, Deleted, DeleteOptions, DeleteRangeOptions, Incremented,
-  IncrementOptions, Key, KeyRange,
+  IncrementOptions, Key, KeyRange, Removable,
   KeysOptions, KeyValue, Lease, LeaseOperations, LeaseOptions, LeaseStatus, LiveEvent, LiveSubscription, Page, ReadOptions, ReadResult,
   Row, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent, WatchOptions, WriteOptions,
   Written

@@ -21,6 +21,7 @@ const OF_ALL = 'raft_has_leader'
 const troubles: ReadonlyArray<(stats: ClusterStats, cluster: Cluster) => boolean> = [
   (_stats, cluster) => whyNotServing(cluster) !== undefined,
   ({ quota }) => (quotaShare(quota) ?? 0) >= NEAR_QUOTA,
+  ({ cronJobsAhead = 0 }) => cronJobsAhead > 0,
   ({ faultTolerance, configuration }) => faultTolerance === 0 && configuration.voters.length > 2,
   ({ state, damage, dispute, otherGroups }) => state === 'failed' || damage !== undefined || dispute !== undefined || otherGroups.length > 0
 ]
