@@ -26,8 +26,8 @@ function checkSize (what: string, { byteLength }: Uint8Array, limit: 'key' | 'va
 }
 
 /** @throws TooLargeError if a batch or transaction has too many items */
-function checkCount (what: string, count: number, items: string, limits: Limits): void {
-  if (count > limits.batch) throw new TooLargeError(`${what} has ${count} ${items}, at most ${limits.batch} are allowed (limits.batch)`)
+export function checkCount (what: string, count: number, items: string, most: number): void {
+  if (count > most) throw new TooLargeError(`${what} has ${count} ${items}, at most ${most} are allowed (limits.batch)`)
 }
 
 export function checkCommand (command: unknown, limits: Limits): asserts command is Uint8Array {
@@ -80,7 +80,7 @@ function check (command: KvCommand, limits: Limits): void {
       }
       return
     case 'txn':
-      checkCount('The transaction', command.compare.length, 'comparisons', limits)
+      checkCount('The transaction', command.compare.length, 'comparisons', limits.batch)
       for (const { key } of command.compare) checkKey(key, limits)
       checkOps(command.then, 'The transaction', limits)
       checkOps(command.else, 'The transaction', limits)
@@ -114,7 +114,7 @@ function check (command: KvCommand, limits: Limits): void {
 }
 
 function checkOps (ops: readonly TxnOp[], what: string, limits: Limits): void {
-  checkCount(what, ops.length, 'operations', limits)
+  checkCount(what, ops.length, 'operations', limits.batch)
   for (const op of ops) checkOp(op, limits)
   const { size } = new Set(ops.filter(op => op.type === 'push').map(({ queue }) => queue))
   if (size > MAX_TXN_QUEUES) throw new TooLargeError(`${what} pushes to ${size} queues, at most ${MAX_TXN_QUEUES} are allowed: split it`)

@@ -76,3 +76,24 @@ export async function pause (clock: Clock, ms: number, signal?: AbortSignal): Pr
     signal?.addEventListener('abort', onAbort, { once: true })
   })
 }
+
+/** The listeners of each signal that {@link whenAborted} has added. */
+const listenersOf = new WeakMap<AbortSignal, { readonly all: Set<() => void>, readonly callAll: () => void }>()
+
+/**
+ * Calls `listener` when the signal aborts, or at once if it has. Returns a function that removes the listener. Use it for a signal that
+ * thousands may listen to: `addEventListener` and `removeEventListener` go through all listeners.
+ */
+export function whenAborted (signal: AbortSignal, listener: () => void): () => void {
+  if (signal.aborted) {
+    listener()
+    return () => {}
+  }
+  const { all, callAll } = listenersOf.get(signal) ?? { all: new Set<() => void>(), callAll: () => { for (const one of all) one() } }
+  if (all.size === 0) {
+    listenersOf.set(signal, { all, callAll })
+    signal.addEventListener('abort', callAll, { once: true })
+  }
+  all.add(listener)
+  return () => { if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', callAll) }
+}

@@ -11,7 +11,7 @@ import { AppliedContext } from './commands/applied-change.js'
 import { decodeBundle, encodeBundle, isBundle } from './commands/bundle.js'
 import { decodeKvCommand, KvCommandError } from './commands/kv-command.js'
 import { encodeKvRefused } from './commands/kv-result.js'
-import { BufferedView, LoadedRanges, RangeNotLoaded } from './rows/buffered-view.js'
+import { BufferedView, LoadedRanges, Pause, RangeNotLoaded } from './rows/buffered-view.js'
 import { runAndEncode } from './rules/run-command.js'
 import { ChangeList } from './history/change-list.js'
 import { cellName, isDeleted, Overlay } from './rows/overlay.js'
@@ -275,7 +275,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
    * Applies entries in order, synchronously if nothing must be waited for.
    *
    * If a command needs a range that is not in memory, the machine stops it and discards its changes. It loads the range and runs the
-   * command again. Commands are pure, so the second run has the same result.
+   * command again. Commands are pure, so the second run has the same result. A long command also pauses now and then, so
+   * that heartbeats go out. Its changes take effect together, at its end.
    */
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
     this.#assertUsable()
@@ -334,10 +335,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       try {
         results.push(this.#runCommand(run, commands[results.length], time))
       } catch (thrown) {
+        run.pause = thrown instanceof Pause ? thrown : undefined
+        if (thrown instanceof Pause) return YIELD
         if (thrown instanceof RangeNotLoaded) return thrown.request
         throw thrown
       }
       run.ranges.clear()
+      run.pause = undefined
     }
     return undefined
   }
@@ -351,7 +355,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       return encodeKvRefused(error.reason)
     }
     const context = new AppliedContext(this.#revision + 1, time, this.#commandSet)
-    const view = new BufferedView(this, run.ranges)
+    const view = new BufferedView(this, run.ranges, run.pause)
     const result = runAndEncode(view, command, context)
     const { cells, change, compacted, revision } = view.changed(context.revision)
     for (const [name, cell] of cells) this.#setCell(name, cell, view.before(name, cell))
@@ -557,12 +561,15 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const { table, atLeast, withoutValues } = request
     const keys = this.#names.keys(request, Math.min(atLeast, MAX_CELLS_NOW + 1))
     if (keys === undefined || keys.length > MAX_CELLS_NOW) return undefined
-    return keys.map(key => {
-      const name = cellName(table, key)
-      const cell = withoutValues === true && table === 'row' ? this.#cellWithoutValue(name, key) : this.cell(name, table, key)
-      if (cell === undefined || isDeleted(cell)) throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
-      return { name, cell }
-    })
+    return keys.map(key => this.#indexedCell(table, key, withoutValues))
+  }
+
+  /** Returns a cell whose key is in the index of names. */
+  #indexedCell (table: Cell['table'], key: Uint8Array, withoutValue = false): NamedCell {
+    const name = cellName(table, key)
+    const cell = withoutValue && table === 'row' ? this.#cellWithoutValue(name, key) : this.cell(name, table, key)
+    if (cell === undefined || isDeleted(cell)) throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
+    return { name, cell }
   }
 
   #cellWithoutValue (name: string, key: Uint8Array): Cell {
@@ -700,16 +707,24 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     let more = false
     if (limit < 1) return { rows, more: true, revision }
     let [bytes, read] = [0, 0]
+    /** Returns false if the page is full. */
+    const add = ({ cell }: NamedCell): boolean => {
+      const row = cell.row as KvRow
+      bytes += row.key.length + (keysOnly === true ? 0 : row.value.length)
+      if (!bare) read += row.value.length
+      more = rows.length >= limit || (rows.length > 0 && (bytes > maxBytes || read > MAX_READ_BYTES))
+      if (!more) rows.push(keysOnly === true ? rowWithoutValue(row) : row)
+      return !more
+    }
+    // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
+    const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
+    if (known !== undefined) {
+      for (const key of known) if (!add(this.#indexedCell('row', key, bare))) break
+      return { rows, more, revision }
+    }
     await this.#withSnapshot(async snapshot => {
-      for await (const { cell } of this.#tables.scan(snapshot, { table: 'row', limit: limit + 1, ...span, keysOnly: bare })) {
-        const row = cell.row as KvRow
-        bytes += row.key.length + (keysOnly === true ? 0 : row.value.length)
-        if (!bare) read += row.value.length
-        if (rows.length >= limit || (rows.length > 0 && (bytes > maxBytes || read > MAX_READ_BYTES))) {
-          more = true
-          break
-        }
-        rows.push(keysOnly === true ? rowWithoutValue(row) : row)
+      for await (const cell of this.#tables.scan(snapshot, { table: 'row', limit: limit + 1, ...span, keysOnly: bare })) {
+        if (!add(cell)) break
       }
     })
     return { rows, more, revision }
@@ -942,6 +957,8 @@ class ApplyRun {
   readonly results: Uint8Array[] = []
   readonly changes: KvChange[] = []
   readonly ranges = new LoadedRanges()
+  /** Where the next command goes on, if it has paused. */
+  pause: Pause | undefined
   open: OpenEntry | undefined
   steps = 0
 

@@ -12,6 +12,7 @@ import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'
 import { holdLease, keepLease } from './lease.js'
 import { sendWithDates } from './dated-writes.js'
+import { checkCount } from '../../api/kv-limits.js'
 import type { KeptLeases } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
@@ -63,6 +64,8 @@ export interface HandleContext {
   readonly log: Log
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
+  /** The option `limits.batch`. Only members know it. */
+  readonly maxOperations?: number
   /** Checks the option `peer` of a call. Only clients have it. */
   readonly checkPeer?: (peer: unknown) => void
 }
@@ -146,6 +149,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async batch (operations: readonly BatchOperation[], options?: WriteOptions): Promise<Written> {
     checkWrite(options, 'batch')
+    // A batch may have a million operations elsewhere, and encoding them would block this member for seconds.
+    const { maxOperations } = this.context
+    if (maxOperations !== undefined && Array.isArray(operations)) checkCount('The batch', operations.length, 'operations', maxOperations)
     return await this.#write('batch', encode(toBatch(operations)), options)
   }
 

@@ -1,4 +1,6 @@
 import { describe } from '../../base/arguments.js'
+import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
+import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
 import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
 import { formatJson, parseJson } from '../../api/json.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
@@ -71,8 +73,28 @@ export function whenReady<A extends object, B> (value: A | Promise<A>, next: (va
   return isPromise(value) ? value.then(next) : next(value)
 }
 
+/**
+ * Encodes the items of a list that becomes one command.
+ *
+ * @throws TooLargeError as soon as no namespace would accept the list
+ */
+export async function encodeList<A, B extends object> (
+  items: readonly A[], most: number, what: string, encode: (item: A, index: number) => B | Promise<B>
+): Promise<B[]> {
+  checkLength(items, most, what)
+  let bytes = 0
+  const counted = (item: B): B => {
+    checkListBytes(bytes += leastBytes(item), what)
+    return item
+  }
+  const encodeOne = async (index: number): Promise<B> => await whenReady(encode(items[index], index), counted)
+  const encoded: Array<Promise<B>> = []
+  for (let i = 0; i < items.length && bytes <= MAX_COMMAND_BYTES; i++) encoded.push(encodeOne(i))
+  return await Promise.all(encoded)
+}
+
 /** Does not use `instanceof`, because a schema may run in another realm. */
-function isPromise<A extends object> (value: A | Promise<A>): value is Promise<A> { return 'then' in value }
+function isPromise<A extends object> (value: A | Promise<A>): value is Promise<A> { return 'then' in Object(value) }
 
 function showIssues (issues: readonly SchemaIssue[]): string {
   const shown = issues.slice(0, MAX_ISSUES_SHOWN).map(({ message, path = [] }) => {

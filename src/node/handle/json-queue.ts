@@ -2,7 +2,8 @@ import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
 import { consume } from '../../recipes/queue/queue-consumer.js'
-import { checkFunction, whenReady } from './json-codec.js'
+import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
+import { checkFunction, encodeList, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem } from '../../recipes/json-types.js'
 import type { NewItem, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
@@ -55,7 +56,7 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
       await whenReady(codec.encode(value, `The item for queue ${name}`), async ({ text }) => await queue.push(text, options)),
     pushMany: async (items, options) => {
       if (!Array.isArray(items)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
-      return await queue.pushMany(await Promise.all(Array.from(items, async (item, i) => await encodeItem(item, i))), options)
+      return await queue.pushMany(await encodeList(items, MAX_TXN_OPS, 'The list of pushMany', encodeItem), options)
     },
     list: async (state, options) => await Promise.all((await queue.list(state, options)).map(async entry =>
       await codec.decodeField(entry, 'value', itemName(entry.sequence)))),

@@ -1,7 +1,8 @@
 import { describe, withOwnBytes } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { showKey } from '../../api/validate.js'
-import { JsonCodec, whenReady } from './json-codec.js'
+import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
+import { encodeList, JsonCodec, whenReady } from './json-codec.js'
 import { jsonCron } from './json-cron.js'
 import { jsonQueue } from './json-queue.js'
 import { updateJson } from './json-update.js'
@@ -44,7 +45,8 @@ export function jsonView<T, Input> (
     update: async (key, change, options) => await updateJson(context, codec, toKey(key), change, options),
     batch: async (operations, options) => {
       if (!Array.isArray(operations)) throw new InvalidArgumentError(`batch needs an array of operations, got ${describe(operations)}`)
-      return await kv.batch(await Promise.all(operations.map(async operation => await encodeOperation(codec, operation))), options)
+      const encode = (operation: JsonBatchOperation<unknown>): BatchOperation | Promise<BatchOperation> => encodeOperation(codec, operation)
+      return await kv.batch(await encodeList(operations, MAX_BATCH_OPERATIONS, 'The batch', encode), options)
     },
     scan: async options => {
       const page = await kv.scan(checkScan(options))
@@ -68,10 +70,11 @@ function checkScan (options: JsonScanOptions | undefined): ScanOptions | undefin
 }
 
 /** Encodes the value of an operation. It leaves all other checks to `batch` of the handle. */
-async function encodeOperation<T> (codec: JsonCodec<T>, operation: JsonBatchOperation<unknown>): Promise<BatchOperation> {
+function encodeOperation<T> (codec: JsonCodec<T>, operation: JsonBatchOperation<unknown>): BatchOperation | Promise<BatchOperation> {
   if (operation?.type !== 'set') return withOwnBytes(operation)
   const key = toKey(operation.key)
-  return { ...operation, key, value: (await codec.encode(operation.value, valueOf(key))).text }
+  const own = { ...operation, key }
+  return whenReady(codec.encode(own.value, valueOf(key)), ({ text }) => ({ ...own, value: text }))
 }
 
 async function toRow<T> (codec: JsonCodec<T>, row: Row): Promise<JsonRow<T>> {

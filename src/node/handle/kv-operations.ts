@@ -1,9 +1,10 @@
 import { toString } from 'uint8arrays/to-string'
-import { ConflictError, InvalidArgumentError, TooLargeError } from '../../errors.js'
+import { ConflictError, InvalidArgumentError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, viewBytes } from '../../base/arguments.js'
 import { encodeKvCommand } from '../../machine/index.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
+import { checkList } from '../../base/list-limits.js'
 import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
 import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { keyAfter } from '../../base/bytes.js'
@@ -79,7 +80,7 @@ export function toBatch (operations: unknown): KvCommand {
   if (!Array.isArray(operations) || operations.length === 0) {
     throw new InvalidArgumentError(`batch needs a non-empty array of operations, got ${describe(operations)}`)
   }
-  checkLength(operations, MAX_BATCH_OPERATIONS, 'The batch')
+  checkList(operations, MAX_BATCH_OPERATIONS, 'The batch')
   const kinds = (i: number): string => `Operation ${i} of a batch must be of type "set" or "delete"`
   const ops = operations.map((operation: BatchOperation | undefined, i) => batchOp(operation, `operation ${i}`, kinds(i)))
   return { type: 'batch', ops }
@@ -352,11 +353,6 @@ function lifetimeOf ({ lease, ttl }: Pick<SetOptions, 'lease' | 'ttl'>): { lease
 function list (value: unknown, what: string): unknown[] {
   if (value === undefined) return []
   if (!Array.isArray(value)) throw new InvalidArgumentError(`${what} of a transaction must be an array, got ${describe(value)}`)
-  checkLength(value, MAX_TXN_OPS, `The list "${what}" of the transaction`)
+  checkList(value, MAX_TXN_OPS, `The list "${what}" of the transaction`)
   return value
-}
-
-/** Refuses a list that no namespace accepts, before its items are converted. The member checks the limit of its namespace later. */
-function checkLength ({ length }: readonly unknown[], most: number, what: string): void {
-  if (length > most) throw new TooLargeError(`${what} has ${length} items, and no namespace accepts more than ${most}: split it`)
 }

@@ -1,6 +1,7 @@
 import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../../errors.js'
 import { checkOptions } from '../../base/arguments.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
+import { whenAborted } from '../../base/async/signals.js'
 import { startOfLease } from '../../recipes/shared/late-grant.js'
 import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -72,13 +73,13 @@ export class HeldLease implements Lease {
   #revoking: Promise<void> | undefined
   /** Why the keep-alives have failed since the last one that succeeded. */
   #failure: unknown
+  readonly #stopListening: (() => void) | undefined
 
   constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
     this.id = id
     this.ttl = ttl
     this.#until = sentAt + ttl
-    if (context.signal.aborted) this.#onClosed()
-    else context.signal.addEventListener('abort', this.#onClosed, { once: true })
+    this.#stopListening = whenAborted(context.signal, this.#onClosed)
     this.#watch()
     this.#keepAt(this.#nextAfter(sentAt))
   }
@@ -187,7 +188,7 @@ export class HeldLease implements Lease {
     if (this.#lost.aborted) return
     this.#timer?.cancel()
     this.#keepTimer?.cancel()
-    this.context.signal.removeEventListener('abort', this.#onClosed)
+    this.#stopListening?.()
     this.#lost.abort(() => new LeaseLostError(message, { cause }))
   }
 }

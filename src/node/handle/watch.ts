@@ -1,4 +1,5 @@
 import { retry } from '../../base/async/backoff.js'
+import { whenAborted } from '../../base/async/signals.js'
 import { ClosedError, CompactedError } from '../../errors.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import type { Answer, WatchPosition } from '../protocol/queries.js'
@@ -44,12 +45,8 @@ export class KvWatch implements Watch {
     this.#position = { revision: init.revision, skip: 0 }
     const signals = init.signals.filter(signal => signal !== undefined)
     // Not AbortSignal.any: the signal that it returns stays in memory for as long as the longest-lived of these.
-    const listeners = signals.map(signal => ({ signal, onAbort: () => { this.#end(signal.reason) } }))
-    for (const { signal, onAbort } of listeners) {
-      if (signal.aborted) onAbort()
-      else signal.addEventListener('abort', onAbort, { once: true })
-    }
-    this.#stopListening = () => { for (const { signal, onAbort } of listeners) signal.removeEventListener('abort', onAbort) }
+    const stops = signals.map(signal => whenAborted(signal, () => { this.#end(signal.reason) }))
+    this.#stopListening = () => { for (const stop of stops) stop() }
     if (this.#over) this.#stopListening()
   }
 

@@ -94,8 +94,8 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   protected get context (): HandleContext {
-    const { member: { signal }, node: { clock, random, newId, self }, log } = this.host
-    return { self: self.toString(), clock, random, newId, log, signal }
+    const { member: { signal }, node: { clock, random, newId, self }, log, options } = this.host
+    return { self: self.toString(), clock, random, newId, log, signal, maxOperations: options.limits.batch }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }

@@ -1,5 +1,7 @@
 import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { checkList } from '../../base/list-limits.js'
+import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
 import { checkName } from '../shared/names.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
@@ -122,6 +124,7 @@ export class Config {
   async batch (changes: readonly ConfigChange[], options: WriteOptions = {}): Promise<ConfigWritten[]> {
     checkOptions(options, WRITE, 'the options of batch')
     if (!Array.isArray(changes) || changes.length === 0) throw new InvalidArgumentError('A batch must be an array with at least one change')
+    checkList(changes, MAX_TXN_OPS, 'The batch')
     const checked = changes.map((change: ConfigChange) => this.#change(change))
     const keys = new Set(checked.map(({ key }) => key))
     if (keys.size < checked.length) throw new InvalidArgumentError('A batch may change each key only once')

@@ -6,6 +6,8 @@ import {
 } from '../../machine/kv/rules/queue-rows.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
+import { checkList } from '../../base/list-limits.js'
+import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkName, encodeText } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
 import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
@@ -155,6 +157,7 @@ export class Queue {
   async pushMany (items: readonly NewItem[], options?: WriteOptions): Promise<Pushed[]> {
     checkOptions(options, WRITE, 'the options of pushMany')
     if (!Array.isArray(items as unknown)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
+    checkList(items, MAX_TXN_OPS, 'The list of pushMany')
     const pushes = Array.from(items, (item, i) => {
       if (typeof item !== 'object' || item === null || item instanceof Uint8Array) {
         throw new InvalidArgumentError(`Item ${i} of pushMany must be an object such as { value }, got ${describe(item)}`)

@@ -352,6 +352,11 @@ export interface View {
    * Runs a part of a command, and undoes its changes if it is refused. So that part need not check everything before it changes anything.
    */
   attempt: (run: () => KvResult) => KvResult
+  /**
+   * Runs the long part of a command, and lets other work run wherever it yields. The command starts again after each pause, and goes on
+   * with the steps of its first call. So it may have only one such part. Without this function, the steps run at once.
+   */
+  inSteps?: <T>(steps: Steps<T>) => T
   /** Whether the namespace had a quota before this command. It needs no read. */
   readonly hasQuota: boolean
   /** Number of all leases. */
@@ -384,3 +389,6 @@ export interface CommandContext {
   /** The group's command set at this place in the log. Default: the newest. */
   readonly commandSet?: number
 }
+
+/** Work that yields wherever it may pause. */
+export type Steps<T> = Generator<void, T, void>

@@ -1,7 +1,7 @@
 import { AppliedChange, DeleteEvent, PutEvent } from '../commands/applied-change.js'
 import { isDeleted, cellName } from './overlay.js'
 import type { Cell, NamedCell, TableSpan } from './overlay.js'
-import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
+import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, Steps, View } from '../commands/kv-types.js'
 
 /** A request for the cells of a span, in order: at least `atLeast` of them, or all there are. */
 export interface RangeRequest extends TableSpan { readonly atLeast: number, readonly withoutValues?: boolean }
@@ -9,6 +9,11 @@ export interface RangeRequest extends TableSpan { readonly atLeast: number, read
 /** Thrown by a view if a command needs a range that is not in memory. */
 export class RangeNotLoaded {
   constructor (readonly request: RangeRequest) {}
+}
+
+/** Thrown by a view if a command pauses. The next view of that command gets it, and goes on from there. */
+export class Pause {
+  constructor (readonly steps: Steps<unknown>, readonly view: BufferedView) {}
 }
 
 /** The ranges that were loaded for a command that is being run again. */
@@ -63,6 +68,15 @@ export interface CommandEffects {
   readonly revision: number
 }
 
+/**
+ * Up to this number of cells, one that is written again is moved to the end of the map at once. V8 keeps each deleted entry in its bucket
+ * until the table is full, so moving the counters of a queue for each of 10,000 pushes would take quadratic time.
+ */
+const FEW_CELLS = 256
+
+/** The last write of a cell that has kept its old place in the map: the size of the map then, and the number of the write. */
+interface Rewrite { readonly size: number, readonly number: number }
+
 /** The state as one command sees it: the state before it, and its own changes so far. */
 export class BufferedView implements View {
   compacted: number
@@ -71,11 +85,15 @@ export class BufferedView implements View {
   readonly #base: BaseState
   readonly #ranges: LoadedRanges
   #cells = new Map<string, Cell>()
+  #rewrites: Map<string, Rewrite> | undefined
+  #rewriteCount = 0
   /** Cells of the state before the command that were read. A row may lack its key and value. */
-  readonly #read = new Map<string, Cell | undefined>()
+  #read = new Map<string, Cell | undefined>()
   #leases: number
+  readonly #pause: Pause | undefined
 
-  constructor (base: BaseState, ranges: LoadedRanges) {
+  constructor (base: BaseState, ranges: LoadedRanges, pause?: Pause) {
+    this.#pause = pause
     this.#base = base
     this.#ranges = ranges
     this.compacted = base.compacted
@@ -137,8 +155,10 @@ export class BufferedView implements View {
 
   attempt (run: () => KvResult): KvResult {
     const before = { cells: new Map(this.#cells), leases: this.#leases, compacted: this.compacted, writes: this.writes }
+    const rewrites = this.#rewrites === undefined ? undefined : new Map(this.#rewrites)
     const result = run()
     if (!result.ok) {
+      this.#rewrites = rewrites
       this.#cells = before.cells
       this.#leases = before.leases
       this.compacted = before.compacted
@@ -147,8 +167,25 @@ export class BufferedView implements View {
     return result
   }
 
+  inSteps<T> (fresh: Steps<T>): T {
+    // Commands are pure, so the view that the steps began with had the same changes as this one has now.
+    const { steps, view } = this.#pause ?? { steps: fresh, view: this }
+    const step = steps.next()
+    if (step.done !== true) throw new Pause(steps, view)
+    this.#cells = view.#cells
+    this.#rewrites = view.#rewrites
+    this.#rewriteCount = view.#rewriteCount
+    this.#read = view.#read
+    this.#leases = view.#leases
+    this.compacted = view.compacted
+    this.revision = view.revision
+    this.writes = view.writes
+    return step.value as T
+  }
+
   /** Returns the command's changes, in the order in which it last wrote each key. */
   changed (revision: number): CommandEffects {
+    this.#moveRewritten()
     const events = Array.of<KvEvent>()
     for (const [name, cell] of this.#cells) {
       const { table, key, row } = cell
@@ -185,10 +222,27 @@ export class BufferedView implements View {
 
   #set (cell: Cell): void {
     const name = cellName(cell.table, cell.key)
-    this.#cells.delete(name)
+    const { size } = this.#cells
+    if (size <= FEW_CELLS) this.#cells.delete(name)
+    else if (this.#cells.has(name)) (this.#rewrites ??= new Map()).set(name, { size, number: this.#rewriteCount++ })
     this.#cells.set(name, cell)
     // Results of sessions are no changes: a write that is repeated, and not run again, has no revision.
     if (cell.table !== 'answer') this.writes++
+  }
+
+  /** Puts the cells into the order of their last writes. */
+  #moveRewritten (): void {
+    const rewrites = this.#rewrites
+    if (rewrites === undefined) return
+    const moved = [...rewrites].sort(([, a], [, b]) => a.number - b.number)
+    const cells = new Map<string, Cell>()
+    let [seen, next] = [0, 0]
+    for (const [name, cell] of this.#cells) {
+      if (!rewrites.has(name)) cells.set(name, cell)
+      for (seen++; moved[next]?.[1].size === seen; next++) cells.set(moved[next][0], this.#cells.get(moved[next][0]) as Cell)
+    }
+    this.#cells = cells
+    this.#rewrites = undefined
   }
 
   #range (span: TableSpan, limit: number, withoutValues?: boolean): NamedCell[] {

@@ -35,13 +35,13 @@ export class NameIndex {
   get room (): number { return MAX_INDEXED_NAMES - this.#size }
 
   /** Returns the keys of the first `limit` cells of a span, or undefined if they are not known. */
-  keys (span: TableSpan, limit: number): Uint8Array[] | undefined {
+  keys (span: TableSpan, limit: number, reverse = false): Uint8Array[] | undefined {
     const prefix = this.#regions.size === 0 ? undefined : regionOf(span)?.prefix
     const names = prefix === undefined ? undefined : this.#regions.get(prefix)
     if (!(names instanceof SortedNames) || span.to === undefined) return undefined
     const skipped = span.table === 'row' ? 0 : ATTACHED.length
     const keys: Uint8Array[] = []
-    for (const name of names.between(cellName(span.table, span.from), cellName(span.table, span.to), false)) {
+    for (const name of names.between(cellName(span.table, span.from), cellName(span.table, span.to), reverse)) {
       if (keys.length >= limit) break
       keys.push(fromByteString(name.slice(skipped)))
     }

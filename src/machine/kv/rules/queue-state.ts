@@ -160,10 +160,16 @@ export class QueueState {
     this.counters.ids = Math.max(0, this.counters.ids - 1)
   }
 
+  /** Returns the rows of the oldest ids. The end of the range is fixed, so that a command can load it before its pushes. */
+  oldestIds (limit: number): KvRow[] {
+    return this.view.rows({ from: this.keys.order(this.counters.firstId), to: this.keys.order(Number.MAX_SAFE_INTEGER), limit })
+  }
+
   /** Forgets the oldest `limit` ids of items below the sequence `to`. Returns their number. */
   forgetIds (limit: number, to: number): number {
     const { firstId } = this.counters
-    const rows = this.view.rows({ from: this.keys.order(firstId), to: this.keys.order(to), limit })
+    const end = this.keys.order(to)
+    const rows = this.oldestIds(limit).filter(({ key }) => Buffer.compare(key, end) < 0)
     for (const row of rows) {
       deleteKey(this.view, this.keys.id(row.value))
       deleteKey(this.view, row.key)

@@ -12,7 +12,9 @@ import {
 import { QueueState } from './queue-state.js'
 import { take } from './queue-take.js'
 import { deleteKey } from './write-row.js'
-import type { CommandContext, KvResult, KvRow, QueueCommand, QueueOp, RefusalReason, TxnOpResult, View } from '../commands/kv-types.js'
+import type {
+  CommandContext, KvResult, KvRow, QueueCommand, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
+} from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { QueueSettings, StoredItem } from './queue-rows.js'
@@ -57,6 +59,21 @@ export class QueueOperations {
   readonly #pushes = new Map<string, number>()
 
   constructor (readonly view: View, readonly context: CommandContext) {}
+
+  /** Loads the ranges that {@link finish} may read. If it had to wait for one, all operations would run again, once for each queue. */
+  load (ops: readonly TxnOp[]): void {
+    const counts = new Map<string, { pushes: number, ids: number }>()
+    for (const op of ops) {
+      if (op.type !== 'push') continue
+      const count = counts.get(op.queue) ?? { pushes: 0, ids: 0 }
+      counts.set(op.queue, { pushes: count.pushes + 1, ids: count.ids + Number(op.id !== undefined) })
+    }
+    for (const [name, { pushes, ids }] of counts) {
+      const queue = this.#open(name)
+      const over = queue.counters.ids + ids - queue.settings.dedupe
+      if (over > 0) queue.oldestIds(Math.min(over, MAX_FORGOTTEN_IDS + pushes))
+    }
+  }
 
   run (op: QueueOp): TxnOpResult | RefusalReason {
     const queue = this.#open(op.queue)

@@ -3,7 +3,10 @@ import { CLOCK_ROWS } from './clock.js'
 import { dropStaleExpiry } from './expiry.js'
 import { queueKeys } from './queue-rows.js'
 import { QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
-import type { CommandContext, KvCommand, KvResult, KvRow, QuotaCommand, QuotaExcess, QuotaRecord, View } from '../commands/kv-types.js'
+import { runSteps } from './steps.js'
+import type {
+  CommandContext, KvCommand, KvResult, KvRow, QuotaCommand, QuotaExcess, QuotaRecord, Steps, View
+} from '../commands/kv-types.js'
 
 /**
  * The quota of a namespace. Usage is the number of rows, and the size of their keys and values. It does not depend on how a member stores
@@ -137,7 +140,7 @@ function excessOf (quota: QuotaRecord, grown: Amount, added: Amount): QuotaExces
 
 /** A view that notes the state of each row before the command first changes it. */
 class MeteredView implements View {
-  readonly touched = new Map<string, Touched>()
+  touched = new Map<string, Touched>()
 
   constructor (private readonly view: View) {}
 
@@ -170,6 +173,17 @@ class MeteredView implements View {
   attempt (run: () => KvResult): KvResult { return this.view.attempt(run) }
   leasesOf (owner: string): number { return this.view.leasesOf(owner) }
   leaseOfClaim (claim: string): number | undefined { return this.view.leaseOfClaim(claim) }
+
+  inSteps<T> (steps: Steps<T>): T {
+    // After a pause, the steps go on with the view of their first call.
+    const { result, touched } = runSteps(this.view, this.#withTouched(steps))
+    this.touched = touched
+    return result
+  }
+
+  * #withTouched<T> (steps: Steps<T>): Steps<{ result: T, touched: Map<string, Touched> }> {
+    return { result: yield * steps, touched: this.touched }
+  }
 
   #touch (key: Uint8Array): void {
     const name = byteString(key)

@@ -5,17 +5,27 @@ import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
 import { increment } from './increment.js'
 import { QueueOperations } from './queue.js'
+import { pausesBefore, runSteps } from './steps.js'
 import { deleteKey, dropRow, putKey } from './write-row.js'
 import type {
-  CommandContext, Compare, KvOp, KvResult, KvRow, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View
+  CommandContext, Compare, KvOp, KvResult, KvRow, RefusalReason, Steps, TxnCommand, TxnOp, TxnOpResult, View
 } from '../commands/kv-types.js'
+
+/** A transaction with more operations than these is too costly to run twice. */
+const FEW_OPS = 100
 
 /**
  * Runs operations in order. Each sees the changes of those before it. If one is refused, all are: the caller then undoes the changes (see
  * {@link View.attempt}).
  */
 export function runBatch (view: View, ops: readonly KvOp[], context: CommandContext): KvResult {
-  for (const op of ops) {
+  return runSteps(view, batchSteps(view, ops, context))
+}
+
+function * batchSteps (view: View, ops: readonly KvOp[], context: CommandContext): Steps<KvResult> {
+  for (let i = 0; i < ops.length; i++) {
+    if (pausesBefore(i, ops.length)) yield
+    const op = ops[i]
     if (op.type === 'delete') deleteKey(view, op.key)
     else {
       const reason = runPut(view, op, context)
@@ -26,13 +36,20 @@ export function runBatch (view: View, ops: readonly KvOp[], context: CommandCont
 }
 
 /** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link runBatch}. */
-export function runTxn (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext): KvResult {
+export function runTxn (view: View, txn: TxnCommand, context: CommandContext): KvResult {
+  return runSteps(view, txnSteps(view, txn, context))
+}
+
+function * txnSteps (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext): Steps<KvResult> {
   loadRanges(view, then, context)
   loadRanges(view, otherwise, context)
   const succeeded = compare.every(one => matches(view, one))
   const run = new TxnRun(view, context)
   const results: TxnOpResult[] = []
-  for (const op of succeeded ? then : otherwise) {
+  const ops = succeeded ? then : otherwise
+  if (ops.length > FEW_OPS) new QueueOperations(view, context).load(ops)
+  for (const op of ops) {
+    if (pausesBefore(results.length, ops.length)) yield
     const result = run.next(op)
     if (typeof result === 'string') return { ok: false, reason: result }
     results.push(result)
