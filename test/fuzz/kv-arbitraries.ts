@@ -65,8 +65,9 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({
     type: type('import'),
     txn: fc.record({ type: type('txn'), compare: fc.array(compare, { maxLength: 4 }), then: fc.array(txnOp, { maxLength: 6 }), else: fc.array(txnOp, { maxLength: 4 }) }),
-    pushes: fc.array(fc.record({ type: type('queue-push'), queue, id: bytesUpTo(20), value }, { requiredKeys: ['type', 'queue', 'value'] }), { maxLength: 4 })
-  }),
+    pushes: fc.array(fc.record({ type: type('queue-push'), queue, id: bytesUpTo(20), value }, { requiredKeys: ['type', 'queue', 'value'] }), { maxLength: 4 }),
+    ids: fc.array(fc.record({ queue, id: bytesUpTo(20) }), { maxLength: 4 })
+  }, { requiredKeys: ['type', 'txn', 'pushes'] }),
   queueCommand)
 
 const notOwned: fc.Arbitrary<KvCommand> = fc.oneof(

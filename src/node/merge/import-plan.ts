@@ -1,9 +1,10 @@
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
-import { decodeItem } from '../../machine/kv/rules/queue-rows.js'
+import { decodeItem, QUEUE_ROWS } from '../../machine/kv/rules/queue-rows.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
+import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
-import type { KvCommand, KvRow, QueuePush, TxnOp } from '../../machine/kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvRow, QueuePush, TxnOp } from '../../machine/kv/commands/kv-types.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
 export interface ImportPart {
@@ -21,12 +22,16 @@ export interface ImportPart {
   readonly timings?: ReadonlyMap<KvRow, ItemTiming>
   /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
   readonly hasClock?: boolean
+  /** Whether the ids of the queues are imported after the last row. */
+  readonly keepsIds?: boolean
 }
 
 type Import = Extract<KvCommand, { type: 'import' }>
 
 const DONE = 1
 const MORE = 0
+/** All rows are imported, and ids are left. They come last, because an item whose id is known would not be pushed. */
+const IDS = 2
 const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging)\//
 const QUEUE_ROW = /^\0queue\/([^\0]+)\/\0(.)/s
 const LOG_ROW = /^(\0log\/[^\0]+\0)(.)/s
@@ -40,9 +45,24 @@ export function quarantinePrefix (source: string): Uint8Array { return ownPrefix
 /** Key of the row that holds the progress of an import. */
 export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
 
-/** Returns the last key that was imported, and whether the import is complete. */
-export function readProgress (row: KvRow | undefined): { readonly after: Uint8Array | undefined, readonly done: boolean } {
-  return { after: row?.value.subarray(1), done: row?.value[0] === DONE }
+/** Returns the last key that was imported, whether only ids are left, and whether the import is complete. */
+export function readProgress (row: KvRow | undefined): { after: Uint8Array | undefined, atIds: boolean, done: boolean } {
+  return { after: row?.value.subarray(1), atIds: row?.value[0] === IDS, done: row?.value[0] === DONE }
+}
+
+const progressIs = (key: Uint8Array, progress: KvRow | undefined): Compare => progress === undefined
+  ? { target: 'version', key, relation: '=', operand: 0 }
+  : { target: 'value', key, relation: '=', operand: progress.value }
+
+const putProgress = (key: Uint8Array, state: number, last: Uint8Array): TxnOp => ({
+  type: 'put', key, value: Buffer.concat([Uint8Array.of(state), last])
+})
+
+/** Returns the command that imports one page of ids. Like a page of rows, it takes effect once. */
+export function planIds (source: string, progress: KvRow | undefined, { ids, last, more }: IdPage): Import {
+  const key = progressKey(source)
+  const then = [putProgress(key, more ? IDS : DONE, last)]
+  return { type: 'import', pushes: [], ids, txn: { type: 'txn', compare: [progressIs(key, progress)], then, else: [] } }
 }
 
 /**
@@ -59,9 +79,7 @@ export async function planImport (
 ): Promise<Import> {
   const { source, rows, more, progress } = part
   const key = progressKey(source)
-  const compare: Import['txn']['compare'][number][] = [progress === undefined
-    ? { target: 'version', key, relation: '=', operand: 0 }
-    : { target: 'value', key, relation: '=', operand: progress.value }]
+  const compare = [progressIs(key, progress)]
   const then: TxnOp[] = []
   const pushes: QueuePush[] = []
   for (const row of rows) {
@@ -82,7 +100,7 @@ export async function planImport (
     }
   }
   const last = rows.at(-1)?.key ?? progress?.value.subarray(1) ?? new Uint8Array(0)
-  then.push({ type: 'put', key, value: Buffer.concat([Uint8Array.of(more ? MORE : DONE), last]) })
+  then.push(!more && part.keepsIds === true ? putProgress(key, IDS, QUEUE_ROWS) : putProgress(key, more ? MORE : DONE, last))
   return { type: 'import', pushes, txn: { type: 'txn', compare, then, else: [] } }
 }
 

@@ -1,7 +1,8 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/commands/dated-pushes.js'
-import { planImport, progressKey, readProgress } from './import-plan.js'
+import { planIds, planImport, progressKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
+import { readIds } from './other-ids.js'
 import { readItemTimings } from './other-items.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
@@ -13,6 +14,8 @@ export interface ImporterPorts {
   readonly read: ReadRows
   /** Whether this group's command set has the replicated clock. `propose` must stamp the commands then. Default: false. */
   readonly hasClock?: boolean
+  /** Whether this group's command set can import the ids of finished items. Default: true. */
+  readonly keepsIds?: boolean
   /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
   readonly wall?: (() => number) | undefined
   /** Reads a row of this group as this leader has applied it. */
@@ -25,24 +28,28 @@ export interface ImporterPorts {
 const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
-export async function importState ({ source, read, own, propose, hasClock, wall }: ImporterPorts, onSplit: OnSplit): Promise<void> {
+export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
+  const { source, read, own, propose, hasClock, wall, keepsIds = true } = ports
   const now = await readOtherClock(read)
   let queuesAreFull = false
   let maxRows = MAX_ROWS
   for (;;) {
     const progress = await own(progressKey(source))
-    const { after, done } = readProgress(progress)
+    const { after, atIds, done } = readProgress(progress)
     if (done) return
+    if (atIds && after !== undefined) {
+      const result = await run(propose, planIds(source, progress, await readIds(read, after)))
+      if (!result.ok) throw refused(source, result.reason)
+      continue
+    }
     const page = await read(after)
     const rows = page.rows.slice(0, maxRows)
     const more = page.more || rows.length < page.rows.length
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
-    const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, timings, hasClock }, own, onSplit)
+    const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, timings, hasClock, keepsIds }, own, onSplit)
     const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
-    if (!result.ok && result.reason !== 'queue-full') {
-      throw new Error(`this group refused to import a part of the state of cluster ${source}: ${result.reason}`)
-    }
+    if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
     queuesAreFull = !result.ok
     // If a client has written one of these keys meanwhile, nothing was imported. A smaller page takes less time, so it is less likely to
     // fail again.
@@ -63,6 +70,10 @@ export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>
 /** Gives this group the limits of the other one. */
 export async function adoptQuota ({ propose }: Pick<ImporterPorts, 'propose'>, limits: QuotaLimits): Promise<void> {
   await run(propose, { type: 'quota-set', limits })
+}
+
+function refused (source: string, reason: string): Error {
+  return new Error(`this group refused to import a part of the state of cluster ${source}: ${reason}`)
 }
 
 async function run (propose: ImporterPorts['propose'], command: KvCommand): Promise<KvResult> {

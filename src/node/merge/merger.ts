@@ -228,6 +228,7 @@ export class Merger {
     await importState({
       hasClock: commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       wall: commandSetOf(group.status().configuration) >= NEEDED_SETS.dates ? undefined : () => this.init.clock.wall(),
+      keepsIds: commandSetOf(group.status().configuration) >= NEEDED_SETS.importedIds,
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),

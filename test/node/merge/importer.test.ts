@@ -2,7 +2,8 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it } from 'vitest'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
-import { encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
+import { neededSet } from '../../../src/machine/kv/commands/needed-set.js'
+import { decodeKvCommand, encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
 import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
@@ -70,6 +71,68 @@ class Group {
 async function pair (): Promise<{ winner: Group, loser: Group }> { return { winner: await Group.open(), loser: await Group.open() } }
 
 const quarantined = async (group: Group, key: string): Promise<string | undefined> => text(await group.machine.get(Buffer.concat([quarantinePrefix(SOURCE), bytes(key)])))
+
+describe('the import of the ids of queues', () => {
+  const push = async (group: Group, queue: string, id: string): Promise<boolean> => {
+    const result = await group.do({ type: 'queue-push', queue, id: bytes(id), value: bytes(id) })
+    return result.ok && result.type === 'pushed' && result.fresh
+  }
+  /** Takes and acknowledges all items, and returns their values. */
+  const finish = async (group: Group, queue: string): Promise<unknown[]> => {
+    const taken = await group.do({ type: 'queue-take', queue, limit: 100, visibility: 10_000 })
+    if (!taken.ok || taken.type !== 'taken') throw new Error('the take was refused')
+    await group.do({ type: 'queue-ack', queue, lease: taken.revision, items: [] })
+    return taken.items.map(({ value }) => text(value))
+  }
+  const ids = (name: string): string[] => Array.from({ length: 7 }, (_, i) => `${name}${i}`)
+
+  it('keeps those of finished items, also of a queue without items, and loses no waiting item', async () => {
+    const { winner, loser } = await pair()
+    for (const queue of ['a', 'a/b', 'ü']) {
+      for (const id of ids('done')) await push(loser, queue, id)
+      await finish(loser, queue)
+    }
+    for (const id of ids('waits')) await push(loser, 'a', id)
+    for (const id of ids('z')) await loser.run(kvPut(id, 'v'))
+    // Every third command fails, and the import begins again, as after a change of the leader.
+    const { propose } = winner.ports(loser)
+    let count = 0
+    const ports = winner.ports(loser, { propose: async commands => ++count % 3 === 0 ? await Promise.reject(new RangeError('lost')) : await propose(commands) })
+    while (await importState(ports, 'keep-both').then(() => false, (error: unknown) => error instanceof RangeError));
+    for (const queue of ['a', 'a/b', 'ü']) for (const id of ids('done')) expect(await push(winner, queue, id), `${id} of ${queue}`).toBe(false)
+    expect(await finish(winner, 'a')).toEqual(ids('waits'))
+    expect(await push(winner, 'ü', 'new')).toBe(true)
+    expect(await finish(winner, 'ü')).toEqual(['new'])
+  })
+
+  it('keeps those of both groups if both have as many as they may, and forgets them in time', async () => {
+    const { winner, loser } = await pair()
+    for (const [group, name] of [[winner, 'own'], [loser, 'other']] as const) {
+      await group.do({ type: 'queue-configure', queue: 'q', dedupe: 7 })
+      for (const id of ids(name)) await push(group, 'q', id)
+      await finish(group, 'q')
+    }
+    await importState(winner.ports(loser), 'keep-both')
+    for (const id of [...ids('own'), ...ids('other')]) expect(await push(winner, 'q', id), id).toBe(false)
+    for (const id of [...ids('later'), ...ids('last')]) await push(winner, 'q', id)
+    expect(await push(winner, 'q', 'other6')).toBe(true)
+  })
+
+  it('uses only old commands in a group with an older member', async () => {
+    const { winner, loser } = await pair()
+    await push(loser, 'q', 'id')
+    const { propose } = winner.ports(loser)
+    const sets: number[] = []
+    await importState(winner.ports(loser, {
+      keepsIds: false,
+      propose: async commands => {
+        sets.push(...commands.map(command => neededSet(decodeKvCommand(command))))
+        return await propose(commands)
+      }
+    }), 'keep-both')
+    expect(Math.max(...sets)).toBe(1)
+  })
+})
 
 describe('the import of keys with a ttl', () => {
   const at = (now: number, command: Uint8Array): Uint8Array => withStamp(command, () => ({ now, wall: 0, term: 1 }))

@@ -24,6 +24,7 @@ export type { KvCommand, KvOp } from './kv-types.js'
  *   compact  8, revision
  *   session  9, lease, sequence, acknowledged, secret length, secret, command to the end
  *   import   10, number of pushes, length and command of each, then like txn
+ *   import   96, number of ids, queue and id of each, then like the other import
  *   owned    11, owner length, owner, command to the end
  *   raise    13, revision
  *   require  14, version
@@ -51,6 +52,7 @@ const REVOKE = 7
 const COMPACT = 8
 const SESSION = 9
 const IMPORT = 10
+const IMPORT_WITH_IDS = 96
 const OWNED = 11
 /** See bundle.ts. */
 export const BUNDLE = 12
@@ -114,7 +116,9 @@ export function encodeKvCommand (command: KvCommand): Uint8Array {
       out.byte(SESSION).number(command.lease).number(command.sequence).number(command.acknowledged)
       return out.bytes(command.secret ?? NO_SECRET).raw(command.command).finish()
     case 'import':
-      out.byte(IMPORT).list(command.pushes, push => { out.bytes(encodeKvCommand(push)) })
+      if (command.ids === undefined) out.byte(IMPORT)
+      else out.byte(IMPORT_WITH_IDS).list(command.ids, ({ queue, id }) => { out.text(queue).bytes(id) })
+      out.list(command.pushes, push => { out.bytes(encodeKvCommand(push)) })
       return writeTxn(out, command.txn).finish()
     case 'line-join': case 'line-cancel': return writeLineCommand(out, command).finish()
     case 'quota-set': return writeLimits(out.byte(QUOTA_SET), command.limits).finish()
@@ -178,7 +182,8 @@ function readCommand (input: Input, tag: number): KvCommand {
     case RAISE: return { type: 'raise', revision: input.number() }
     case REQUIRE: return { type: 'require', version: input.number() }
     case SESSION: return readSession(input)
-    case IMPORT: return { type: 'import', pushes: input.list(LEAST_PUSH, () => readPush(input)), txn: readTxn(input) }
+    case IMPORT: return readImport(input)
+    case IMPORT_WITH_IDS: return { ids: input.list(2, () => ({ queue: input.text(Infinity), id: input.bytes() })), ...readImport(input) }
     case LINE: return readLineCommand(input)
     case QUOTA_SET: return { type: 'quota-set', limits: readLimits(input) }
     case QUOTA_COUNT: return { type: 'quota-count', limit: input.number() }
@@ -221,6 +226,10 @@ function readDateTick (input: Input): KvCommand {
   const date = input.number()
   if (date > MAX_TIME) throw malformed(`a tick has the date ${date}`)
   return { type: 'date-tick', date }
+}
+
+function readImport (input: Input): Extract<KvCommand, { type: 'import' }> {
+  return { type: 'import', pushes: input.list(LEAST_PUSH, () => readPush(input)), txn: readTxn(input) }
 }
 
 function readPush (input: Input): QueuePush {

@@ -115,9 +115,9 @@ export type KvCommand = KvOp
   }
   /**
    * Imports a part of another group's state: if the comparisons of `txn` hold, runs its operations and the pushes, either all or none. The
-   * result counts the imported parts: 1 or 0.
+   * result counts the imported parts: 1 or 0. Queues remember the `ids` as if items with them had been pushed and finished.
    */
-  | { readonly type: 'import', readonly txn: TxnCommand, readonly pushes: readonly QueuePush[] }
+  | { readonly type: 'import', readonly txn: TxnCommand, readonly pushes: readonly QueuePush[], readonly ids?: readonly QueueId[] }
   /**
    * Runs `command` for a client. A lease that it grants counts for `owner`, and {@link OWNER_SHARE} limits the leases of an owner. Only the
    * leader creates this command, because a client could name any owner.
@@ -250,6 +250,9 @@ export type TxnOpResult =
   | { readonly type: 'count', readonly count: number }
   | { readonly type: 'get', readonly row: KvRow | undefined }
   | { readonly type: 'append', readonly key: Uint8Array }
+
+/** The id of an item that was pushed to a queue. */
+export interface QueueId { readonly queue: string, readonly id: Uint8Array }
 
 /** An item that was taken. `attempts`: how often it was taken, including this time. */
 export interface QueueItem { readonly sequence: number, readonly attempts: number, readonly id?: Uint8Array, readonly value: Uint8Array }

@@ -16,7 +16,8 @@ export function neededSet (command: KvCommand): number {
     case 'put': case 'delete': return setOfOperation(command)
     case 'batch': return highest(command.ops, setOfOperation)
     case 'txn': return highest([...command.then, ...command.else], setOfOperation)
-    case 'import': return highest([command.txn, ...command.pushes], neededSet)
+    case 'import':
+      return Math.max(command.ids === undefined ? 1 : NEEDED_SETS.importedIds, highest([command.txn, ...command.pushes], neededSet))
     case 'revoke': return command.noted === true ? NEEDED_SETS.kvCommands : 1
     case 'queue-take': return command.taker === undefined ? 1 : NEEDED_SETS.claimedTakes
     case 'quota-set': case 'quota-count': return NEEDED_SETS.quotas

@@ -86,7 +86,8 @@ export const MAX_PURGED_ITEMS = 1_000
 export const MAX_QUEUE_ATTEMPTS = 1_000_000
 export const MAX_QUEUE_DEDUPE = 1_000_000
 
-const ROOT = new TextEncoder().encode('\0queue/')
+/** Prefix of the rows of all queues. */
+export const QUEUE_ROWS = new TextEncoder().encode('\0queue/')
 const NOTHING = new Uint8Array(0)
 const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
@@ -100,7 +101,7 @@ let recent: { readonly name: string, readonly keys: QueueKeys } | undefined
 
 /** Returns the keys of the queue with this name. */
 export function queueKeys (name: string): QueueKeys {
-  if (recent?.name !== name) recent = { name, keys: keysUnder(concat(ROOT, utf8Bytes(name), Uint8Array.of(SLASH, 0))) }
+  if (recent?.name !== name) recent = { name, keys: keysUnder(concat(QUEUE_ROWS, utf8Bytes(name), Uint8Array.of(SLASH, 0))) }
   return recent.keys
 }
 
@@ -112,8 +113,9 @@ export function withoutRowsOfSet4 (keys: QueueKeys): QueueKeys { return { ...key
 
 /** Returns the keys of the queue that a row belongs to, or undefined if it belongs to none. */
 export function queueOfRow (key: Uint8Array): QueueKeys | undefined {
-  const zero = key.indexOf(0, ROOT.length)
-  if (zero < ROOT.length + 2 || !equalBytes(key.subarray(0, ROOT.length), ROOT) || key[zero - 1] !== SLASH) return undefined
+  const zero = key.indexOf(0, QUEUE_ROWS.length)
+  if (zero < QUEUE_ROWS.length + 2 || key[zero - 1] !== SLASH) return undefined
+  if (!equalBytes(key.subarray(0, QUEUE_ROWS.length), QUEUE_ROWS)) return undefined
   return keysUnder(key.slice(0, zero + 1))
 }
 

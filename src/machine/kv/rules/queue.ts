@@ -13,7 +13,7 @@ import { QueueState } from './queue-state.js'
 import { take } from './queue-take.js'
 import { deleteKey } from './write-row.js'
 import type {
-  CommandContext, KvResult, KvRow, QueueCommand, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
+  CommandContext, KvResult, KvRow, QueueCommand, QueueId, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
 } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
@@ -51,6 +51,11 @@ export function runQueueCommand (view: View, command: QueueCommand, context: Com
     case 'queue-purge': return queue.purge(command)
     case 'queue-delete': return queue.dissolve(command.to)
   }
+}
+
+/** Makes a queue remember an id of another group, without an item. Ignores one that no push can have: a program has written its row. */
+export function adoptQueueId (view: View, { queue, id }: QueueId, context: CommandContext): void {
+  if (isWellFormed({ type: 'queue-push', queue, id, value: id })) new Queue(view, queueKeys(queue), context).adoptId(id)
 }
 
 /** Runs the operations of one transaction on queues. */
@@ -173,6 +178,15 @@ class Queue extends QueueState {
     this.put(wait === undefined ? 'ready' : 'delayed', sequence, { attempts: 0, id, value })
     if (id !== undefined && this.settings.dedupe > 0) this.rememberId(id, sequence)
     return { sequence, fresh: true }
+  }
+
+  adoptId (id: Uint8Array): void {
+    if (this.settings.dedupe === 0 || this.sequenceOfId(id) !== undefined) return
+    const { ids } = this.counters
+    this.rememberId(id, this.counters.next++)
+    // An id beyond the setting is not counted. The next pushes would otherwise forget this group's own ids, a hundred at a time.
+    if (ids >= this.settings.dedupe) this.counters.ids = ids
+    this.save()
   }
 
   /** Forgets up to `limit` of the oldest ids beyond the setting. Returns false if there were none. */

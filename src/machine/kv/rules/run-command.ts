@@ -5,7 +5,7 @@ import { runStamped } from './clock.js'
 import { runPut } from './expiry.js'
 import { grant } from './leases.js'
 import { runLineCommand } from './line.js'
-import { runQueueCommand } from './queue.js'
+import { adoptQueueId, runQueueCommand } from './queue.js'
 import { runMetered, runQuotaCommand } from './quota.js'
 import { revoke } from './revoke.js'
 import { runSession } from './sessions.js'
@@ -84,7 +84,7 @@ function runMany (view: View, command: Exclude<KvCommand, { type: Plain }>, cont
   }
 }
 
-function runImport (view: View, { txn, pushes }: Extract<KvCommand, { type: 'import' }>, context: CommandContext): KvResult {
+function runImport (view: View, { txn, pushes, ids = [] }: Extract<KvCommand, { type: 'import' }>, context: CommandContext): KvResult {
   // The entry's time is the time of the import, not of the original writes. A later merge must not take the values for new ones.
   const done = runTxn(view, txn, { ...context, time: undefined })
   if (!done.ok) return done
@@ -93,6 +93,7 @@ function runImport (view: View, { txn, pushes }: Extract<KvCommand, { type: 'imp
     const pushed = runQueueCommand(view, push, context)
     if (!pushed.ok) return pushed
   }
+  for (const id of holds ? ids : []) adoptQueueId(view, id, context)
   return { ok: true, type: 'counted', revision: context.revision, count: holds ? 1 : 0 }
 }
 
