@@ -1,3 +1,4 @@
+import { COMMAND_SET } from '../../src/base/command-set.js'
 import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
 import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
@@ -162,6 +163,7 @@ export class MemoryKv {
   /** All changes so far. */
   readonly history: KvChange[] = []
   readonly view: MemoryView
+  commandSet = COMMAND_SET
 
   constructor (view = new MemoryView()) { this.view = view }
 
@@ -173,7 +175,7 @@ export class MemoryKv {
     this.view.writes = 0
     let answer: Uint8Array
     try {
-      answer = runEncoded(this.view, bytes, { revision: this.revision + 1, time })
+      answer = runEncoded(this.view, bytes, { revision: this.revision + 1, time, commandSet: this.commandSet })
     } catch (error) {
       this.view.undo()
       throw error

@@ -297,7 +297,7 @@ export class Nemesis {
     }
   }
 
-  /** Pauses a leader while all others crash and return, until one of them leads. Then the old leader goes on, and gets its place back. */
+  /** Crashes all but the leader, and pauses that until another one leads. Then the old leader goes on, and gets its place back. */
   private async comeback (): Promise<void> {
     const { random, world } = this
     const { name } = world.plan.namespaces[0]
@@ -307,8 +307,9 @@ export class Nemesis {
     this.isDeposing = true
     const { life } = old
     const others = this.members.filter(node => node !== old)
-    life?.pause()
     for (const node of others) if (node.up) this.crash(node)
+    await world.sleep(random.int(0, 40))
+    if (this.active) life?.pause()
     while (this.active && !others.some(leads)) await world.sleep(5)
     await world.sleep(random.int(0, 50))
     life?.resume(false)

@@ -152,7 +152,10 @@ export function withVotes (plan: Plan, random: Random): Plan {
 export function withComebacks (plan: Plan, random: Random): Plan {
   if (plan.nodes < 3 || plan.meetAfterMs !== undefined || !random.chance(0.06)) return plan
   const programs = programKinds.filter(kind => plan.programs.includes(kind) || kind === 'pollers' || kind === 'expirers')
-  return { ...plan, programs, chaosMs: plan.chaosMs + 1_500, every: { ...plan.every, comeback: random.int(100, 300) } }
+  // A comeback takes many steps, and most other faults interrupt it.
+  const rare = Object.fromEntries(faultKinds.filter(() => random.chance(0.8)).map(kind => [kind, Infinity]))
+  const every = { ...plan.every, ...rare, comeback: random.int(100, 300) }
+  return { ...plan, programs, every, chaosMs: plan.chaosMs + 1_500, outageMs: Math.min(plan.outageMs, 200) }
 }
 
 /** Gives some nodes an older version, and adds programs whose commands depend on the set. It has its own random generator, too. */

@@ -1,6 +1,8 @@
 import { decodeBundle, isBundle } from '../../../src/machine/kv/commands/bundle.js'
 import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/commands/kv-command.js'
 import { byteString } from '../../../src/base/bytes.js'
+import { commandSetOf } from '../../../src/base/command-set.js'
+import { decodeConfiguration } from '../../../src/raft/configuration.js'
 import { Known } from './known.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import type { Entry } from '../../../src/raft/types.js'
@@ -35,6 +37,7 @@ export class LogReplay {
   run (entry: Entry, after: (step: Step) => void): void {
     if (entry.index !== this.index + 1) throw new Error(`entry ${entry.index} cannot be run after ${this.index}`)
     this.index = entry.index
+    if (entry.kind === 'config') this.kv.commandSet = commandSetOf(decodeConfiguration(entry.data))
     for (const bytes of commandsOf(entry)) {
       const command = decoded(bytes)
       const step = { ...this.kv.apply(bytes, entry.time), command }

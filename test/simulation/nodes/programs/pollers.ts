@@ -1,9 +1,9 @@
 import { Program } from './program.js'
 import type { Place } from './program.js'
 
-const WORKERS = 4
-/** Calls of a worker at a time. While so many are under way, a leader holds others back for its next round. */
-const CALLS = 4
+/** Mean time between two polls, in ms. */
+const POLL_MS = 4
+const MAX_OPEN = 40
 
 /** Idle workers on the leader poll an empty queue. So it always has commands to stamp, also while it is deposed. */
 export class Pollers extends Program {
@@ -11,18 +11,23 @@ export class Pollers extends Program {
 
   start (): void {
     const [namespace] = this.world.plan.namespaces
-    for (const index of namespace.founders) {
-      for (let i = 0; i < WORKERS; i++) this.run(this.world.nodes[index], namespace, async place => { await this.poll(place) })
-    }
+    for (const index of namespace.founders) this.run(this.world.nodes[index], namespace, async place => { await this.poll(place) })
   }
 
+  /** A poll does not wait for the earlier ones, because a leader holds a write back only while others are under way. */
   private async poll ({ kv, life, node, namespace }: Place): Promise<void> {
-    const { network, disk } = this.world.plan
+    const open = new Set<Promise<unknown>>()
+    let failure: Error | undefined
     while (!this.stopped && node.hosts.get(namespace.name)?.leading === true) {
-      const taken = await Promise.all(Array.from({ length: CALLS }, async () => await kv.queue('empty').pop()))
-      if (taken.flat().length > 0) this.fail(`${node.name} has taken an item`)
-      // Longer than a round, so that some workers wait and others rest when the leader is paused.
-      await life.sleep(this.random.exponential(10 + 4 * (network.meanMs + disk.syncMs)))
+      if (open.size < MAX_OPEN) {
+        const poll = kv.queue('empty').pop().then(items => {
+          if (items.length > 0) this.fail(`${node.name} has taken an item`)
+        }, (error: Error) => { failure ??= error }).finally(() => open.delete(poll))
+        open.add(poll)
+      }
+      await life.sleep(this.random.exponential(POLL_MS))
     }
+    await Promise.all(open)
+    if (failure !== undefined) throw failure
   }
 }
