@@ -167,7 +167,10 @@ export interface ItemOptions {
   priority?: number | undefined
   /** Time in ms for which the item waits before it is ready. Default 0, at most 10 years. */
   delay?: Duration | undefined
-  /** Time of day at which the item is ready, as a Date or in ms since 1970. It is converted to a `delay` by this machine's clock. */
+  /**
+   * Time of day at which the item is ready, as a Date or in ms since 1970. The clocks of a majority of the voters decide that. While a
+   * member is too old for this, it is converted to a `delay` by this machine's clock.
+   */
   at?: Date | number | undefined
 }
 

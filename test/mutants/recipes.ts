@@ -101,6 +101,16 @@ export const recipes = [
       seeds: 120
     }
   ]),
+  ...inFile('src/node/leader/clock-keeper.ts', [
+    {
+      name: 'stamp-after-step-down',
+      bug: 'A deposed leader stamps a write that it had held back, and takes the term of the new leader for its own',
+      find: "if (role !== 'leader' || term !== this.#leading?.term)",
+      replace: 'if (role === undefined)',
+      caughtBy: 'nodes',
+      seeds: 600
+    }
+  ]),
   ...inFile('src/node/leader/lease-keeper.ts', [
     {
       name: 'keep-alive-by-deposed-leader',
