@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { Counter, Gauge, Registry } from 'prom-client'
 import { LATENCY_BOUNDS } from '../engine/loop/apply-latency.js'
 import { quotaShare, raftMetrics } from '../node/service/metrics.js'
@@ -37,7 +38,7 @@ export function prometheusMetrics (
     // A registry for each request: its readers may see different namespaces, and it keeps no time series of namespaces that are gone.
     const registry = new Registry()
     const open = served.all().filter(({ namespace }) => isOpen(namespace))
-    const all = open.map(cluster => cluster.stats())
+    const all = await statsOf(open)
     const troubled = troubles.flatMap(isTroubled => all.filter((one, i) => i >= MOST && isTroubled(one, open[i])).slice(0, MOST))
     const stats = [...new Set([...all.slice(0, MOST), ...troubled])]
     const namespaces = (metric: string): readonly ClusterStats[] => metric === OF_ALL ? all : stats
@@ -53,6 +54,16 @@ export function prometheusMetrics (
     addPoolMetrics(registry, pools)
     return await registry.metrics()
   }
+}
+
+/** Lets the event loop run in between, because the stats of thousands of namespaces would delay heartbeats. */
+async function statsOf (clusters: readonly Cluster[]): Promise<ClusterStats[]> {
+  const all: ClusterStats[] = []
+  for (const cluster of clusters) {
+    if (all.length > 0 && all.length % MOST === 0) await setImmediate()
+    all.push(cluster.stats())
+  }
+  return all
 }
 
 /**

@@ -125,6 +125,16 @@ describe('the metrics', () => {
     expect(text.match(/^.*"\/raft\/999".*$/mg)).toEqual(['raft_has_leader{namespace="/raft/999"} 1'])
   })
 
+  it('let other work run while they read many namespaces', async () => {
+    let read = 0
+    const stats = emptyStats('/raft/a', 'leader')
+    const cluster = { stats: () => ({ ...stats, term: ++read }), state: () => 'leader', leader: () => 'a' }
+    const served = { all: () => Array.from({ length: 300 }, () => cluster) } as unknown as ServedNamespaces
+    const meanwhile = new Promise(resolve => { setImmediate(() => { resolve(read) }) })
+    await prometheusMetrics({ stats: () => node }, served)(() => true)
+    expect([await meanwhile, read]).toEqual([100, 300])
+  })
+
   it('show a namespace near its quota beyond that number', async () => {
     const text = await metrics([...Array.from({ length: 200 }, (_, i) => `/raft/${i}`), '/raft/full'])
     expect(text.match(/^raft_quota_used_ratio.* 0\.1$/mg)).toHaveLength(100)
