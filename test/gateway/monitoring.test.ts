@@ -87,6 +87,7 @@ describe.each([['outside of Kubernetes', {}], ['in Kubernetes', { namespace: 'pr
     ['RaftNoLeader /raft/240', leaderless],
     ['RaftNoFaultTolerance /raft/240', { faultTolerance: 0 }],
     ['RaftTwoGroups /raft/240', { otherGroups: [{}] }],
+    ['RaftCronJobAhead /raft/240 node0', { cronJobsAhead: 1 }],
     ['RaftDamage /raft/240 node0', { dispute: {} }]
   ])('find %s among groups that are well', async (alert, trouble) => {
     expect(await alertsOf(namespace => namespace === '/raft/240' ? trouble as Partial<ClusterStats> : {})).toEqual([alert])

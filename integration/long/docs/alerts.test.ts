@@ -1,8 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
+import { systemClock } from '../../../src/base/async/clock.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { alertRules, alertsFile, firingAlerts, parseMetrics } from '../../support/promql.js'
@@ -111,6 +112,18 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual(['RaftQuotaNearlyUsed /raft/tenant'])
   },
 
+  RaftCronJobAhead: async () => {
+    const [{ cron }] = await form('/raft/early')
+    let tick = 0
+    await cron.add({ name: 'job', schedule: { every: 1_000 }, delivery: 'at-most-once' })
+    await cron.run('job', run => { tick = run.tick.getTime() })
+    const wall = vi.spyOn(systemClock, 'wall').mockImplementation(() => Date.now() + 8 * 3_600_000)
+    await expect.poll(() => tick, wait).toBeGreaterThan(Date.now() + 3_600_000).finally(() => { wall.mockRestore() })
+    await expect.poll(alerts, wait).toEqual([expect.stringMatching(/^RaftCronJobAhead \/raft\/early [abc]$/)])
+    await cron.rewind('job')
+    await expect.poll(alerts, wait).toEqual([])
+  },
+
   RaftMemberFarBehind: async () => {
     let release = (): void => {}
     const released = new Promise<void>(resolve => { release = resolve })
@@ -172,7 +185,8 @@ const situations: Record<string, () => Promise<void>> = {
     // Their nodes stay connected, so only the failing elections show that the votes are missing.
     await Promise.all(others.map(async cluster => { await cluster.close() }))
     await expect.poll(alerts, wait).toEqual(['RaftNoLeader /raft/left'])
-    expect(alone.stats().faultTolerance).toBe(-1)
+    await expect.poll(() => alone.stats().faultTolerance, wait).toBe(-1)
+    expect(await alerts()).toEqual(['RaftNoLeader /raft/left'])
   },
 
   RaftPoolLacksCopies: async () => {
