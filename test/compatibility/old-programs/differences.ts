@@ -44,5 +44,17 @@ export const EDITS: readonly Edit[] = [
     from: "toEqual(['letters'])",
     to: "toContain('letters')",
     reason: 'the sample data of raftmesh dev has more queues'
+  },
+  {
+    file: 'integration/quick-start.test.ts',
+    from: String.raw`until(/\[[^]*?\]/)`,
+    to: String.raw`until(/\[\s*'seen[^]*?\]/)`,
+    reason: 'a node that waits for its group prints the warning [RAFTMESH_WAITING], which the test would take for the list of keys'
+  },
+  {
+    file: 'integration/recovery.test.ts',
+    from: "['raftmesh 3', 'raftmesh 5']",
+    to: "['raftmesh 3', expect.stringMatching(/^raftmesh ([6-9]|[1-9][0-9]+)$/)]",
+    reason: 'the data directory has a newer format'
   }
 ]
