@@ -308,8 +308,8 @@ it(`a rolling upgrade from ${SET_5_RELEASE} loses no item, and ends no delay or 
   await mesh.leader(KV)
 
   const bootstrap = mesh.nodes.map(({ address }) => address)
-  // Handlers fail on purpose, and each failure would be a warning.
-  const logger = { debug: () => {}, info: () => {}, warn: console.warn, error: () => {} }
+  // Handlers fail and members stop on purpose. The log would report each of them.
+  const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
   await using oldNode = await (await importBuilt<Raftmesh>(checkout, 'index.js')).createNode({ bootstrap, logger })
   await using newNode = await createNode({ bootstrap, logger })
   const clients = { old: oldNode.client(KV), new: newNode.client(KV) }
