@@ -33,7 +33,7 @@ afterAll(async () => {
 
 /** The parameters that routes require. */
 const queries: Readonly<Record<string, string>> = { 'POST /v1/kv/{key*}': '?increment=1', 'DELETE /v1/namespace': `?confirm=${NS}` }
-/** The routes that may create their target, and cannot judge `*` in the same step. */
+/** The routes that may create their target. */
 const creating = ['PUT /v1/cron/{name}', 'PUT /v1/members/{peer}', 'PUT /v1/pool/namespaces/{name}']
 
 /** All routes, so a new one is tested too. Every parameter in a path is 1. */
@@ -60,14 +60,13 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
   const statusesOf = (text: string): number[] => [...text.matchAll(/HTTP\/1\.1 (\d{3})/g)].map(([, status]) => Number(status))
 
   it.each([
-    ['if-match', '"999999"', 412, 412], ['if-match', 'W/"1"', 412, 412], ['if-none-match', '*', 412, 400],
-    ['if-match', 'no tag', 400, 400], ['if-none-match', 'no tag', 400, 400]
-  ])('changes nothing on any route with %s: %s', async (header, value, status, ifCreating) => {
+    ['if-match', '"999999"', 412], ['if-match', 'W/"1"', 412], ['if-none-match', '*', 412], ['if-match', 'no tag', 400], ['if-none-match', 'no tag', 400]
+  ])('changes nothing on any route with %s: %s', async (header, value, status) => {
     const before = await cluster.scan()
-    for (const { name, method, url } of writes) {
+    for (const { name, method, url } of writes.filter(({ name }) => value !== '*' || !creating.includes(name))) {
       const response = await http.call(url, { method, headers: { [header]: value } })
       const { error } = await response.json() as { error?: { message: string } }
-      expect(response.status, `${name}: ${error?.message}`).toBe(creating.includes(name) ? ifCreating : status)
+      expect(response.status, `${name}: ${error?.message}`).toBe(status)
       expect(error?.message, name).toMatch(/nothing was|must be \*/)
     }
     expect((await cluster.scan()).rows).toEqual(before.rows)
@@ -88,7 +87,15 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
     const { id } = await http.json('/v1/leases', { method: 'POST', body: { ttl: 60_000 }, headers: conditions })
     expect(await http.status(`/v1/leases/${id as number}`, { method: 'PUT', headers: conditions })).toBe(200)
     expect(await http.status(`/v1/leases/${id as number}`, { method: 'DELETE', headers: conditions })).toBe(204)
-    expect(await http.status('/v1/cron/new', { method: 'PUT', body: { schedule: '0 0 1 1 *', delivery: 'at-most-once' }, headers: { 'if-match': '*' } })).toBe(400)
+  })
+
+  it('judges * by whether the target of a PUT exists', async () => {
+    const put = async (path: string, header: string, body: object): Promise<number> => await http.status(path, { method: 'PUT', body, headers: { [header]: '*' } })
+    const statuses: number[] = []
+    for (const header of ['if-match', 'if-none-match', 'if-none-match', 'if-match']) statuses.push(await put(`/v1/cron/${kind}`, header, { schedule: '0 0 1 1 *', delivery: 'at-most-once' }))
+    expect(statuses).toEqual([412, 200, 412, 200])
+    const self = `/v1/members/${cluster.members()[0].peer.toString()}`
+    expect([await put(self, 'if-none-match', {}), await put(self, 'if-match', {})]).toEqual([412, 204])
   })
 
   it('asks for the secret before it judges a condition', async () => {

@@ -62,8 +62,8 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
   readonly query?: Q | undefined
   /** Headers of requests that the endpoint understands, with their meaning. With `If-Match`, the handler judges the conditions. */
   readonly headers?: Readonly<Record<string, string>> | undefined
-  /** A `PUT` that never creates its target, so that `If-Match: *` holds whenever it succeeds. */
-  readonly neverCreates?: boolean | undefined
+  /** A write without an ETag that creates a missing target. Its handler judges `*` in the conditions, with `checkExistence`. */
+  readonly mayCreate?: boolean | undefined
   readonly body?: B | undefined
   /** Refuse an empty body, although an empty object would be valid. */
   readonly needsBody?: boolean | undefined

@@ -68,19 +68,35 @@ export function respondToRead ({ headers }: RequestHead, current: number, respon
  * Judges the conditions of a write to a target that has no ETag. No ETag matches it, and `*` does: a write to a missing target does
  * nothing, unless it creates that.
  *
- * @param mayCreate - whether the write creates a missing target. A look before the write could be outdated, so `*` is refused then
+ * @param mayCreate - whether the write creates a missing target. `*` is then left to {@link checkExistence}
  * @throws HttpError
  */
 export function checkWriteWithoutEtag (request: RequestHead, mayCreate = false): void {
   const { match, noneMatch } = preconditionsOf(request)
   if (match !== undefined && match !== '*') throw noEtag()
-  if (mayCreate && (match === '*' || noneMatch === '*')) {
-    throw new HttpError(400, 'InvalidArgumentError', 'This request cannot depend on whether its target exists, so nothing was changed: ' +
-      `leave out ${match === '*' ? 'If-Match' : 'If-None-Match'}`)
-  }
-  if (noneMatch === '*') {
+  if (noneMatch === '*' && !mayCreate) {
     throw new HttpError(412, ConflictError.name, 'This request cannot create its target, so nothing was changed: leave out If-None-Match')
   }
+}
+
+/**
+ * Judges `*` in the conditions of a write that may create its target. `exists` is only called if there is such a condition.
+ *
+ * @returns whether the target must exist, or undefined if that does not matter
+ * @throws HttpError
+ */
+export async function checkExistence (
+  request: RequestHead, subject: string, exists: () => boolean | Promise<boolean>
+): Promise<boolean | undefined> {
+  const { match, noneMatch } = preconditionsOf(request)
+  if (match !== '*' && noneMatch !== '*') return undefined
+  const isThere = await exists()
+  if (isThere ? noneMatch === '*' : match === '*') throw failedExistence(subject, isThere)
+  return isThere
+}
+
+export function failedExistence (subject: string, exists: boolean): HttpError {
+  return new HttpError(412, ConflictError.name, `${subject} ${exists ? 'exists already' : 'does not exist'}: nothing was changed`)
 }
 
 /** Returns the response to a read that has succeeded and has no ETag: `reply`, unless a condition fails. */

@@ -177,6 +177,6 @@ export class RequestServer {
 }
 
 /** Keeps a write from ignoring its conditions, if its handler does not judge them. */
-function checkConditions ({ method, headers, neverCreates }: Endpoint, request: RequestHead): void {
-  if (headers?.['If-Match'] === undefined && !isRead(request)) checkWriteWithoutEtag(request, method === 'PUT' && neverCreates !== true)
+function checkConditions ({ headers, mayCreate }: Endpoint, request: RequestHead): void {
+  if (headers?.['If-Match'] === undefined && !isRead(request)) checkWriteWithoutEtag(request, mayCreate)
 }

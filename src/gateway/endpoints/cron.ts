@@ -1,9 +1,10 @@
 import { z } from 'zod'
-import { NotFoundError } from '../../errors.js'
+import { ConflictError, NotFoundError } from '../../errors.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, durationSchema, optionalBytes, queryNumber, toBytesFields } from '../schemas.js'
 import { jobKey } from '../../recipes/cron/rows.js'
+import { checkExistence, failedExistence } from '../preconditions.js'
 import { json, noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Job, Run } from '../../index.js'
@@ -118,13 +119,23 @@ export const cronEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Add a job, or change it. null removes an option. Programs run the job with cron.run or "raftmesh cron run"',
     body: changes,
+    mayCreate: true,
     answers: { 200: { description: 'The job as it is now', body: job } },
     handle: async call => {
       const { client, body, signal } = call
       const { schedule, data, dataBase64, ...rest } = body
       const bytes = optionalBytes({ data: data ?? undefined, dataBase64: dataBase64 ?? undefined }, 'data')
       const job = { ...rest, name: jobToChange(call), schedule, data: bytes ?? (data === null || dataBase64 === null ? null : undefined) }
-      return toJobJson(await client.cron.add(job, { ifExists: 'update', signal }))
+      const { name, ...given } = job
+      const subject = `The job "${name}"`
+      const mustExist = await checkExistence(call.request, subject, async () => await client.cron.get(name, { signal }) !== undefined)
+      if (mustExist === undefined) return toJobJson(await client.cron.add(job, { ifExists: 'update', signal }))
+      try {
+        return toJobJson(await (mustExist ? client.cron.update(name, given, { signal }) : client.cron.add(job, { signal })))
+      } catch (error) {
+        // The job was added or removed after the look.
+        throw error instanceof (mustExist ? NotFoundError : ConflictError) ? failedExistence(subject, !mustExist) : error
+      }
     }
   }),
   namespaceEndpoint({

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
+import { checkExistence } from '../preconditions.js'
 import { queryFlag } from '../schemas.js'
 import { json, noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
@@ -47,15 +48,17 @@ export const memberEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Add a node, allow a removed one to return, or change whether a member votes',
     admin: true,
+    mayCreate: true,
     body: z.strictObject({ voter: z.boolean().default(true), force }),
     answers: {
       202: { description: 'The node has joined, but has no vote. Repeat the request', body: withoutVote },
       204: { description: 'The change is committed' },
       409: refused
     },
-    handle: async ({ client, params, body: { voter, force }, signal }) => {
+    handle: async ({ client, params, body: { voter, force }, request, signal }) => {
       const peer = params.text('peer')
       const present = (await client.members({ signal })).members.find(member => member.peer.toString() === peer)
+      await checkExistence(request, `The member ${peer}`, () => present !== undefined)
       const options = { force, signal }
       if (voter) {
         // A voter is promoted as well, so that its vote lasts.

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { InvalidArgumentError, UnknownNamespaceError } from '../../errors.js'
 import { nodeEndpoint } from '../endpoint.js'
 import { HttpError, stillStarting } from '../http-errors.js'
+import { checkExistence } from '../preconditions.js'
 import { noContent } from '../reply.js'
 import { queryFlag, queryNumber } from '../schemas.js'
 import type { Call, Endpoint } from '../endpoint.js'
@@ -86,7 +87,6 @@ function drainEndpoint (method: 'PUT' | 'DELETE', summary: string): Endpoint {
     path: '/v1/pool/nodes/{node}/drain',
     tag,
     summary,
-    neverCreates: true,
     admin: true,
     query: inPool,
     answers: { 204: { description: 'The change is stored. GET /v1/pool shows how many copies the node has' } },
@@ -141,6 +141,7 @@ export const poolEndpoints: readonly Endpoint[] = [
     path: '/v1/pool/namespaces/{name}',
     tag,
     summary: 'Create a namespace in a pool, unless it exists',
+    mayCreate: true,
     admin: true,
     query: inPool,
     body: z.strictObject({
@@ -151,7 +152,10 @@ export const poolEndpoints: readonly Endpoint[] = [
     }),
     answers: { 200: { description: 'The namespace is ready', body: placement } },
     handle: async call => await change(call, async pool => {
-      await pool.open(call.params.text('name'), { ...call.body as PoolNamespaceSettings, signal: call.signal })
+      const { request, signal } = call
+      const name = call.params.text('name')
+      await checkExistence(request, `The namespace "${name}"`, async () => await pool.find(name, { signal }) !== undefined)
+      await pool.open(name, { ...call.body as PoolNamespaceSettings, signal })
       return await placementOf(pool, call)
     })
   }),

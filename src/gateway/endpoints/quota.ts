@@ -25,7 +25,6 @@ export const quotaEndpoints: readonly Endpoint[] = [
     path: '/v1/quota',
     tag,
     summary: 'Replace the quota. Writes that would exceed it get the status 507',
-    neverCreates: true,
     admin: true,
     // An empty body must not remove the quota.
     body: z.strictObject({
