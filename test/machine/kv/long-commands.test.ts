@@ -56,6 +56,7 @@ describe('a long command', () => {
   it('runs each push once, although its queues must read their oldest ids', async () => {
     const machine = await open()
     await machine.apply([...fewIds, stamped(pushes('a'))].map((command, i) => entry(i + 1, command)))
+    machine.dropCache()
     const run = vi.spyOn(QueueOperations.prototype, 'run')
     await machine.apply([entry(5, stamped(pushes('b')))])
     expect(run.mock.calls.length).toBe(COUNT)
