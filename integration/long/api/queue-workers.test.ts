@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Mesh } from '../../../test/support/mesh.js'
 import { ClosedError, createNode, LockLostError } from '../../../src/index.js'
@@ -68,11 +69,20 @@ it('one consumer handles its items in strict order while leaders are killed', as
     const end = seen.length + 20
     await vi.waitUntil(() => seen.length >= end, { timeout: 60_000, interval: 5 })
   }
-  for (let kills = 0; kills < 6; kills++) {
+  // A restarted member has a new port. After two kills, the client still knows the address of one.
+  for (let kills = 0; kills < 2; kills++) {
     const leader = await mesh.leader(NS)
     await queue.pushMany(items(1_000))
     await progress()
+    // The next take then waits in the followers' sockets, and a new leader commits it without a response.
+    const followers = mesh.followers(leader)
+    for (const follower of followers) follower.signal('SIGSTOP')
+    for (let count = -1; count !== seen.length;) {
+      count = seen.length
+      await setTimeout(100)
+    }
     await leader.kill()
+    for (const follower of followers) follower.signal('SIGCONT')
     await progress()
     const restarted = await mesh.start(leader.name)
     await restarted.call('join', { namespace: NS, options: JOIN })
@@ -80,5 +90,5 @@ it('one consumer handles its items in strict order while leaders are killed', as
   stop.abort()
   await working
   expect(seen.filter((sequence, i) => sequence !== (seen[i - 1] ?? 0) + 1)).toEqual([])
-  expect(await queue.length()).toEqual({ ready: 6_000 - seen.length, taken: 0, dead: 0 })
+  expect(await queue.length()).toEqual({ ready: 2_000 - seen.length, taken: 0, dead: 0 })
 })
