@@ -234,6 +234,7 @@ declare module 'raftmesh' {
     readonly leaderChanges: number;
     readonly snapshotsTaken: number;
     readonly snapshotsInstalled: number;
+    readonly cronJobsAhead?: number | undefined;
     readonly refused: number;
     readonly strangers: number;
     readonly disk?: DiskStats | undefined;
@@ -398,6 +399,7 @@ declare module 'raftmesh' {
   export interface ConsumeOptions extends AbortOptions {
     concurrency?: number | undefined;
     visibility?: Duration | undefined;
+    timeout?: Duration | undefined;
     backoff?: Duration | undefined;
     retry?: RetryOptions | undefined;
     onError?: ((error: unknown, item: QueueItem) => unknown) | undefined;
@@ -424,14 +426,15 @@ declare module 'raftmesh' {
     readonly ifExists?: 'update' | 'keep' | undefined;
   }
   export interface CronApi {
-    add: (job: NewJob, options?: CronAddOptions) => Promise<Job>;
-    update: (name: string, changes: Changes<JobOptions>, options?: CronUpdateOptions) => Promise<Job>;
+    add: (job: RemovableOptions<NewJob>, options?: CronAddOptions) => Promise<Job>;
+    update: (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: CronUpdateOptions) => Promise<Job>;
     remove: (name: string, options?: CronUpdateOptions) => Promise<void>;
     get: (name: string, options?: AbortOptions) => Promise<Job | undefined>;
     list: (options?: AbortOptions) => Promise<Job[]>;
     history: (name: string, options?: CronHistoryOptions) => Promise<Run[]>;
     pause: (name: string, options?: CronUpdateOptions) => Promise<Job>;
     resume: (name: string, options?: CronUpdateOptions) => Promise<Job>;
+    rewind: (name: string, options?: AbortOptions) => Promise<Job>;
     trigger: (name: string, options?: AbortOptions) => Promise<Run>;
     run: (name: string, handler: RunHandler, options?: RunOptions) => Promise<Subscription>;
   }
@@ -583,6 +586,7 @@ declare module 'raftmesh' {
   export interface ImportedEntry {
     readonly key: string | Uint8Array;
     readonly value: Value;
+    readonly ttl?: Duration | undefined;
   }
   export interface IncrementOptions extends WriteOptions {
     ttl?: Duration | undefined;
@@ -622,6 +626,7 @@ declare module 'raftmesh' {
     readonly timeout?: number | undefined;
     readonly version: number;
     readonly decidedUpTo: Date;
+    readonly aheadBy?: number | undefined;
     readonly next: Date | undefined;
     readonly skipped: number;
     readonly skips: readonly Skip[];
@@ -679,16 +684,17 @@ declare module 'raftmesh' {
     readonly error: InvalidValueError | undefined;
   }
   export interface JsonCron<T = unknown, Input = T> extends Pick<CronApi, 'remove' | 'history' | 'trigger'> {
-    add: (job: Omit<NewJob, 'data'> & {
+    add: (job: RemovableOptions<Omit<NewJob, 'data'>> & {
       readonly data: Input;
     }, options?: CronAddOptions) => Promise<JsonJob<T>>;
-    update: (name: string, changes: Changes<Omit<JobOptions, 'data'> & {
+    update: (name: string, changes: Changes<RemovableOptions<Omit<JobOptions, 'data'>> & {
       data: Input;
     }>, options?: CronUpdateOptions) => Promise<JsonJob<T>>;
     get: (name: string, options?: AbortOptions) => Promise<JsonJob<T> | undefined>;
     list: (options?: AbortOptions) => Promise<Array<JsonJob<T>>>;
     pause: (name: string, options?: CronUpdateOptions) => Promise<JsonJob<T>>;
     resume: (name: string, options?: CronUpdateOptions) => Promise<JsonJob<T>>;
+    rewind: (name: string, options?: AbortOptions) => Promise<JsonJob<T>>;
     run: (name: string, handler: (run: JsonRunContext<T>) => unknown, options?: RunOptions) => Promise<Subscription>;
   }
   export interface JsonData<T> {
@@ -1122,7 +1128,7 @@ declare module 'raftmesh' {
     readonly age: number;
     readonly next: Uint8Array | undefined;
   }
-  export interface ParseEntriesOptions {
+  export interface ParseEntriesOptions extends AbortOptions {
     readonly format?: EntryFormat | undefined;
     readonly encoding?: string | undefined;
     readonly ignoreFields?: readonly string[] | undefined;
@@ -1226,6 +1232,7 @@ declare module 'raftmesh' {
     visibility?: Duration | undefined;
     wait?: Duration | undefined;
     limit?: number | undefined;
+    worker?: string | undefined;
   }
   export type Preset = 'local' | 'regional' | 'global';
   export class ProtocolVersionError extends RaftMeshError {
@@ -1253,11 +1260,11 @@ declare module 'raftmesh' {
     counts(options?: AbortOptions): Promise<QueueCounts>;
     length(options?: AbortOptions): Promise<QueueLength>;
     settings(options?: AbortOptions): Promise<QueueSettings>;
-    configure(settings: Changes<QueueSettings>, options?: WriteOptions): Promise<void>;
+    configure(settings: Changes<Removable<QueueSettings>>, options?: WriteOptions): Promise<void>;
     limits(options?: AbortOptions): Promise<QueueLimits>;
-    setLimits(limits: Changes<Omit<QueueLimits, 'period'> & {
+    setLimits(limits: Changes<Removable<Omit<QueueLimits, 'period'> & {
       period: Duration;
-    }>, options?: WriteOptions): Promise<void>;
+    }>>, options?: WriteOptions): Promise<void>;
     pause(options?: WriteOptions): Promise<void>;
     resume(options?: WriteOptions): Promise<void>;
     remove(item: string | number, options?: WriteOptions): Promise<boolean>;
@@ -1280,6 +1287,8 @@ declare module 'raftmesh' {
     readonly priority: number;
     readonly errors: readonly QueueFailure[];
     readonly dueIn: number | undefined;
+    readonly holder?: string | undefined;
+    readonly age?: number | undefined;
   }
   export interface QueueFailure {
     readonly attempt: number;
@@ -1466,6 +1475,14 @@ declare module 'raftmesh' {
       addresses: Multiaddr[];
     }>;
   }
+  export type Removable<T> = {
+    [K in keyof T]: T[K] | null;
+  };
+  export type RemovableOptions<T> = {
+    [K in keyof T]: K extends 'retries' ? {
+      [R in keyof Retries]: Retries[R] | null;
+    } | null | undefined : undefined extends T[K] ? T[K] | null : T[K];
+  };
   export class RemovedError extends MembershipError {
     static readonly name: string;
   }
@@ -1499,6 +1516,7 @@ declare module 'raftmesh' {
     readonly modRevision: number;
     readonly version: number;
     readonly lease: number;
+    readonly ttl?: number | undefined;
   }
   export interface Run {
     readonly job: string;
@@ -1528,6 +1546,7 @@ declare module 'raftmesh' {
     after?: Key | undefined;
     limit?: number | undefined;
     keysOnly?: boolean | undefined;
+    ttls?: boolean | undefined;
     reverse?: boolean | undefined;
   }
   export type Schedule = string | {
@@ -1865,6 +1884,7 @@ declare module 'raftmesh/keyv' {
     namespace: string | undefined;
     constructor(handle: KeyValue, options?: RaftmeshStoreOptions);
     get<Value = string>(key: string): Promise<Value | undefined>;
+    getMany<Value = string>(keys: readonly string[]): Promise<Array<Value | undefined>>;
     set(key: string, value: string, ttl?: number): Promise<void>;
     delete(key: string): Promise<boolean>;
     clear(): Promise<void>;
@@ -1875,6 +1895,7 @@ declare module 'raftmesh/keyv' {
   }
   export interface RaftmeshStoreOptions {
     readonly prefix?: string | undefined;
+    readonly throwOnErrors?: boolean | undefined;
   }
 }
 
