@@ -23,8 +23,11 @@ export interface DateKeeperInit extends DueWatcherInit {
   readonly askWall: (peer: string) => Promise<number | undefined>
 }
 
-/** The times are monotonic. `askedAt` is Infinity while a request is under way. */
-interface VoterClock { askedAt: number, heard?: { readonly wall: number, readonly at: number } }
+/** A time of day, and the monotonic time at which it was noted. */
+interface DateAt { readonly date: number, readonly at: number }
+
+/** `askedAt`: monotonic time at which the last request ended, or Infinity while one is under way. */
+interface VoterClock { askedAt: number, heard?: DateAt }
 
 /** A wait until the dates that were written have been compared with the voters' clocks. */
 interface Check { readonly done: Deferred<void>, readonly timer: Timer }
@@ -36,22 +39,24 @@ interface Check { readonly done: Deferred<void>, readonly timer: Timer }
 export class DateKeeper {
   readonly #watcher: DueWatcher
   readonly #clocks = new Map<MemberId, VoterClock>()
-  /** The date of the last tick, and the monotonic time of its proposal. */
-  #ticked = { date: -Infinity, at: -Infinity }
+  /** The date of the last tick. */
+  #ticked: DateAt = { date: -Infinity, at: -Infinity }
+  /** No majority of the voters can be past this date. */
+  #possible: DateAt | undefined
   #check: Check | undefined
 
   constructor (private readonly init: DateKeeperInit) {
     this.#watcher = new DueWatcher(DATES, init, async first => await this.#step(first))
   }
 
-  /** Set after a date was written that seems to have passed already. Resolves once the voters' clocks have decided that. */
+  /** Set after a date was written that may have passed already. Resolves once the voters' clocks have decided that. */
   get checking (): Promise<void> | undefined { return this.#check?.done.promise }
 
   /** Call this for each row of the clock that was written. */
   written (key: Uint8Array): void {
     const { clock } = this.init
     this.#watcher.written(key)
-    if (!isEntryOf(DATES, key) || dueOf(key, DATES) > clock.wall()) return
+    if (!isEntryOf(DATES, key) || dueOf(key, DATES) > (this.#continued(this.#possible) ?? Infinity)) return
     this.#check ??= { done: defer(), timer: clock.setTimer(MAX_CHECK_MS, () => { this.#endCheck() }) }
     this.#watcher.kick()
   }
@@ -71,13 +76,15 @@ export class DateKeeper {
     }
     const { configuration } = group.status()
     if (commandSetOf(configuration) < NEEDED_SETS.dates) return lookAgainIn(Infinity)
-    const date = this.#majorityDate(configuration)
-    // Each response causes another step.
-    if (date === -Infinity) return ASK_EVERY_MS
-    if (first > date) {
-      this.#endCheck()
-      return Math.min(first - date, lookAgainIn(first - date))
-    }
+    this.#askVoters(configuration)
+    const date = this.#majorityDate(configuration, () => -Infinity)
+    // A voter that has not responded may complete a majority. Each response causes another step.
+    const expected = this.#majorityDate(configuration, ({ askedAt }) => askedAt === Infinity ? Infinity : -Infinity)
+    const possible = this.#majorityDate(configuration, () => Infinity)
+    this.#possible = { date: possible, at: clock.now() }
+    if (first > expected) this.#endCheck()
+    if (first > possible) return Math.min(first - possible, lookAgainIn(first - possible))
+    if (first > date) return Math.min(first - date, ASK_EVERY_MS)
     const gap = this.#ticked.at + TICK_GAP_MS - clock.now()
     if (gap > 0 && first > this.#ticked.date && this.#check === undefined) return gap
     this.#ticked = { date, at: clock.now() }
@@ -85,22 +92,32 @@ export class DateKeeper {
     return 0
   }
 
-  /** Returns the latest time of day that a majority of the voters is known to have reached, or -Infinity. */
-  #majorityDate ({ voters, outgoing }: Configuration): number {
-    for (const member of this.#clocks.keys()) if (!voters.includes(member) && !outgoing.includes(member)) this.#clocks.delete(member)
-    const wallOf = (voter: MemberId): number => Math.floor(this.#wallOf(voter))
+  /** Returns the latest time of day that a majority of the voters has reached. `assume` returns the time of a voter that is not known. */
+  #majorityDate ({ voters, outgoing }: Configuration, assume: (voter: VoterClock) => number): number {
+    const { clock } = this.init
+    const wallOf = (voter: MemberId): number => {
+      const known = this.#clocks.get(voter)
+      return Math.floor(known === undefined ? clock.wall() : this.#continued(known.heard) ?? assume(known))
+    }
     return Math.min(jointValue(voters.map(wallOf), outgoing.map(wallOf)), MAX_TIME)
   }
 
-  /** Returns a voter's time of day, or -Infinity if it is not known now. Asks the voter if it is time for that. */
-  #wallOf (voter: MemberId): number {
+  /** Returns what a time of day is by now, or undefined if it is too old. */
+  #continued (time: DateAt | undefined): number | undefined {
+    const age = this.init.clock.now() - (time?.at ?? -Infinity)
+    return time !== undefined && age <= TRUST_MS ? time.date + age : undefined
+  }
+
+  /** Asks the other voters for whom it is time. Afterwards, `#clocks` has exactly the other voters. */
+  #askVoters ({ voters, outgoing }: Configuration): void {
     const { group, clock } = this.init
-    if (voter === group.self) return clock.wall()
-    const known = this.#clocks.get(voter) ?? { askedAt: -Infinity }
-    this.#clocks.set(voter, known)
-    const now = clock.now()
-    if (now - known.askedAt >= ASK_EVERY_MS) void this.#ask(voter, known)
-    return known.heard !== undefined && now - known.heard.at <= TRUST_MS ? known.heard.wall + now - known.heard.at : -Infinity
+    const others = new Set([...voters, ...outgoing].filter(voter => voter !== group.self))
+    for (const member of this.#clocks.keys()) if (!others.has(member)) this.#clocks.delete(member)
+    for (const voter of others) {
+      const known = this.#clocks.get(voter) ?? { askedAt: -Infinity }
+      this.#clocks.set(voter, known)
+      if (clock.now() - known.askedAt >= ASK_EVERY_MS) void this.#ask(voter, known)
+    }
   }
 
   async #ask (voter: MemberId, known: VoterClock): Promise<void> {
@@ -108,8 +125,7 @@ export class DateKeeper {
     known.askedAt = Infinity
     const wall = await askWall(peerOf(voter))
     known.askedAt = clock.now()
-    if (wall === undefined) return
-    known.heard = { wall, at: clock.now() }
+    if (wall !== undefined) known.heard = { date: wall, at: clock.now() }
     this.#watcher.kick()
   }
 

@@ -299,6 +299,17 @@ describe('an item with a date', () => {
     expect(group.ready).toBe(1)
   })
 
+  it('is ready soon after a voter returns, if the other one has a slow clock', async () => {
+    const group = await Group.open()
+    await group.clock.advance(YEAR)
+    group.skew.b = -HOUR
+    await group.pushAt(1_000)
+    group.cutOff.add('c')
+    await group.clock.advance(5_000)
+    group.cutOff.delete('c')
+    await group.expectReadyIn(1, 1_000)
+  })
+
   it('follows clocks that are corrected while it waits', async () => {
     const group = await Group.open()
     await group.pushAt(YEAR)
@@ -308,11 +319,13 @@ describe('an item with a date', () => {
     expect(group.ready).toBe(1)
   })
 
-  it.each([[0, 1], [8 * HOUR, 0]])('is checked before its push resolves, if the leader (%i ms ahead) finds it due', async (skew, ready) => {
+  it.each<[Peer, number, number, number]>([
+    ['a', 0, -1, 1], ['a', 8 * HOUR, HOUR, 0], ['a', -8 * HOUR, -1, 1], ['b', -8 * HOUR, -1, 1]
+  ])('is checked before its push resolves, while the clock of %s is wrong by %i ms', async (peer, skew, inMs, ready) => {
     const group = await Group.open()
     await group.clock.advance(YEAR)
-    group.skew.a = skew
-    await group.pushAt(skew - HOUR)
+    group.skew[peer] = skew
+    await group.pushAt(inMs)
     const checked = group.member('a').checkingDates?.then(() => group.ready)
     await group.clock.advance(1)
     expect([await checked, group.member('a').checkingDates]).toEqual([ready, undefined])
