@@ -14,8 +14,8 @@ export interface ImportPart {
   readonly more: boolean
   /** The row of this group that holds the progress of the import. */
   readonly progress: KvRow | undefined
-  /** A queue of this group was full, so the items go to quarantine. */
-  readonly queuesAreFull: boolean
+  /** Names of the queues that are full in this group. Their items go to quarantine. */
+  readonly fullQueues: ReadonlySet<string>
   /** The ms that are left for the rows that have a ttl. */
   readonly ttls?: ReadonlyMap<KvRow, number>
   /** The priorities and delays of the rows that are items of queues. */
@@ -41,6 +41,9 @@ const CRON_STATE = /^\0cron\/(?:progress|run|worker)\//
 
 /** Prefix of the values of another group that lost a conflict: `\0merged/<cluster id>\0`, followed by the key. */
 export function quarantinePrefix (source: string): Uint8Array { return ownPrefix('merged', source) }
+
+/** Key under which a row of another group is kept in quarantine. */
+export function quarantineKey (source: string, key: Uint8Array): Uint8Array { return Buffer.concat([quarantinePrefix(source), key]) }
 
 /** Key of the row that holds the progress of an import. */
 export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
@@ -160,11 +163,11 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 }
 
 /** `table` is the letter of the row: see queue-rows.ts. */
-function queueKind (row: KvRow, queue: string, table: string, { queuesAreFull, timings, hasClock = false }: ImportPart): Kind {
+function queueKind (row: KvRow, queue: string, table: string, { fullQueues, timings, hasClock = false }: ImportPart): Kind {
   if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
   if (table === 'd' || table === 'l' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
   if (table !== 'r' && table !== 't' && table !== 'w') return { type: 'ended' }
-  if (queuesAreFull || (table === 'w' && !hasClock)) return { type: 'quarantine' }
+  if (fullQueues.has(queue) || (table === 'w' && !hasClock)) return { type: 'quarantine' }
   const { id, value } = decodeItem(row.value)
   const item = { queue, value, ...(id === undefined ? {} : { id }) }
   const timing = timings?.get(row) ?? { priority: 0, delay: 0 }
@@ -173,6 +176,4 @@ function queueKind (row: KvRow, queue: string, table: string, { queuesAreFull, t
   return { type: 'push', push: { type: 'queue-push', ...item } }
 }
 
-const quarantined = (source: string, { key, value }: KvRow): TxnOp => ({
-  type: 'put', key: Buffer.concat([quarantinePrefix(source), key]), value
-})
+const quarantined = (source: string, { key, value }: KvRow): TxnOp => ({ type: 'put', key: quarantineKey(source, key), value })

@@ -1,6 +1,6 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/commands/dated-pushes.js'
-import { planIds, planImport, progressKey, readProgress } from './import-plan.js'
+import { planIds, planImport, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
 import { readItemTimings } from './other-items.js'
@@ -31,14 +31,15 @@ const MAX_ROWS = 500
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
   const { source, read, own, propose, hasClock, wall, keepsIds = true } = ports
   const now = await readOtherClock(read)
-  let queuesAreFull = false
+  const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
+  const fullQueues = new Set<string>()
   let maxRows = MAX_ROWS
   for (;;) {
     const progress = await own(progressKey(source))
     const { after, atIds, done } = readProgress(progress)
     if (done) return
     if (atIds && after !== undefined) {
-      const result = await run(propose, planIds(source, progress, await readIds(read, after)))
+      const result = await run(propose, planIds(source, progress, await readIds(read, after, isQuarantined)))
       if (!result.ok) throw refused(source, result.reason)
       continue
     }
@@ -47,10 +48,12 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const more = page.more || rows.length < page.rows.length
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
-    const command = await planImport({ source, rows, more, progress, queuesAreFull, ttls, timings, hasClock, keepsIds }, own, onSplit)
+    const command = await planImport({ source, rows, more, progress, fullQueues, ttls, timings, hasClock, keepsIds }, own, onSplit)
     const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
-    queuesAreFull = !result.ok
+    // The refusal names no queue. So the page shrinks until it has only the item that finds no room.
+    const pushes = [...command.pushes, ...command.txn.then.filter(op => op.type === 'push')]
+    if (!result.ok && pushes.length === 1) fullQueues.add(pushes[0].queue)
     // If a client has written one of these keys meanwhile, nothing was imported. A smaller page takes less time, so it is less likely to
     // fail again.
     const isDone = result.ok && result.type === 'counted' && result.count === 1

@@ -7,17 +7,23 @@ import type { ReadRows } from './other-expiries.js'
 export interface IdPage { readonly ids: readonly QueueId[], readonly last: Uint8Array, readonly more: boolean }
 
 const END = prefixEnd(QUEUE_ROWS)
+const ITEM_TABLES = ['ready', 'taken', 'delayed', 'dead'] as const
 
-/** Reads the next ids behind a key. */
-export async function readIds (read: ReadRows, after: Uint8Array): Promise<IdPage> {
+/** Returns whether the other group's row with this key is in the quarantine of this group. */
+type IsQuarantined = (key: Uint8Array) => Promise<boolean>
+
+/** Reads the next ids behind a key. Leaves out those of items in quarantine, so that a program can push these items again. */
+export async function readIds (read: ReadRows, after: Uint8Array, isQuarantined: IsQuarantined): Promise<IdPage> {
   const { rows, more } = await read(after)
   const last = skipOtherRows(rows.at(-1)?.key ?? after)
-  return { ids: rows.flatMap(row => idOf(row) ?? []), last, more: more && Buffer.compare(last, END) < 0 }
+  const ids = await Promise.all(rows.map(async row => await idOf(row, isQuarantined)))
+  return { ids: ids.filter(id => id !== undefined), last, more: more && Buffer.compare(last, END) < 0 }
 }
 
-function idOf ({ key, value }: KvRow): QueueId | undefined {
+async function idOf ({ key, value }: KvRow, isQuarantined: IsQuarantined): Promise<QueueId | undefined> {
   const [keys, sequence] = [queueOfRow(key), sequenceOf(key)]
   if (keys === undefined || sequence === undefined || !equalBytes(key, keys.order(sequence))) return undefined
+  for (const table of ITEM_TABLES) if (await isQuarantined(keys.item(table, sequence))) return undefined
   return { queue: Buffer.from(keys.prefix.subarray(QUEUE_ROWS.length, -2)).toString(), id: value }
 }
 

@@ -105,6 +105,22 @@ describe('the import of the ids of queues', () => {
     expect(await finish(winner, 'ü')).toEqual(['new'])
   })
 
+  it.each([3, 1_000])('quarantines only the items that find no room, and frees their ids, with pages of %i rows', async limit => {
+    const { winner, loser } = await pair()
+    await winner.do({ type: 'queue-configure', queue: 'full', maxLength: 3 })
+    await push(winner, 'full', 'own')
+    await push(loser, 'full', 'done')
+    await finish(loser, 'full')
+    for (const queue of ['early', 'full', 'orders']) for (const id of ids('id')) await push(loser, queue, id)
+    for (let i = 0; i < 100; i++) await loser.run(kvPut(`stock/${i}`, 'v'))
+    await importState(winner.ports(loser, { read: async after => await loser.answer(after, limit) }), 'keep-both')
+    for (const queue of ['early', 'orders']) expect(await finish(winner, queue)).toEqual(ids('id'))
+    expect(await finish(winner, 'full')).toEqual(['own', 'id0', 'id1'])
+    const fresh: string[] = []
+    for (const id of ['done', 'id1', 'id2', 'id6']) if (await push(winner, 'full', id)) fresh.push(id)
+    expect(fresh).toEqual(['id2', 'id6'])
+  })
+
   it('keeps those of both groups if both have as many as they may, and forgets them in time', async () => {
     const { winner, loser } = await pair()
     for (const [group, name] of [[winner, 'own'], [loser, 'other']] as const) {
