@@ -3,6 +3,7 @@ import { createServer as createTlsServer } from 'node:https'
 import { InvalidArgumentError } from '../errors.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
+import { handleClientErrors } from './client-errors.js'
 import type { GatewayNode, GatewayOptions } from './options.js'
 import type { AddressInfo } from 'node:net'
 
@@ -59,6 +60,7 @@ export async function serveHttp (
     : createTlsServer({ ...settings, cert: toPem(tls.cert), key: toPem(tls.key) }, web.listener)
   server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
+  handleClientErrors(server)
   try {
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
