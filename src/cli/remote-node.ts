@@ -28,7 +28,9 @@ export class RemoteNode implements ReachedNode {
   readonly peerId: PeerId
 
   private constructor (
-    private readonly node: RaftNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined
+    private readonly node: RaftNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined,
+    /** The addresses that were given without a peer id. */
+    private readonly bare: readonly Multiaddr[]
   ) {
     this.peerId = peerOfAddress(peers[0] as Multiaddr)
   }
@@ -40,7 +42,8 @@ export class RemoteNode implements ReachedNode {
     const node = await createNode({ signal, logger: commandLogger() })
     try {
       const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
-      return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken)
+      const bare = addresses.filter(address => namedPeer(address) === undefined)
+      return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken, bare)
     } catch (error) {
       await node.stop()
       throw error
@@ -54,7 +57,8 @@ export class RemoteNode implements ReachedNode {
     await this.#checkHosted(namespace, init)
     const { encryptionKey, timeoutMs } = init
     return this.node.client(namespace, {
-      peers: [...this.peers], timeouts: { request: timeoutMs }, encryptionKey, ...(operatorToken === undefined ? {} : { operatorToken })
+      peers: [...this.peers], timeouts: { request: timeoutMs }, encryptionKey, ...(operatorToken === undefined ? {} : { operatorToken }),
+      findPeers: this.bare.length === 0 ? undefined : async ({ signal }) => await this.#presentPeers(signal)
     })
   }
 
@@ -70,6 +74,13 @@ export class RemoteNode implements ReachedNode {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.node.stop() }
+
+  /** Returns the nodes that respond at the bare addresses now. After a restore, a node with another peer id may be there. */
+  async #presentPeers (signal: AbortSignal): Promise<Multiaddr[]> {
+    const found = await Promise.allSettled(this.bare.map(async address => await withPeerIds(this.node, [address], signal)))
+    // The client reports why it cannot reach the others.
+    return found.flatMap(peers => peers.status === 'fulfilled' ? peers.value : [])
+  }
 
   /** Throws if all of the named nodes respond that they do not host the namespace. A client would go on searching for others. */
   async #checkHosted (namespace: string, init: ClientInit): Promise<void> {

@@ -4,8 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { RemoteNode } from '../../../src/cli/remote-node.js'
 import { createNode, ForeignClusterError, restoreGroup } from '../../../src/index.js'
 import { recoverGroup } from '../../../src/offline/recover.js'
+import type { Parsed } from '../../../src/cli/command.js'
 import type { Cluster, JoinOptions, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/orders'
@@ -77,6 +79,20 @@ it('gives higher tokens after each recovery of copies of one node', async () => 
     last = token
   }
 })
+
+it('ends the work of a command whose --peer has no peer id after a restore at that address', async () => {
+  const { members, cluster } = await startGroup('old', 1)
+  const address = String(members[0].addresses()[0]).split('/p2p/')[0]
+  const init = { encryptionKey: undefined, timeoutMs: 2_000, signal: new AbortController().signal }
+  await using remote = await RemoteNode.connect({ list: () => [address], text: () => undefined } as unknown as Parsed, init)
+  const client = await remote.client(NS, init)
+  const ended = Promise.allSettled([(await client.watch({ prefix: 'k' })).next(), client.queue('jobs').consume(() => {})])
+  await save(cluster, 'backup')
+  await stop(...members)
+  await restore('backup', 'new')
+  await (await start('new', [], address)).join(NS, alone)
+  expect(await ended).toMatchObject([{ reason: expect.any(ForeignClusterError) }, { reason: expect.any(ForeignClusterError) }])
+}, 40_000)
 
 it.each(['the same', 'another'])('ends all work of a client after a restore at the old address, with %s peer id', async kind => {
   const { members, cluster } = await startGroup('old', 3)
