@@ -73,13 +73,14 @@ describe('RaftmeshStore', () => {
   })
 
   it('lets every call fail with throwOnErrors', async () => {
-    const keyv = new Keyv(new RaftmeshStore(await closedClient()), { throwOnErrors: true })
+    const keyv = new Keyv(new RaftmeshStore(await closedClient(), { throwOnErrors: true }), { throwOnErrors: true })
     for (const call of callsOf(keyv)) await expect(call(), String(call)).rejects.toThrow(ClosedError)
   })
 
-  it('turns the failed reads of getMany into misses if its own option says so', async () => {
+  it('turns the failed reads of getMany into misses by default', async () => {
     const errors: unknown[] = []
-    const keyv = new Keyv(new RaftmeshStore(await closedClient(), { throwOnErrors: false }))
+    const keyv = new Keyv(new RaftmeshStore(await closedClient()))
+    expect([await keyv.get(['a']), await keyv.getManyRaw(['a'])]).toEqual([[undefined], [undefined]])
     keyv.on('error', error => errors.push(error))
     expect(await keyv.getMany(['a', 'b'])).toEqual([undefined, undefined])
     expect(errors).toEqual([expect.any(ClosedError), expect.any(ClosedError)])

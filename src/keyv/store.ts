@@ -9,8 +9,8 @@ export interface RaftmeshStoreOptions {
   /** Beginning of all keys of the store. Default `keyv/`. */
   readonly prefix?: string | undefined
   /**
-   * Whether `getMany` fails if a read fails. With `false`, that key is a miss, and the store only emits `error`. Default true. Keyv 5 does
-   * not apply its own option of this name to `getMany`.
+   * Whether `getMany` of Keyv 5 fails if a read fails. Otherwise that key is a miss, and the store emits `error`. Default false. Set it
+   * together with Keyv's option of this name, which Keyv 5 does not apply to `getMany`. Keyv 6 does not need it.
    */
   readonly throwOnErrors?: boolean | undefined
 }
@@ -37,7 +37,7 @@ export class RaftmeshStore extends EventEmitter {
     checkOptions(options, ['prefix', 'throwOnErrors'], 'the options of RaftmeshStore')
     this.#handle = checkHandle(handle, 'RaftmeshStore')
     this.#prefix = checkName(options.prefix ?? 'keyv/', 'prefix')
-    this.#throwOnErrors = checkBoolean(options.throwOnErrors, true, 'throwOnErrors')
+    this.#throwOnErrors = checkBoolean(options.throwOnErrors, false, 'throwOnErrors')
   }
 
   /** Returns the text that Keyv has stored, or undefined. The read is linearizable. */
@@ -46,7 +46,7 @@ export class RaftmeshStore extends EventEmitter {
       return await this.#handle.getText(this.#keyOf(key)) as Value | undefined
     } catch (error) {
       // Keyv turns a failed read into a miss, and reports it only if the store does.
-      if (this.listenerCount('error') > 0) this.emit('error', error)
+      this.#report(error)
       throw error
     }
   }
@@ -55,9 +55,13 @@ export class RaftmeshStore extends EventEmitter {
   async getMany<Value = string> (keys: readonly string[]): Promise<Array<Value | undefined>> {
     const values: Array<Value | undefined> = []
     for (let start = 0; start < keys.length; start += READ_STEP) {
-      for (const read of await Promise.allSettled(keys.slice(start, start + READ_STEP).map(async key => await this.get<Value>(key)))) {
-        if (read.status === 'rejected' && this.#throwOnErrors) throw read.reason
-        values.push(read.status === 'fulfilled' ? read.value : undefined)
+      const reads = keys.slice(start, start + READ_STEP).map(async key => await this.#handle.getText(this.#keyOf(key)))
+      for (const read of await Promise.allSettled(reads)) {
+        if (read.status === 'rejected') {
+          this.#report(read.reason)
+          if (this.#throwOnErrors) throw read.reason
+        }
+        values.push(read.status === 'fulfilled' ? read.value as Value | undefined : undefined)
       }
     }
     return values
@@ -88,6 +92,11 @@ export class RaftmeshStore extends EventEmitter {
     for await (const { key, value } of this.#handle.rows({ prefix })) {
       yield [Buffer.from(key).toString().slice(prefix.length), Buffer.from(value).toString() as Awaited<Value>]
     }
+  }
+
+  /** Passes an error to Keyv. Keyv 6 throws it from here unless it has a listener for `error`, and so decides whether the call fails. */
+  #report (error: unknown): void {
+    if (this.listenerCount('error') > 0) this.emit('error', error)
   }
 
   /** Includes the namespace, because Keyv may be set to leave it out of its keys. It is escaped, so that `a` does not contain `a/b`. */
