@@ -22,3 +22,7 @@ export const DEFAULT_PRESET: Preset = 'regional'
 
 /** Longest timeout of a request, in ms: a day. */
 export const MAX_REQUEST_MS = 24 * 60 * 60 * 1_000
+/** Longest timeout of `ready` and `leave`, in ms: a week. */
+export const MAX_MEMBER_WAIT_MS = 7 * MAX_REQUEST_MS
+/** Longest and default timeout of `verify`, in ms. It is one request, and a member works on none for longer. */
+export const MAX_VERIFY_MS = 10 * 60_000

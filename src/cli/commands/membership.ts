@@ -1,3 +1,4 @@
+import { MAX_MEMBER_WAIT_MS, MAX_VERIFY_MS } from '../../api/presets.js'
 import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { printLines, table, toJson } from '../output.js'
@@ -53,9 +54,15 @@ async function cancelMerge (
   return 0
 }
 
+/** Returns --timeout, or `most` if it is longer. As in other commands, a longer one than a client accepts is not an error. */
+function timeoutUpTo (parsed: Parsed, most: number): number | undefined {
+  const timeout = parsed.number('timeout')
+  return timeout === undefined ? undefined : Math.min(timeout, most)
+}
+
 /** Makes the node that gets the request leave the group. */
 async function leaveGroup (client: Client, parsed: Parsed, { signal, output, json, node }: Context): Promise<number> {
-  await client.leave(node, { signal, force: parsed.flag('force'), timeout: parsed.number('timeout') })
+  await client.leave(node, { signal, force: parsed.flag('force'), timeout: timeoutUpTo(parsed, MAX_MEMBER_WAIT_MS) })
   output.out(json
     ? toJson({ left: client.namespace, node })
     : `${node} has left ${client.namespace}: once that node is stopped, its data may be deleted`)
@@ -64,7 +71,7 @@ async function leaveGroup (client: Client, parsed: Parsed, { signal, output, jso
 
 async function verifyMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   if (!json) output.err(`raftmesh: all members of ${client.namespace} read their data now, at up to 16 MiB a second`)
-  const verification = await client.verify({ signal, timeout: parsed.number('timeout') })
+  const verification = await client.verify({ signal, timeout: timeoutUpTo(parsed, MAX_VERIFY_MS) })
   const { index, ok, members } = verification
   const rows = members.map(({ peer, result, digest = '' }) => [peer, result, digest.slice(0, 16)])
   const summary = ok ? `no member differs at log index ${index}` : 'not all members agree: "raftmesh status" on each says more'
@@ -73,7 +80,7 @@ async function verifyMembers (client: Client, parsed: Parsed, { signal, output, 
 }
 
 async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {
-  const endsAt = startedAt + (parsed.number('timeout') ?? READY_MS)
+  const endsAt = startedAt + (timeoutUpTo(parsed, MAX_MEMBER_WAIT_MS) ?? READY_MS)
   let shown: string | undefined
   const onProgress = (missing: string): void => {
     if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${missing}`)
@@ -132,7 +139,7 @@ export const membershipCommands = {
       ...rights,
       ...reach,
       force: { type: 'boolean', help: 'leave even if the group refuses or cannot be reached' },
-      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000)' }
+      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000, at most 7d)' }
     },
     run: withClient(leaveGroup, { isPatient: true, needsMember: true })
   },
@@ -147,14 +154,18 @@ export const membershipCommands = {
   ready: {
     positionals: ['NS'],
     summary: 'wait until the node of --data has caught up and the group can lose a voter, so that the next node may be redeployed',
-    options: { ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000)' } },
+    options: {
+      ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000, at most 7d)' }
+    },
     run: withClient(waitUntilReady, { isPatient: true, waitsForStart: true, needsMember: true })
   },
   verify: {
     positionals: ['NS'],
     summary: 'have all members check their data and compare their states now; ends with 1 unless all agree',
     options: {
-      ...rights, ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 600000)' }
+      ...rights,
+      ...reach,
+      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default and at most 600000)' }
     },
     run: withClient(verifyMembers, { isPatient: true })
   },

@@ -2,6 +2,7 @@ import { InvalidArgumentError, RaftMeshError } from '../../../errors.js'
 import { checkBoolean, checkDuration, checkOptions } from '../../../base/arguments.js'
 import { ChangeOp } from '../../../wire/index.js'
 import { checkPeer } from '../../../api/options.js'
+import { MAX_MEMBER_WAIT_MS } from '../../../api/presets.js'
 import { checkMemberChange } from '../../../api/validate.js'
 import type { LeaveOptions, MemberChangeOptions, MemberOperations, ReadyOptions, VoteResult } from '../../../api/api.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
@@ -110,11 +111,11 @@ export function checkIncarnation (incarnation: unknown): asserts incarnation is 
 }
 
 const DEFAULT_LEAVE_MS = 30_000
-const MAX_TIMEOUT_MS = 7 * 24 * 60 * 60_000
+const TIMEOUT_RANGE = { min: 1, max: MAX_MEMBER_WAIT_MS }
 
 export function checkLeave (options: LeaveOptions = {}): { timeoutMs: number, signal?: AbortSignal, force: boolean } {
   checkOptions(options, ['signal', 'timeout', 'force'], 'the options of leave')
-  const timeoutMs = checkDuration(options.timeout, DEFAULT_LEAVE_MS, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
+  const timeoutMs = checkDuration(options.timeout, DEFAULT_LEAVE_MS, 'timeout', TIMEOUT_RANGE)
   return { timeoutMs, signal: options.signal, force: checkBoolean(options.force, false, 'force') }
 }
 
@@ -133,6 +134,6 @@ export function checkReady (options: ReadyOptions = {}, more: readonly string[] 
   if (onProgress !== undefined && typeof onProgress !== 'function') {
     throw new InvalidArgumentError(`onProgress must be a function, got ${typeof onProgress}`)
   }
-  const timeoutMs = options.timeout === undefined ? Infinity : checkDuration(options.timeout, 0, 'timeout', { min: 1, max: MAX_TIMEOUT_MS })
+  const timeoutMs = options.timeout === undefined ? Infinity : checkDuration(options.timeout, 0, 'timeout', TIMEOUT_RANGE)
   return { timeoutMs, signal, onProgress }
 }
