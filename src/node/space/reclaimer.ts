@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { Repeater } from '../../base/async/repeater.js'
 import { pause } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
@@ -129,6 +130,8 @@ export class Reclaimer {
     let kept = 0
     const due = urgent ? logs : logs.filter(({ bytes }) => (kept += bytes) > SLACK_BYTES)
     const failures: unknown[] = []
+    // Each log that shrinks listens to the signal.
+    setMaxListeners(0, signal)
     for (let done = 0; done < due.length; done += LOGS_AT_ONCE) {
       signal.throwIfAborted()
       onProgress?.({ phase: 'logs', done, total: due.length })
