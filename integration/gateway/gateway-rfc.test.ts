@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { endpoints } from '../../src/gateway/endpoints/index.js'
-import { gateway } from '../../src/gateway/index.js'
+import { gateway, serveHttp } from '../../src/gateway/index.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import { listen, mounts } from '../support/mounted-gateway.js'
@@ -46,6 +46,12 @@ const routes = [
   return { name, method, url: path.replace(/\{.+?\}/g, '1') + (queries[name] ?? '') }
 })
 const writes = routes.filter(({ method }) => method !== 'GET')
+
+it('does not claim that a push cannot create its queue', async () => {
+  await using server = await serveHttp(node)
+  const response = await fetch(`${server.url}/v1/queues/new`, { method: 'POST', headers: { 'If-None-Match': '*' }, body: 'item' })
+  expect([response.status, await response.text()]).toEqual([412, expect.stringContaining('does not support If-None-Match')])
+})
 
 describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (kind, mount) => {
   let server: TestServer

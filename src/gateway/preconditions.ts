@@ -75,7 +75,8 @@ export function checkWriteWithoutEtag (request: RequestHead, mayCreate = false):
   const { match, noneMatch } = preconditionsOf(request)
   if (match !== undefined && match !== '*') throw noEtag()
   if (noneMatch === '*' && !mayCreate) {
-    throw new HttpError(412, ConflictError.name, 'This request cannot create its target, so nothing was changed: leave out If-None-Match')
+    const message = 'This request does not support If-None-Match: *, so nothing was changed: leave out that header'
+    throw new HttpError(412, ConflictError.name, message)
   }
 }
 

@@ -423,7 +423,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   stats (): NodeStats {
-    if (this.running === undefined) throw new UnavailableError('The libp2p node is not started: call node.start() first')
+    if (this.running === undefined) throw notRunning()
     const { node, server, links, partial } = this.running
     const [commands, linked] = [server.stats(), links.stats()]
     return {
@@ -477,9 +477,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   #open (): Running {
-    if (this.running === undefined || !this.#started) {
-      throw new UnavailableError('The libp2p node is not started: call node.start() first')
-    }
+    if (this.running === undefined || !this.#started) throw notRunning()
     return this.running
   }
 }
@@ -516,4 +514,9 @@ export function raftService (
   init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger
 ): (components: RaftComponents) => Raft {
   return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted)
+}
+
+/** HTTP clients get this message too, and they cannot start the node. */
+function notRunning (): UnavailableError {
+  return new UnavailableError('This node is not started, or is stopping: try again when it has started, or use another node')
 }
