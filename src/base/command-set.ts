@@ -19,7 +19,7 @@ export const COMMAND_SET = 6
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
   marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5,
-  dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, cronRewind: 6, importedIds: 6
+  dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, cronRewind: 6, importedIds: 6
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

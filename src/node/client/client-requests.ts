@@ -87,6 +87,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly anyone?: boolean
   /** Default: the timeout of the client's options. */
   readonly timeoutMs?: number
+  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
+  readonly attemptMs?: number
   /** Sends the request only to this peer. */
   readonly at?: PeerId | Multiaddr
   /** Called with the error of each attempt that fails. */
@@ -96,7 +98,7 @@ export interface ClientRequestOptions extends AbortOptions {
 }
 
 type AttemptOptions = AbortOptions & Required<Pick<ClientRequestOptions, 'write' | 'waitMs' | 'anyone'>> &
-  Pick<ClientRequestOptions, 'at' | 'explain'>
+  Pick<ClientRequestOptions, 'at' | 'explain' | 'attemptMs'>
 
 /** Sends a client's requests: finds the peers, chooses one for each request, and tries again until one of them has served it. */
 export class ClientRequests {
@@ -141,7 +143,7 @@ export class ClientRequests {
 
   /** Sends a request, and tries again until it succeeds or the timeout has passed. `read` takes the result out of the response. */
   async request<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions = {}): Promise<T> {
-    const { signal, write = false, waitMs = 0, anyone = false, at, explain } = options
+    const { signal, write = false, waitMs = 0, anyone = false, at, explain, attemptMs } = options
     const { formingNotice, options: { requestMs } } = this.init
     signal?.throwIfAborted()
     if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
@@ -151,7 +153,7 @@ export class ClientRequests {
     if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
     const attempt = async (remainingMs: number): Promise<T> => {
       try {
-        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at, explain })
+        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at, explain, attemptMs })
       } catch (error) {
         options.onFailedAttempt?.(error as Error)
         throw at === undefined ? this.#forGroup(error, write) : error
@@ -228,8 +230,8 @@ export class ClientRequests {
     }
     const { attemptMs, keys, accessToken } = this.init.options
     // A read that gets no response is sent to another peer. A write that has been sent must not be sent again, so it waits until the
-    // timeout.
-    const timeoutMs = write ? remainingMs : Math.min(remainingMs, attemptMs + waitMs)
+    // timeout, unless its caller can repeat it.
+    const timeoutMs = Math.min(remainingMs, write ? options.attemptMs ?? Infinity : attemptMs + waitMs)
     try {
       const body: RequestBody = {
         namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action

@@ -113,7 +113,7 @@ export class Client extends KvHandle implements ClientApi {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), command, { namespace, peer })
     }
     return await this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
-      signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, at: this.#chosen(options?.peer),
+      signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       explain: (error, peer) => explainError(error, command, { namespace, peer })
     })
   }

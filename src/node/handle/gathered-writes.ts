@@ -44,13 +44,14 @@ export class GatheredWrites {
     })
   }
 
-  propose (what: string, command: Uint8Array, { signal, timeoutMs, forward, peer, alone, last }: ProposeOptions = {}): Promise<Proposed> {
+  propose (what: string, command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
+    const { signal, timeoutMs, attemptMs, forward, peer, alone, last } = options
     const round = this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
-    const isPlain = timeoutMs === undefined && forward === undefined && peer === undefined
+    const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
     return this.#gatherer.call({ what, command }, {
-      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${forward} ${String(peer)}`,
-      options: isPlain ? PLAIN : { timeoutMs, forward, peer },
+      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
+      options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,
       signal
     })

@@ -73,6 +73,8 @@ export interface HandleContext {
 export interface ProposeOptions extends WriteOptions {
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
+  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
+  readonly attemptMs?: number
   /** The result may be large, so the command must not share a response with others. */
   readonly alone?: boolean
   /** The result may be large, but the command may follow others in a bundle. No command follows it. */

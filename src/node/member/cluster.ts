@@ -381,6 +381,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {
     this.#member.checkOpen()
-    return { timeoutMs: options?.timeoutMs ?? this.host.options.requestMs, signal: options?.signal, forward: options?.forward }
+    const timeoutMs = options?.timeoutMs ?? this.host.options.requestMs
+    return { timeoutMs, attemptMs: options?.attemptMs, signal: options?.signal, forward: options?.forward }
   }
 }

@@ -25,7 +25,7 @@ import type { Deletions, OrderedStore } from '../../storage/index.js'
 import type { GroupKeyRings, LeaderLoad } from '../../wire/index.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 
-interface GuestOptions { readonly signal?: AbortSignal, readonly timeoutMs?: number }
+interface GuestOptions { readonly signal?: AbortSignal, readonly timeoutMs?: number, readonly attemptMs?: number }
 
 /** A client for a namespace that this node hosts while it is not a member. It uses only other nodes. */
 export interface GuestClient {

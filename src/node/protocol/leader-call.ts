@@ -5,6 +5,8 @@ import type { PeerId } from '@libp2p/interface'
 /** How a member carries out a request of its own program or of a peer. */
 export interface RequestOptions {
   readonly timeoutMs: number
+  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
+  readonly attemptMs?: number
   readonly signal?: AbortSignal
   /** Reject with `NotMemberError` as soon as this node is not a member, because the caller can send the request to the members itself. */
   readonly elsewhere?: boolean

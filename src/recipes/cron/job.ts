@@ -69,7 +69,7 @@ export function newDefinition (job: RemovableOptions<NewJob>, now: number): Defi
   checkOptions(job, ['name', ...OPTIONS], 'the options of a job')
   checkName(job.name, 'The name of a job')
   if (job.delivery === undefined) throw new InvalidArgumentError('A job needs a delivery: choose "at-most-once" or "at-least-once"')
-  return complete(withoutNulls(job), toSchedule(job.schedule, job.timeZone ?? undefined, now))
+  return complete(withoutNulls({ ...job, retries: toRetries(job.retries) }), toSchedule(job.schedule, job.timeZone ?? undefined, now))
 }
 
 /** Applies changes to a job. Options that are undefined stay as they are, and those that are null get their defaults. */
@@ -82,9 +82,18 @@ export function changedDefinition (old: Definition, changes: Changes<RemovableOp
   const keepsZone = 'cron' in was && typeof schedule === 'string' && given.timeZone !== null
   const timeZone = given.timeZone ?? (keepsZone ? was.timeZone : undefined)
   const isSame = (given.schedule ?? undefined) === undefined && given.timeZone === undefined
-  const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(given.retries ?? {}) }
+  const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(toRetries(given.retries) ?? {}) }
   const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries })
   return complete(options, isSame ? was : toSchedule(schedule, timeZone, now))
+}
+
+/** Reads a number as `max`, and false as no retries. Other values without fields are ignored with a warning. */
+function toRetries<T> (given: T): T | { max: number } | undefined {
+  if (given === false) return { max: 0 }
+  if (typeof given === 'number' && Number.isInteger(given) && given >= 0 && given <= MAX_RETRIES) return { max: given }
+  if (given === undefined || typeof given === 'object' || Object.keys(given).length > 0) return given
+  warnOnce('RAFTMESH_IGNORED_OPTION', `A job ignores the option retries, which is ${describe(given)}: pass an object such as { max: 2 }`)
+  return undefined
 }
 
 function withoutUndefined<T extends object> (options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {

@@ -21,7 +21,7 @@ export interface QueueFailure {
   readonly message: string
   /** Time in ms since 1970 at which the failure was stored, by the leader's clock. */
   readonly time: number | undefined
-  /** Name of the consumer that reported the error. */
+  /** Name of the consumer that reported the error, or that held the item when its visibility ended. */
   readonly worker: string | undefined
   /** No error was reported, and the visibility ended: the consumer died, hung or was cut off. */
   readonly expired: boolean

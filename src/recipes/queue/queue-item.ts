@@ -3,13 +3,14 @@ import { setMaxListeners } from 'node:events'
 import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
 import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
+import { attemptMsAfter } from './queue-requests.js'
 import { isTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
-import type { RecipeContext } from '../shared/context.js'
+import type { CommandOptions, RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ReleaseOptions extends AbortOptions {
@@ -33,7 +34,10 @@ export interface QueueEntry {
 export interface QueueItem extends QueueEntry {
   /** Name of the queue. */
   readonly queue: string
-  /** The last failures of earlier attempts, the oldest first. They are missing if they could not be read in time. */
+  /**
+   * The last failures of earlier attempts, the oldest first. They are missing if they could not be read in time, and in the first attempt
+   * after a redrive.
+   */
   readonly errors: readonly QueueFailure[]
   /** Fencing token, greater than the tokens of all previous holders of the item. Items that were taken together have the same token. */
   readonly token: number
@@ -228,9 +232,17 @@ export class TakenItem implements QueueItem {
 
   async release (options: ReleaseOptions = {}): Promise<void> {
     checkOptions(options, ['untried', 'signal'], 'the options of release')
-    const { untried, signal } = options
+    await this.#release(options.untried, { signal: options.signal })
+  }
+
+  /** Releases an item untried, with the options of a command. */
+  static async giveBack (item: QueueItem, options: CommandOptions): Promise<void> {
+    await (item instanceof TakenItem ? item.#release(true, options) : item.release({ untried: true, signal: options.signal }))
+  }
+
+  async #release (untried: boolean | undefined, options: CommandOptions): Promise<void> {
     const command = { type: 'queue-release' as const, queue: this.queue, lease: this.token, items: [this.sequence], untried }
-    await this.#giveUp(async () => await this.#context.run(command, { signal }), signal)
+    await this.#giveUp(async () => await this.#context.run(command, options), options.signal)
   }
 
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
@@ -271,9 +283,9 @@ export class TakenItem implements QueueItem {
   async #sendAck (items: readonly TakenItem[]): Promise<number> {
     const { signal, clock, random } = this.#context
     const command = { type: 'queue-ack' as const, queue: this.queue, lease: this.token, items: items.map(({ sequence }) => sequence) }
-    for (;;) {
+    for (let tries = 0; ; tries++) {
       try {
-        const answer = await this.#context.run(command, { signal })
+        const answer = await this.#context.run(command, { signal, attemptMs: attemptMsAfter(tries) })
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
         const isHeld = this.#visibility.isSurelyHeld

@@ -5,12 +5,13 @@ import { workerName } from './queue-failures.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
 import type { KvAnswer, QueueCommand, QueueItem } from '../../machine/kv/commands/kv-types.js'
-import type { WriteOptions } from '../key-value.js'
-import type { RecipeContext } from '../shared/context.js'
+import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
 /** Number of attempts of a take whose response is lost, unless the caller insists. */
 const TRIES = 3
 const RETRY = { minMs: 20, maxMs: 1_000 }
+const FIRST_ATTEMPT_MS = 2_000
+const EQUAL_ATTEMPTS = 5
 
 const claimedTake = new NewerCommand()
 
@@ -35,9 +36,16 @@ export interface Take {
   readonly isOutdated?: boolean
 }
 
+/**
+ * Returns how long a command that is safe to repeat waits for one peer, after `failed` attempts. Several attempts may end at a frozen
+ * leader, because the others forward to it for a while. Only then does the time double, in case the group is slow. Commands share a bundle
+ * only if this time is the same.
+ */
+export const attemptMsAfter = (failed: number): number => FIRST_ATTEMPT_MS * 2 ** Math.floor(failed / EQUAL_ATTEMPTS)
+
 /** Runs a command of a queue, and returns its result, which must have this type. */
 export async function runExpecting<T extends KvAnswer['type']> (
-  context: RecipeContext, type: T, command: QueueCommand, options?: WriteOptions
+  context: RecipeContext, type: T, command: QueueCommand, options?: CommandOptions
 ): Promise<Extract<KvAnswer, { type: T }>> {
   const answer = await context.run(command, options)
   if (answer.type !== type) {
@@ -70,7 +78,9 @@ async function sendClaimed (context: RecipeContext, { queue, limit, visibility, 
   for (let tries = 1; ; tries++) {
     try {
       const taker = { claim, repeated: lost !== undefined, worker: workerName(context, worker) }
-      const { items, revision, lease } = await runExpecting(context, 'taken', { type: 'queue-take', queue, limit, visibility, taker })
+      const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
+      const attemptMs = tries >= TRIES && !insists() ? undefined : attemptMsAfter(tries - 1)
+      const { items, revision, lease } = await runExpecting(context, 'taken', command, { attemptMs })
       return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0 }
     } catch (error) {
       if (error instanceof RaftMeshError && error.outcome === 'unknown') lost = error

@@ -8,7 +8,7 @@ import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { readFailure } from './queue-failures.js'
 import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
-import { sendTake } from './queue-requests.js'
+import { attemptMsAfter, sendTake } from './queue-requests.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
@@ -17,7 +17,7 @@ import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { QueueFailure } from './queue-failures.js'
 import type { QueueItem } from './queue-item.js'
 import type { Take, TakeRequest } from './queue-requests.js'
-import type { RecipeContext } from '../shared/context.js'
+import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
 /** Back-off of a consumer that lost the race for an item several times in a row. */
 const CONTENTION = { minMs: 8, maxMs: 256 }
@@ -51,7 +51,7 @@ export class Taker {
   async giveBack (items: readonly QueueItem[]): Promise<void> {
     using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
     await Promise.all(items.map(async item => {
-      await this.#release(linked.signal, async () => { await item.release({ untried: true, signal: linked.signal }) })
+      await this.#release(linked.signal, async options => { await TakenItem.giveBack(item, options) })
     }))
   }
 
@@ -139,15 +139,17 @@ export class Taker {
       if (items.length === 0) return
       using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
       const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
-      await this.#release(linked.signal, async () => await this.context.run(command, { signal: linked.signal }))
+      await this.#release(linked.signal, async options => await this.context.run(command, options))
     }, (error: unknown) => {
       this.context.log('an aborted take from queue %s has failed: %s', this.queue, messageOf(error))
     }).finally(() => { this.#givingBack.delete(giving) })
     this.#givingBack.add(giving)
   }
 
-  async #release (signal: AbortSignal, send: () => Promise<unknown>): Promise<void> {
-    await retryTransient(this.context, signal, send).catch((error: unknown) => {
+  async #release (signal: AbortSignal, send: (options: CommandOptions) => Promise<unknown>): Promise<void> {
+    let tries = 0
+    const attempt = async (): Promise<unknown> => await send({ signal, attemptMs: attemptMsAfter(tries++) })
+    await retryTransient(this.context, signal, attempt).catch((error: unknown) => {
       // An earlier request has succeeded, or the visibility has ended.
       if (error instanceof LockLostError) return
       this.context.log('items of queue %s were not given back, and return after their visibility: %s', this.queue, messageOf(error))

@@ -7,6 +7,7 @@ import {
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
+import { warnOnce } from '../../base/warn.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkName, encodeText } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
@@ -346,8 +347,9 @@ export class Queue {
     return done
   }
 
-  async #discard (sequences: readonly number[], options: WriteOptions = {}): Promise<number> {
+  async #discard (given: readonly number[], options: WriteOptions = {}): Promise<number> {
     checkOptions(options, WRITE, 'the options of remove')
+    const sequences = toSequences(given)
     let done = 0
     for (let i = 0; i < sequences.length; i += MAX_QUEUE_ITEMS) {
       const items = sequences.slice(i, i + MAX_QUEUE_ITEMS).map(checkSequence)
@@ -375,6 +377,15 @@ export class Queue {
 }
 
 /** An empty list would mean all items of the lease. */
+/** Also reads a single sequence, and a collection such as a Set. Other values without a length are ignored with a warning. */
+function toSequences (given: readonly number[]): readonly number[] {
+  if (given.length !== undefined) return given
+  const all = Symbol.iterator in Object(given) ? [...given] : [given as unknown as number]
+  if (all.every(sequence => Number.isSafeInteger(sequence) && sequence >= 0)) return all
+  warnOnce('RAFTMESH_IGNORED_OPTION', `deadLetters.remove() ignores ${describe(given)}, and removes nothing: pass an array of sequences`)
+  return []
+}
+
 function checkTaken (token: number, sequences: readonly number[]): { lease: number, items: number[] } {
   if (!Array.isArray(sequences) || sequences.length === 0 || sequences.length > MAX_QUEUE_ITEMS) {
     throw new InvalidArgumentError(`The sequences must be an array of 1 to ${MAX_QUEUE_ITEMS} numbers`)

@@ -4,11 +4,16 @@ import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, LineCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
 
+export interface CommandOptions extends WriteOptions {
+  /** For a command that the caller repeats: how long it waits for the peer that it was sent to, in ms. Default: until the timeout. */
+  readonly attemptMs?: number
+}
+
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext {
   readonly kv: KeyValue
   /** Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
-  readonly run: (command: LineCommand | QueueCommand, options?: WriteOptions) => Promise<KvAnswer>
+  readonly run: (command: LineCommand | QueueCommand, options?: CommandOptions) => Promise<KvAnswer>
   /**
    * `publish` and `subscribe` for topics of recipes. Such a topic is an `ownPrefix`, so the access rights for the recipe's keys apply to
    * it, and it never collides with a program's own topic.

@@ -5,6 +5,8 @@ import { BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLe
 import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
+import { decodeCounters, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
+import { MemoryKv } from '../../machine/memory-view.js'
 import { ManualClock } from '../support/manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { ClientRouting } from '../../../src/node/client/client-routing.js'
@@ -21,7 +23,7 @@ type Answer = Response | Error | 'silence' | 'no stream'
 interface Setup { clock: ManualClock, client: Client, asked: Array<{ peer: PeerId, body: RequestBody, timeoutMs: number }>, routing: ClientRouting, search: ReturnType<typeof vi.fn> }
 
 /** Creates a client with simulated peers. Each peer gives its answers in order, and repeats the last one. */
-function setup (answers: Map<PeerId, Answer[]>, options = {}): Setup {
+function setup (answers: Map<PeerId, Array<Answer | ((body: RequestBody) => Answer)>>, options = {}): Setup {
   const clock = new ManualClock()
   const asked: Setup['asked'] = []
   let routing: ClientRouting | undefined
@@ -44,7 +46,8 @@ function setup (answers: Map<PeerId, Answer[]>, options = {}): Setup {
       request: async (peer, body, { timeoutMs, connectMs = timeoutMs, signal }) => {
         asked.push({ peer, body, timeoutMs })
         const list = [...answers].find(([p]) => p.equals(peer))?.[1] ?? [new UnavailableError('cannot be dialled')]
-        const answer = list.length > 1 ? list.shift() : list[0]
+        const next = list.length > 1 ? list.shift() : list[0]
+        const answer = typeof next === 'function' ? next(body) : next
         if (answer instanceof Error) throw answer
         if (answer !== undefined && answer !== 'silence' && answer !== 'no stream') return answer
         return await new Promise<Response>((_resolve, reject) => {
@@ -110,6 +113,50 @@ describe('a client that meets another group of its name', () => {
     const { clock, client } = setup(new Map<PeerId, Answer[]>([[a, foreign()], [b, ['no stream']], [await makePeer(), [got('v')]]]), short)
     await expect(run(clock, client.get('k'))).rejects.toThrow(UnavailableError)
     expect(await run(clock, client.getText('k'))).toBe('v')
+  })
+})
+
+describe('a consumer whose leader is frozen', () => {
+  /** Answers as a new leader that has the take of the frozen one. */
+  function twoPeers (frozenAfter: number): Setup & { kv: MemoryKv } {
+    const kv = new MemoryKv()
+    kv.apply({ type: 'queue-push', queue: 'q', value: utf8('x') })
+    let requests = 0
+    const serve = (freezes: boolean) => (body: RequestBody): Answer => {
+      if (body.propose === undefined) return 'silence'
+      const result = kv.apply(body.propose.command).answer as Uint8Array<ArrayBuffer>
+      return freezes && ++requests > frozenAfter ? 'silence' : { id: 1, proposed: { index: kv.revision, result, refused: [] } }
+    }
+    const made = setup(new Map([[a, [serve(true)]], [b, [serve(false)]]]))
+    made.routing.leads(a)
+    return { kv, ...made }
+  }
+
+  it('gives back its take through another peer, long before the timeout of a request', async () => {
+    const { clock, client, kv } = twoPeers(0)
+    const [stop, start] = [new AbortController(), clock.now()]
+    const working = client.queue('q').consume(() => {}, { signal: stop.signal })
+    await clock.advance(20)
+    stop.abort()
+    await run(clock, working)
+    expect(clock.now() - start).toBeLessThan(3_000)
+    expect(decodeCounters(kv.view.row(queueKeys('q').counters)?.value)).toMatchObject({ ready: 1, taken: 0 })
+  })
+
+  it('keeps its attempts short while other members still forward to that leader', async () => {
+    const { clock, client, asked } = setup(new Map([[a, ['silence']], [b, ['silence']]]))
+    const popping = client.queue('q').pop({ wait: Infinity })
+    for (let i = 0; i < 100; i++) await clock.advance(100)
+    expect(asked.slice(0, 4).map(({ timeoutMs }) => timeoutMs)).toEqual([2_000, 2_000, 2_000, 2_000])
+    await Promise.all([expect(run(clock, popping)).rejects.toThrow(), client.close()])
+  })
+
+  it('repeats an acknowledgement at another peer', async () => {
+    const { clock, client } = twoPeers(1)
+    const [item] = await run(clock, client.queue('q').pop())
+    const start = clock.now()
+    await run(clock, item.ack())
+    expect(clock.now() - start).toBeLessThan(3_000)
   })
 })
 

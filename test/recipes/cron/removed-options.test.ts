@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { World } from '../support/world.js'
 import type { JobOptions } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../support/client.js'
@@ -35,4 +35,17 @@ it('null removes a single field of retries, and undefined keeps one', async () =
 it('the delivery cannot be removed', async () => {
   await world.run(client.cron.add({ name: 'j', ...required }))
   await expect(world.run(client.cron.update('j', { delivery: null as never }))).rejects.toThrow('delivery must be one of')
+})
+
+it.each([[0, 0], [false, 0], [2, 2]])('retries: %s sets max to %i', async (given, max) => {
+  const retries = given as never
+  expect((await world.run(client.cron.add({ name: 'new', ...required, retries }))).retries.max).toBe(max)
+  await world.run(client.cron.add({ name: 'j', ...required, ...optional }))
+  expect((await world.run(client.cron.update('j', { retries }))).retries).toEqual({ max, backoff: 2, maxBackoff: 3 })
+})
+
+it.each([true, -1, Infinity])('retries: %s is ignored with a warning', async given => {
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  expect((await world.run(client.cron.add({ name: 'j', ...required, retries: given as never }))).retries.max).toBe(5)
+  expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('ignores the option retries'), expect.anything())
 })

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { MembershipError, UnknownOutcomeError } from '../../../src/errors.js'
 import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
 import { OLD_WAY_MS } from '../../../src/recipes/shared/newer-command.js'
@@ -116,4 +116,22 @@ describe('taken items', () => {
     await end()
     expect([world.group.keys('\0queue/q/\0h'), world.group.kv.leases().size]).toEqual([[], 0])
   })
+})
+
+it('an expired attempt names the worker that held the item', async () => {
+  await push(2)
+  await world.run(q.pop({ limit: 2, worker: 'mailer' }))
+  await world.advance(31_000)
+  const item = { errors: [{ expired: true, worker: 'mailer' }] }
+  expect(await world.run(q.list('ready'))).toMatchObject([item, item])
+})
+
+it('deadLetters.remove takes one sequence or a Set, and warns of what it ignores', async () => {
+  await push(4)
+  for (const item of await world.run(q.pop({ limit: 4 }))) await world.run(item.fail('no', { final: true }))
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const counts: number[] = []
+  for (const given of [1, new Set([2, 3]), { sequence: 4 }]) counts.push(await world.run(q.deadLetters.remove(given as never)))
+  expect(counts).toEqual([1, 2, 0])
+  expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('pass an array of sequences'), expect.anything())
 })

@@ -120,11 +120,21 @@ export function decodeNotes (value: Uint8Array | undefined): ItemNotes {
  * longer than they must, and never too briefly.
  */
 export function withTake (takes: readonly RecentTakes[], take: RecentTakes, period: number): RecentTakes[] {
-  const part = ({ time }: RecentTakes): number => Math.floor(time / Math.ceil(period / PERIOD_PARTS))
   const last = takes.at(-1)
-  if (last === undefined || (part(last) < part(take) && takes.length <= PERIOD_PARTS)) return [...takes, take]
+  if (last === undefined || (partOf(last, period) < partOf(take, period) && takes.length <= PERIOD_PARTS)) return [...takes, take]
   return [...takes.slice(0, -1), { time: Math.max(last.time, take.time), count: last.count + take.count }]
 }
+
+/**
+ * Returns the takes without some items of the entry that had the time `take.time`. If that entry is gone, nothing changes: a later one
+ * counts other items.
+ */
+export function withoutTake (takes: readonly RecentTakes[], take: RecentTakes, period: number): RecentTakes[] {
+  const entry = takes.find(other => other.time >= take.time && partOf(other, period) === partOf(take, period))
+  return takes.map(other => other === entry ? { ...other, count: other.count - take.count } : other).filter(({ count }) => count > 0)
+}
+
+function partOf ({ time }: RecentTakes, period: number): number { return Math.floor(time / Math.ceil(period / PERIOD_PARTS)) }
 
 function upTo (input: Input, most = MAX_NUMBER): number {
   const value = input.number()

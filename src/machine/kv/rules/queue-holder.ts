@@ -14,18 +14,22 @@ export interface StoredHolder {
   readonly since: number
   /** The take was sent more than once, so a copy may still arrive. Its lease keeps the claim until it expires, even without items. */
   readonly repeated: boolean
+  /** Time of the entry among the recent takes in which the rate has counted this take, or 0. */
+  readonly countedAt: number
 }
 
-export function encodeHolder ({ worker, since, repeated }: StoredHolder): Uint8Array {
-  return new Output().byte(repeated ? 1 : 0).number(since).text(worker).finish()
+export function encodeHolder ({ worker, since, repeated, countedAt }: StoredHolder): Uint8Array {
+  return new Output().byte(repeated ? 1 : 0).number(since).number(countedAt).text(worker).finish()
 }
 
 export function decodeHolder (value: Uint8Array | undefined): StoredHolder | undefined {
-  return decodeRow(value, input => ({ repeated: input.flag(), since: input.number(), worker: input.text(MAX_WORKER_NAME) }))
+  return decodeRow(value, input => ({
+    repeated: input.flag(), since: input.number(), countedAt: input.number(), worker: input.text(MAX_WORKER_NAME)
+  }))
 }
 
 /** Returns the holder of a take's lease, if it has one. */
-export function holderOf ({ view, keys, context }: QueueState, lease: number): StoredHolder | undefined {
+export function holderOf ({ view, keys, context }: Pick<QueueState, 'view' | 'keys' | 'context'>, lease: number): StoredHolder | undefined {
   // Before set 6, only a program can have written this row.
   if (!hasSet(context, NEEDED_SETS.claimedTakes)) return undefined
   const row = view.row(keys.holder(lease))

@@ -2,7 +2,7 @@ import { hex } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { dueKey, DueKind, schedule, timeOf } from './clock.js'
 import { grant } from './leases.js'
-import { decodeLimits, withTake } from './queue-extras.js'
+import { decodeLimits, withoutTake, withTake } from './queue-extras.js'
 import { encodeHolder, holderOf } from './queue-holder.js'
 import { decodeItem, MAX_TAKE_BYTES } from './queue-rows.js'
 import type { KvResult, QueueCommand, QueueItem } from '../commands/kv-types.js'
@@ -21,7 +21,8 @@ export function take (queue: QueueState, command: Take): KvResult {
   if (known !== undefined) return takenBefore(queue, known, taker.repeated)
   const result = takeReady(queue, command, claim)
   if (result.ok && result.type === 'taken' && result.items.length > 0) {
-    queue.write(keys.holder(context.revision), encodeHolder({ ...taker, since: context.time ?? 0 }), context.revision)
+    const holder = { ...taker, since: context.time ?? 0, countedAt: queue.extras.takes.at(-1)?.time ?? 0 }
+    queue.write(keys.holder(context.revision), encodeHolder(holder), context.revision)
   } else if (result.ok && taker.repeated) {
     // A delayed copy must find nothing either, because nobody waits for its result. Without room for a lease, it can take nothing now.
     grant(view, visibility, context, { claim })
@@ -91,6 +92,16 @@ function countTake (queue: QueueState, count: number, period: number): void {
   // The leader stores the clock only while something waits. Without that, a crash of all members would forget that the period has passed.
   const step = Math.max(period, MIN_WAKE_STEP)
   if (hasSet(context, NEEDED_SETS.timedRates)) wakeAt(queue, (Math.floor(time / step) + 2) * step)
+}
+
+/** Stops counting `count` items of a take towards the rate. Only the holder of a take knows where they are counted. */
+export function refundRate (queue: QueueState, lease: number, count: number): void {
+  const { view, keys, extras } = queue
+  const holder = extras.takes.length === 0 ? undefined : holderOf(queue, lease)
+  const limits = holder === undefined ? undefined : view.row(keys.limits)
+  // The row is created again when the counting changes. An older take may not be among the recent takes.
+  if (holder === undefined || limits === undefined || limits.createRevision > lease) return
+  extras.takes = withoutTake(extras.takes, { time: holder.countedAt, count }, decodeLimits(limits.value).period)
 }
 
 function wakeAt ({ view, context, keys }: QueueState, due: number): void {

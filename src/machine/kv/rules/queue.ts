@@ -1,16 +1,17 @@
 import { utf8Bytes } from '../../../base/bytes.js'
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { equalBytes } from '../../../storage/index.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
-import { endTakeIfEmpty } from './queue-holder.js'
+import { endTakeIfEmpty, holderOf } from './queue-holder.js'
 import {
   decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
   MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
-import { take } from './queue-take.js'
+import { refundRate, take } from './queue-take.js'
 import { deleteKey } from './write-row.js'
 import type {
   CommandContext, KvResult, KvRow, QueueCommand, QueueId, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
@@ -103,14 +104,23 @@ export class QueueOperations {
   #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context) }
 }
 
+/** Returns the name of the consumer that holds items under a lease with these keys. It is empty if it is not known. */
+export function workerOfLease (view: View, lease: number, attached: readonly Uint8Array[], context: CommandContext): string {
+  for (const key of attached) {
+    const taken = takenItem(key)
+    if (taken !== undefined) return holderOf({ view, keys: taken.keys, context }, lease)?.worker ?? ''
+  }
+  return ''
+}
+
 /**
  * Returns a taken item to its queue when its lease has ended. Returns false if the row is not a taken item, and must be deleted with its
- * lease. `noted`: the item keeps the expiry as a failure.
+ * lease. With a `worker`, the item keeps the expiry as a failure of that worker.
  */
-export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, noted = false): boolean {
+export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, worker?: string): boolean {
   const taken = takenItem(row.key)
   if (taken === undefined) return false
-  new Queue(view, taken.keys, context).leaseEnded(row, taken.sequence, noted)
+  new Queue(view, taken.keys, context).leaseEnded(row, taken.sequence, worker)
   return true
 }
 
@@ -210,15 +220,16 @@ class Queue extends QueueState {
       if (typeof why === 'object') this.#fail(sequence, item, why)
       else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
     }
+    if (why === 'not tried') refundRate(this, lease, taken.length)
     endTakeIfEmpty(this, lease)
     return this.#counted(taken.length)
   }
 
   /** Makes an item available again whose lease has ended. The caller deletes the lease. */
-  leaseEnded (row: KvRow, sequence: number, noted: boolean): void {
+  leaseEnded (row: KvRow, sequence: number, worker: string | undefined): void {
     this.remove('taken', sequence)
     const item = decodeItem(row.value)
-    if (noted) this.#note(sequence, { attempt: item.attempts, expired: true, worker: '', message: '' })
+    if (worker !== undefined) this.#note(sequence, { attempt: item.attempts, expired: true, worker, message: '' })
     this.#returnItem(sequence, item)
     this.save()
   }
@@ -277,6 +288,9 @@ class Queue extends QueueState {
   limit (changes: Command<'queue-limit'>): KvResult {
     const old = decodeLimits(this.view.row(this.keys.limits)?.value)
     const { paused = Number(old.paused), concurrency = old.concurrency, rate = old.rate, period = old.period } = changes
+    // A new row tells `refundRate` that earlier takes were counted in another way.
+    const isCountedAnew = period !== old.period || (rate === 0) !== (old.rate === 0)
+    if (isCountedAnew && hasSet(this.context, NEEDED_SETS.refundedRates)) deleteKey(this.view, this.keys.limits)
     this.write(this.keys.limits, encodeLimits({ paused: paused === 1, concurrency, rate, period }))
     if (rate === 0) this.extras.takes = []
     this.save()

@@ -1,7 +1,7 @@
 import { prefixEnd } from '../../../storage/index.js'
 import { MAX_LEASE_KEYS } from '../commands/kv-types.js'
 import { deleteLease, keyOfAttached, leaseAt, leaseKey } from './leases.js'
-import { queueLeaseEnded } from './queue.js'
+import { queueLeaseEnded, workerOfLease } from './queue.js'
 import { answerCount } from './sessions.js'
 import type { CommandContext, KvResult, View } from '../commands/kv-types.js'
 import type { LeaseRecord } from './leases.js'
@@ -11,12 +11,13 @@ function endLease (view: View, id: number, context: CommandContext, noted: boole
   const lease = leaseAt(view, id)
   if (lease === undefined) return false
   const held = attachedRecords(view, id, lease)
+  const worker = noted ? workerOfLease(view, id, held.map(({ key }) => keyOfAttached(key)), context) : undefined
   // The lease goes first, so that nothing that happens with its keys finds them attached to a half-deleted lease.
   deleteLease(view, id)
   for (const { key: at } of held) {
     view.deleteRecord('attached', at)
     const row = view.row(keyOfAttached(at))
-    if (row !== undefined && !queueLeaseEnded(view, row, context, noted)) view.deleteRow(row.key)
+    if (row !== undefined && !queueLeaseEnded(view, row, context, worker)) view.deleteRow(row.key)
   }
   return true
 }

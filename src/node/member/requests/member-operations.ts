@@ -79,7 +79,7 @@ export class MemberOperations {
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
   readonly callLeader = async <T>(call: LeaderCall<T>, options: RequestOptions): Promise<T> => {
     const { member, route, node: { clock, deadlines, random } } = this.init
-    const { signal, timeoutMs, origin, forward = true, forwarded = false, relayed = false } = options
+    const { signal, timeoutMs, attemptMs = Infinity, origin, forward = true, forwarded = false, relayed = false } = options
     const { namespace } = member
     const { write } = call
     const what = `${call.what} in ${namespace}`
@@ -96,7 +96,7 @@ export class MemberOperations {
       if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
       // A relay does not use another relay.
       const peer = relayed ? leader : route.peer
-      if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: ms, signal, origin }), peer)
+      if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: Math.min(ms, attemptMs), signal, origin }), peer)
       if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
       await route.whenServed(ms, signal)
       const left = endsAt - clock.now()
@@ -132,7 +132,8 @@ export class MemberOperations {
       }
     }
     // This node is not a member, or was removed before it had sent the write.
-    return await guest().send('a write', command, kv, { signal: options.signal, timeoutMs: Math.max(0, endsAt - clock.now()) })
+    const { signal, attemptMs } = options
+    return await guest().send('a write', command, kv, { signal, attemptMs, timeoutMs: Math.max(0, endsAt - clock.now()) })
   }
 
   async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {

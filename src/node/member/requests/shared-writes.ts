@@ -82,8 +82,10 @@ export class SharedForwards {
     try {
       if (isLone) return await this.init.send(command, options)
       const { signal, ...shared } = options
-      const { origin, leaseOwner, timeoutMs, forward, forwarded, relayed } = shared
-      const kind = hasSmallResults(command) ? `${origin} ${leaseOwner} ${timeoutMs} ${forward} ${forwarded} ${relayed}` : undefined
+      const { origin, leaseOwner, timeoutMs, attemptMs, forward, forwarded, relayed } = shared
+      const kind = hasSmallResults(command)
+        ? `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${relayed}`
+        : undefined
       return await this.#bundles.propose(command, { kind, options: shared, signal })
     } finally {
       this.#unanswered--

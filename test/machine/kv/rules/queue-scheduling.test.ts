@@ -12,7 +12,7 @@ import { bytes } from '../../../storage/support.js'
 import { MemoryKv, MemoryView } from '../../memory-view.js'
 import { ScheduledQueueModel } from '../../scheduled-queue-model.js'
 import type { Applied } from '../../memory-view.js'
-import type { ItemTable, KvCommand, KvResult, KvRow, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable, KvCommand, KvResult, KvRow, TakeClaim, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
 
 const queue = 'q'
 const keys = queueKeys(queue)
@@ -32,8 +32,8 @@ class Driver {
 
   run (command: KvCommand): KvResult { return this.apply(command).result }
 
-  take (limit: number): { lease: number, sequences: number[] } {
-    const result = this.run({ type: 'queue-take', queue, limit, visibility: 1_000 })
+  take (limit: number, taker?: TakeClaim): { lease: number, sequences: number[] } {
+    const result = this.run({ type: 'queue-take', queue, limit, visibility: 1_000, taker })
     if (!result.ok || result.type !== 'taken') throw new Error('the take was refused')
     return { lease: result.revision, sequences: result.items.map(({ sequence }) => sequence) }
   }
@@ -202,5 +202,60 @@ describe('queues with priorities, delays and limits', () => {
   it('need command set 4 for everything new', () => {
     const commands: KvCommand[] = [txn(push()), fail(1, 1), { type: 'queue-limit', queue }, { type: 'revoke', leases: [1], expired: true, noted: true }]
     expect(commands.map(neededSet)).toEqual([4, 4, 4, 4])
+  })
+})
+
+describe('items that are given back untried', () => {
+  let claims = 0
+  const taker = (): TakeClaim => ({ claim: bytes(String(++claims).padStart(16)), repeated: false, worker: 'w' })
+  const giveBack = (q: Driver, lease: number, ...items: number[]): Applied => q.apply({ type: 'queue-release', queue, lease, items, untried: true })
+
+  function limited (commandSet = 6): Driver {
+    const q = new Driver()
+    q.kv.commandSet = commandSet
+    q.run({ type: 'queue-limit', queue, rate: 5, period: 1_000 })
+    q.run(txn(...Array.from({ length: 100 }, () => push())))
+    return q
+  }
+
+  it('do not use up the rate, also across a pause, and wake consumers', () => {
+    const q = limited()
+    const { lease } = q.take(5, taker())
+    for (const paused of [1, 0]) q.run({ type: 'queue-limit', queue, paused })
+    q.run({ type: 'queue-release', queue, lease, items: [1] })
+    expect(wakes(giveBack(q, lease, 2, 3))).toBe(true)
+    giveBack(q, lease, 2, 3)
+    expect(q.take(5, taker()).sequences).toHaveLength(2)
+  })
+
+  it('use it up before set 6', () => {
+    const q = limited(5)
+    giveBack(q, q.take(5).lease)
+    expect(q.take(5).sequences).toEqual([])
+  })
+
+  it.each<[string, (q: Driver) => void]>([
+    ['their period is over', q => { q.now += 1_001 }],
+    ['the rate was removed and set again', q => { for (const rate of [0, 5]) q.run({ type: 'queue-limit', queue, rate }) }]
+  ])('free nothing of later takes if %s', (_, between) => {
+    const q = limited()
+    const { lease } = q.take(5, taker())
+    between(q)
+    expect(q.take(5, taker()).sequences).toHaveLength(5)
+    giveBack(q, lease)
+    expect(q.take(5, taker()).sequences).toEqual([])
+  })
+
+  it('never let more tried items through in a period than the rate', () => {
+    const [q, random] = [limited(), new Random(2)]
+    const held: Array<{ lease: number, sequence: number, time: number }> = []
+    for (; q.now < 15_000; q.now += random.int(0, 40)) {
+      const { lease, sequences } = q.take(random.int(1, 3), taker())
+      held.push(...sequences.map(sequence => ({ lease, sequence, time: q.now })))
+      if (!random.chance(0.05)) continue
+      for (const item of held.splice(Math.max(0, held.length - random.int(1, 8)), 1)) giveBack(q, item.lease, item.sequence)
+    }
+    expect(held.length).toBeGreaterThan(20)
+    for (let i = 5; i < held.length; i++) expect(held[i].time - held[i - 5].time).toBeGreaterThan(1_000)
   })
 })

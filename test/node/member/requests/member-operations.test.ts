@@ -17,3 +17,15 @@ describe('a write on a node that is not a member', () => {
     expect(sent).toEqual([[command, { signal: undefined, timeoutMs: 300 }]])
   })
 })
+
+it('a follower waits for its leader no longer than the attempt of a write that its caller repeats', async () => {
+  const waits: number[] = []
+  const send = async (_peer: unknown, _call: unknown, { timeoutMs }: { timeoutMs: number }): Promise<object> => {
+    waits.push(timeoutMs)
+    return { proposed: { index: 1, result: Uint8Array.of(1), refused: [] } }
+  }
+  const init = { member: { checkOpen: () => {} }, node: { clock: new ManualClock() }, route: { peer: 'leader', send } }
+  const operations = new MemberOperations(init as unknown as MemberOperationsInit)
+  for (const attemptMs of [2_000, undefined]) await operations.propose(Uint8Array.of(1), true, { timeoutMs: 10_000, attemptMs })
+  expect(waits).toEqual([2_000, 10_000])
+})
