@@ -75,7 +75,8 @@ export class Dispatchers extends Program {
       await Promise.all(items.map(async item => { await this.finish(kv, ledger, item) }))
     }
     await queue.delete()
-    const { rows } = await kv.scan({ prefix: keys.prefix })
+    // The holder of a take that was repeated stays until its lease ends.
+    const rows = (await kv.scan({ prefix: keys.prefix })).rows.filter(({ key, lease }) => byteString(key) !== byteString(keys.holder(lease)))
     if (rows.length > 0) this.fail(`the deleted queue of ${namespace.group} still has the row ${JSON.stringify(byteString(rows[0].key))}`)
   }
 
