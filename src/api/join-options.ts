@@ -126,6 +126,12 @@ export interface JoinOptions extends AbortOptions {
    */
   maxVoters?: number | undefined
   /**
+   * Number of voters down to which the group shrinks when nodes stop in order, from 1 to `maxVoters`. With 1, the last running member goes
+   * on alone. Its disk is then the only copy of new writes, and the group cannot start without it. Set it alike on all members. Default 3,
+   * or `maxVoters` if that is lower.
+   */
+  minVoters?: number | undefined
+  /**
    * How long a voter may be unreachable before a learner gets its vote, in ms. The voter keeps its data, and is a learner when it returns.
    * The leader's value applies, so set it alike on all members. Default 10,000.
    */

@@ -48,6 +48,7 @@ export interface ResolvedJoinOptions {
   readonly machine?: StateMachine
   readonly role: 'voter' | 'learner'
   readonly maxVoters: number
+  readonly minVoters: number
   readonly replaceMs: number
   readonly removeMs: number
   readonly leaseReads: boolean
@@ -55,6 +56,8 @@ export interface ResolvedJoinOptions {
   readonly advertise: boolean
   readonly useDht: boolean
   readonly keepsFailed?: boolean
+  /** See {@link KEEP_VOTES}. */
+  readonly keepsVotes?: boolean
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
   readonly keys?: KeyRing
@@ -86,10 +89,13 @@ export const defaultLimits: InNumbers<LimitOptions> = {
  * the node goes on with its other namespaces, and its status and metrics show this one.
  */
 export const KEEP_FAILED = Symbol('keep failed')
+/** Key of an internal option of `join`: a stop of the node moves no vote, because a pool decides who votes. */
+export const KEEP_VOTES = Symbol('keep votes')
 
 const JOIN_OPTIONS = [
-  'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'replaceAfter',
-  'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise', 'useDht'
+  'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'minVoters',
+  'replaceAfter', 'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise',
+  'useDht'
 ]
 
 /**
@@ -106,6 +112,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
   if (keys === undefined && options.encryptAtRest === true) {
     throw new InvalidArgumentError('encryptAtRest needs an encryptionKey: set one, or leave encryptAtRest out')
   }
+  const maxVoters = checkNumber(options.maxVoters, 5, 'maxVoters', { min: 1, max: 9, integer: true })
   return {
     bootstrap: resolveBootstrap(options.bootstrap),
     timings: {
@@ -120,7 +127,8 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     history: resolveHistory(options.history),
     machine: checkMachine(options.machine),
     role: checkOneOf(options.role, ['voter', 'learner'], 'voter', 'role'),
-    maxVoters: checkNumber(options.maxVoters, 5, 'maxVoters', { min: 1, max: 9, integer: true }),
+    maxVoters,
+    minVoters: checkNumber(options.minVoters, Math.min(3, maxVoters), 'minVoters', { min: 1, max: maxVoters, integer: true }),
     replaceMs: checkDuration(options.replaceAfter, 10_000, 'replaceAfter', { min: 500, max: DAY }),
     removeMs: options.removeAfter === Infinity
       ? Infinity
@@ -131,6 +139,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
     useDht: checkBoolean(options.useDht, true, 'useDht'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
+    ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),

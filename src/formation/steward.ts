@@ -36,7 +36,7 @@ export interface StewardPorts {
 }
 
 export const stewardDefaults: StewardOptions = {
-  maxVoters: 5, stableMs: 2_000, replaceMs: 10_000, removeMs: 24 * 60 * 60_000, graceMs: 2_000, maxStepMs: 5_000,
+  maxVoters: 5, minVoters: 3, stableMs: 2_000, replaceMs: 10_000, removeMs: 24 * 60 * 60_000, graceMs: 2_000, maxStepMs: 5_000,
   maxLag: 1_000, maxMembers: 128
 }
 
@@ -101,7 +101,7 @@ export class Steward implements AsyncDisposable {
         const view = this.#look()
         const isChangeDue = planStewardship(view) !== undefined
         if (isChangeDue) await this.#change(stopping)
-        const pause = this.#untilNextCheck(isChangeDue ? undefined : view)
+        const pause = Math.min(this.#untilNextCheck(isChangeDue ? undefined : view), view.health.untilNoticeEnds())
         if (this.#term !== undefined) this.#term.plannedMs = pause
         return pause
       }, error => { this.ports.onProgress(`membership could not be changed: ${asError(error).message}`) }, CHECK_MS)
@@ -109,6 +109,9 @@ export class Steward implements AsyncDisposable {
       repeater.kick()
     } else this.#resign(new NotLeaderError('this member is no longer the leader: send the request to the leader', this.#leader()))
   }
+
+  /** Time for which this member has led, in ms. Throws NotLeaderError or ClosedError. */
+  get leadingFor (): number { return this.ports.clock.now() - this.#checkLeading().since }
 
   /** Call it when a member may have died or returned, or when the group has ended its quiet. */
   changed (): void { this.#term?.repeater.kick() }

@@ -2,6 +2,7 @@ import { NamespaceDeletedError } from '../errors.js'
 import { deleted, NODES, without } from './directory.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
+import { KEEP_VOTES } from '../api/options.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
@@ -120,6 +121,7 @@ export class Copy {
       ...how,
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
+      ...{ [KEEP_VOTES]: true },
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,
       advertise: false,

@@ -56,6 +56,7 @@ describe('resolveJoinOptions', () => {
       machine: undefined,
       role: 'voter',
       maxVoters: 5,
+      minVoters: 3,
       replaceMs: 10_000,
       removeMs: 86_400_000,
       leaseReads: false,

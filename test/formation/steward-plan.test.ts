@@ -56,6 +56,11 @@ function plan (scene: Scene): string[] | undefined {
 }
 
 describe('steward plan: new members', () => {
+  it('makes room in a full group by removing the learner that has been absent longest', () => {
+    const full = { voters: ['A.1'], learners: ['B.1', 'C.1', 'D.1'], candidates: [], silent: ['B.1', 'C.1'], options: { maxMembers: 4 } }
+    expect(plan({ ...full, applicants: ['E.1'], record: { absent: { 'B.1': WALL, 'C.1': WALL - 1 } } })).toEqual(['remove C.1', 'add-learner E.1'])
+  })
+
   it('adds all applicants as learners in one change', () => {
     expect(plan({ voters: ['A.1', 'B.1'], applicants: ['D.1', 'C.1'] })).toEqual(['add-learner C.1', 'add-learner D.1'])
   })

@@ -3,7 +3,7 @@ import { membershipCommands } from '../../../src/cli/commands/membership.js'
 import { checkLeave, checkReady } from '../../../src/node/member/membership/member-changes.js'
 import { checkVerify } from '../../../src/node/protocol/verification.js'
 import type { Context, Parsed } from '../../../src/cli/command.js'
-import type { Client, LeaveOptions, ReadyOptions, VerifyOptions } from '../../../src/api/api.js'
+import type { LeaveOptions, ReadyOptions, VerifyOptions } from '../../../src/api/api.js'
 
 // The files of the unit tests share their modules, so a module cannot be replaced there.
 const reachNode = vi.hoisted(() => vi.fn())

@@ -18,7 +18,7 @@ export const startPoolOptions = {
 } as const satisfies Record<string, OptionSpec>
 
 /** The pool decides these for its own groups. */
-const ONLY_FOR_NAMESPACES = ['cluster', 'learner', 'max-voters', 'replace-after', 'remove-after', 'no-repair']
+const ONLY_FOR_NAMESPACES = ['cluster', 'learner', 'max-voters', 'min-voters', 'replace-after', 'remove-after', 'no-repair']
 
 /** Returns the checked options of the pool. `join`: the options of the node's other namespaces. */
 export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise<PoolOptions> {

@@ -154,6 +154,7 @@ export function joinOptions (parsed: Parsed): JoinOptions {
     },
     admission: parsed.text('admission') as JoinOptions['admission'],
     maxVoters: parsed.number('max-voters'),
+    minVoters: parsed.number('min-voters'),
     role: parsed.flag('learner') ? 'learner' : 'voter',
     replaceAfter: parsed.number('replace-after'),
     removeAfter: parsed.number('remove-after'),
@@ -253,6 +254,7 @@ const startOptions = withEnvironment({
   cluster: { type: 'string', value: 'ID', help: 'join only the group with this cluster id, and set data of another group aside' },
   learner: { type: 'boolean', help: 'stay a learner, which follows and reads but never votes' },
   'max-voters': { type: 'string', value: 'N', help: 'maximum number of voters, from 1 to 9; further members are learners (default 5)' },
+  'min-voters': { type: 'string', value: 'N', help: 'number of voters down to which orderly stops shrink a group (default 3)' },
   'replace-after': {
     type: 'string', value: 'MS',
     help: 'give the vote of a voter to a learner when it has been unreachable for this long (default 10000)'

@@ -228,11 +228,13 @@ export class ActiveGroup {
     await raceSignal(this.#transfers.wait(this.#host.clock.now() + this.#leaderWaitMs), signal)
   }
 
-  async liveMembers (signal?: AbortSignal): Promise<ReadonlySet<MemberId>> {
+  async liveMembers (signal?: AbortSignal, skipsSilent = false): Promise<ReadonlySet<MemberId>> {
     const check = this.run(core => {
       // The members of a quiet group send nothing, so wake them up to get responses.
       core.wake()
-      return this.#livenessChecks.start(core, this.#host.clock.now() + this.#init.timings.electionMs)
+      return this.#livenessChecks.start(core, this.#host.clock.now() + this.#init.timings.electionMs, ({ member, recentlyActive }) => {
+        return !skipsSilent || (recentlyActive && this.#isLinked(member))
+      })
     })
     if (check === undefined) throw endedError(this.#init.namespace, this.#failure)
     return await raceSignal(check, signal)

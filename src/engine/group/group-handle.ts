@@ -69,9 +69,9 @@ export interface GroupHandle {
   transfer: (to?: MemberId, options?: WaitOptions) => Promise<void>
   /**
    * Returns the members that are alive now, including this one. Sends a heartbeat and waits until all members have answered it, but no
-   * longer than an election timeout. Empty if this member does not lead.
+   * longer than an election timeout. Empty if this member does not lead. `skipsSilent`: does not wait for members that seem to be down.
    */
-  liveMembers: (options?: WaitOptions) => Promise<ReadonlySet<MemberId>>
+  liveMembers: (options?: WaitOptions & { readonly skipsSilent?: boolean }) => Promise<ReadonlySet<MemberId>>
   /** Takes a snapshot now, and removes the log entries that it makes unnecessary. */
   snapshot: (options?: WaitOptions) => Promise<void>
   /**

@@ -85,7 +85,9 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   async transfer (to?: MemberId, { signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().transfer(to, signal) }
 
-  async liveMembers ({ signal }: WaitOptions = {}): Promise<ReadonlySet<MemberId>> { return await this.#wakeOrThrow().liveMembers(signal) }
+  async liveMembers ({ signal, skipsSilent }: Parameters<GroupHandle['liveMembers']>[0] = {}): Promise<ReadonlySet<MemberId>> {
+    return await this.#wakeOrThrow().liveMembers(signal, skipsSilent)
+  }
 
   async snapshot ({ signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().snapshot(signal) }
 

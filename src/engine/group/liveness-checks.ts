@@ -1,8 +1,13 @@
 import { defer } from '../../base/async/deferred.js'
 import type { Deferred } from '../../base/async/deferred.js'
-import type { Core, MemberId, RaftStatus } from '../../raft/types.js'
+import type { Core, MemberId, ProgressView, RaftStatus } from '../../raft/types.js'
 
-interface Check { readonly round: number, readonly deadline: number, readonly deferred: Deferred<ReadonlySet<MemberId>> }
+interface Check {
+  readonly round: number
+  readonly deadline: number
+  readonly isAwaited: (progress: ProgressView) => boolean
+  readonly deferred: Deferred<ReadonlySet<MemberId>>
+}
 
 /**
  * Finds out which members are alive now. Only responses to heartbeats that are sent after the check began count. What the leader knew
@@ -14,12 +19,12 @@ export class LivenessChecks {
   get pending (): boolean { return this.#questions.length > 0 }
 
   /**
-   * Resolves with the members that responded, including this leader, when all have responded or at `deadline`. Empty if
-   * this member stops leading.
+   * Resolves with the members that responded, including this leader, when all that are awaited have responded or at `deadline`.
+   * Empty if this member stops leading.
    */
-  async start (core: Core, deadline: number): Promise<ReadonlySet<MemberId>> {
+  async start (core: Core, deadline: number, isAwaited: Check['isAwaited'] = () => true): Promise<ReadonlySet<MemberId>> {
     const deferred = defer<ReadonlySet<MemberId>>()
-    this.#questions.push({ round: core.status().round, deadline, deferred })
+    this.#questions.push({ round: core.status().round, deadline, isAwaited, deferred })
     return await deferred.promise
   }
 
@@ -27,9 +32,10 @@ export class LivenessChecks {
   tick (core: Core, now: number): void {
     if (this.#questions.length === 0) return
     const status = core.status()
-    this.#questions = this.#questions.filter(({ round, deadline, deferred }) => {
+    this.#questions = this.#questions.filter(({ round, deadline, isAwaited, deferred }) => {
       const answered = respondedSince(status, round)
-      if (status.role === 'leader' && answered.size < status.progress.length && now < deadline) return true
+      const isOpen = status.progress.some(progress => !answered.has(progress.member) && isAwaited(progress))
+      if (status.role === 'leader' && isOpen && now < deadline) return true
       deferred.resolve(answered)
       return false
     })

@@ -18,6 +18,8 @@ export class MemberHealth {
   readonly #silent = new Map<MemberId, number>()
   readonly #steady = new Map<MemberId, number>()
   readonly #heard = new Set<MemberId>()
+  /** Members that have announced their stop, with the time at which that notice ends. */
+  readonly #stopping = new Map<MemberId, number>()
   #lookedAt: number | undefined
 
   constructor (private readonly options: HealthOptions) {}
@@ -27,7 +29,7 @@ export class MemberHealth {
     const passed = Math.min(now - (this.#lookedAt ?? now), Math.max(this.options.maxStepMs, plannedMs))
     this.#lookedAt = now
     const present = new Set(status.progress.map(({ member }) => member))
-    for (const known of [this.#silent, this.#steady, this.#heard]) {
+    for (const known of [this.#silent, this.#steady, this.#heard, this.#stopping]) {
       for (const member of [...known.keys()]) if (!present.has(member)) known.delete(member)
     }
     for (const progress of status.progress) {
@@ -37,7 +39,8 @@ export class MemberHealth {
       if (active) this.#silent.delete(member)
       // Silence before the first observation of it doesn't count, because this leader itself may have been suspended.
       else this.#silent.set(member, this.#silent.has(member) ? this.silentFor(member) + passed : 0)
-      if (active && this.#keepsUp(progress, status)) {
+      if (this.isStopping(member)) this.#followStop(member, active, now)
+      if (active && !this.isStopping(member) && this.#keepsUp(progress, status)) {
         this.#steady.set(member, this.#steady.has(member) ? this.steadyFor(member) + passed : 0)
       } else if (active || !this.isActive(member)) this.#steady.delete(member)
     }
@@ -48,7 +51,9 @@ export class MemberHealth {
    * dead.
    */
   hasAnswered (member: MemberId): boolean { return this.#heard.has(member) }
-  isActive (member: MemberId): boolean { return this.silentFor(member) <= this.options.graceMs }
+  isActive (member: MemberId): boolean { return this.silentFor(member) <= this.options.graceMs && !this.isStopping(member) }
+  /** Returns whether the member has announced its stop, and still responds. It does not count as active. */
+  isStopping (member: MemberId): boolean { return this.#stopping.has(member) }
   /** Returns whether the member did not respond at the last observation. */
   isSilent (member: MemberId): boolean { return this.#silent.has(member) }
   /** Returns the length of the member's silence, in ms. 0 if it responds or is unknown. */
@@ -57,6 +62,18 @@ export class MemberHealth {
   keepsUp (member: MemberId): boolean { return this.#steady.has(member) }
   /** Returns for how long the member has kept up, in ms. 0 if it does not, or is silent. */
   steadyFor (member: MemberId): number { return this.#steady.get(member) ?? 0 }
+
+  /** Notes that a member stops. The notice ends when the member goes silent, and at the time `until`. */
+  announceStop (member: MemberId, until: number): void { this.#stopping.set(member, until) }
+
+  /** Returns the time until the next notice of a stop ends, in ms. */
+  untilNoticeEnds (): number { return Math.max(0, Math.min(...this.#stopping.values()) - (this.#lookedAt ?? 0)) }
+
+  #followStop (member: MemberId, active: boolean, now: number): void {
+    // This silence is no lost heartbeat, so it gets no grace.
+    if (!active) this.#silent.set(member, Math.max(this.silentFor(member), this.options.graceMs + 1))
+    if (!active || now >= (this.#stopping.get(member) ?? 0)) this.#stopping.delete(member)
+  }
 
   #keepsUp (progress: ProgressView, status: RaftStatus): boolean {
     if (progress.member === status.id) return true

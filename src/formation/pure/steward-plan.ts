@@ -9,6 +9,8 @@ import type { MemberChange, MemberId, RaftStatus } from '../../raft/types.js'
 export interface StewardOptions extends HealthOptions {
   /** Maximum number of voters that the leader appoints automatically. */
   readonly maxVoters: number
+  /** Number of voters below which orderly stops do not shrink the group. */
+  readonly minVoters: number
   /** How long a learner must have kept up before it gets a vote, in ms. */
   readonly stableMs: number
   /** Silence after which a voter loses its vote to another member, in ms. */
@@ -157,6 +159,8 @@ export function changesToVoters (voters: readonly MemberId[], after: readonly Me
  *
  * If a peer returns with a fresh disk, the same change replaces its old incarnation, so that two incarnations of one node never count. This
  * happens only if the old incarnation does not respond. If it does respond, the node has not lost its disk, and the request is an old one.
+ *
+ * In a full group, the learner that has been absent longest makes room. Every deploy with empty disks leaves such learners behind.
  */
 function admit ({ status, health, applicants, record, options }: StewardView): Plan | undefined {
   const { voters, learners } = status.configuration
@@ -165,6 +169,9 @@ function admit ({ status, health, applicants, record, options }: StewardView): P
   let size = voters.length + learners.length
   let noted = record
   const peers = new Set<string>()
+  const applying = new Set(applicants.map(({ member }) => peerOf(member)))
+  const absent = learners.filter(learner => record.absent[learner] !== undefined && !health.isActive(learner))
+    .filter(learner => !applying.has(peerOf(learner))).sort((a, b) => record.absent[a] - record.absent[b])
   // The group may have required a newer command set while a request waited.
   const newEnough = applicants.filter(applicant => commandSetOf(applicant) >= commandSetOf(status.configuration))
   for (const { member, byHand, replaces } of newEnough.sort((a, b) => a.member < b.member ? -1 : 1)) {
@@ -176,12 +183,13 @@ function admit ({ status, health, applicants, record, options }: StewardView): P
     const losesVoter = without.length < left.length
     // Replace one voter at a time. If two were replaced at once, a majority of the rest might not be a majority of the old configuration.
     if (losesVoter && (left.length < voters.length || !isHealthy({ health }, without))) continue
-    if (former.length === 0 && size >= options.maxMembers) continue
+    const displaced = former.length === 0 && size >= options.maxMembers ? absent.splice(0, 1) : former
+    if (displaced.length === 0 && size >= options.maxMembers) continue
     left = without
-    size += 1 - former.length
+    size += 1 - displaced.length
     peers.add(peer)
     if (byHand) noted = recordReturn(noted, peer)
-    changes.push(...former.map(old => ({ op: 'remove' as const, member: old })), { op: 'add-learner', member })
+    changes.push(...displaced.map(old => ({ op: 'remove' as const, member: old })), { op: 'add-learner', member })
   }
   if (changes.length === 0) return undefined
   const why = `${peers.size === 1 ? 'a node asks' : `${peers.size} nodes ask`} to join`

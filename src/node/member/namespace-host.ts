@@ -14,6 +14,7 @@ import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { FormationEvents } from './membership/formation-events.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
+import { announceStop } from './requests/stopping.js'
 import { MemberOperations } from './requests/member-operations.js'
 import { MemberState } from './member-state.js'
 import { Membership } from './membership/membership.js'
@@ -553,6 +554,12 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   }
 
   #emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
+
+  /** Closes, because the node stops. The leader first gets the time until `noticeUntil` (monotonic) to move this member's vote. */
+  async stop (noticeUntil: number): Promise<void> {
+    await announceStop(this, noticeUntil)
+    await this.close()
+  }
 
   async close (options: AbortOptions = {}): Promise<void> {
     this.#closing ??= this.#closeOnce(options)

@@ -9,7 +9,7 @@ describe('a node that stops with many namespaces', () => {
     const clock = new ManualClock()
     const closing: number[] = []
     const ends = Array.from({ length: 1_000 }, () => defer())
-    const hosts = ends.map(({ promise }, i) => ({ leading: i >= 800, close: async () => { closing.push(i); await promise } }))
+    const hosts = ends.map(({ promise }, i) => ({ leading: i >= 800, stop: async () => { closing.push(i); await promise } }))
     const [onError, onDone] = [vi.fn(), vi.fn()]
     const done = closeNamespaces(hosts, new Deadlines(clock), onError).then(onDone)
     expect([closing.length, Math.min(...closing)]).toEqual([128, 800])

@@ -12,6 +12,7 @@ import { JoinLimit } from '../../../src/node/peers/join-limit.js'
 import { PeerExchange } from '../../../src/node/peers/peer-exchange.js'
 import { PollLimit } from '../../../src/node/peers/poll-limit.js'
 import { Scrubs } from '../../../src/node/peers/scrubs.js'
+import { STOP_NOTICE_MS } from '../../../src/node/member/requests/stopping.js'
 import { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 import { encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
 import { resolveClientOptions, resolveJoinOptions } from '../../../src/api/options.js'
@@ -191,7 +192,8 @@ export class SimNode {
     const { life, engine } = this
     if (life === undefined) return
     this.world.trace(`${this.name} stops`)
-    await Promise.all([...this.hosts.values()].map(async host => { await host.close() }))
+    const noticeUntil = life.clock.now() + STOP_NOTICE_MS
+    await Promise.all([...this.hosts.values()].map(async host => { await host.stop(noticeUntil) }))
     for (const client of this.clients) await client.close()
     await engine?.stop()
     if (this.life !== life) return

@@ -1,4 +1,8 @@
-import { changeByHand, Formation, isDeletionProven, Joiner, signJoin, Steward, UnknownSenders } from '../../../formation/index.js'
+import {
+  changeByHand, Formation, isDeletionProven, Joiner, signJoin, Steward, takeStopNotice, UnknownSenders
+} from '../../../formation/index.js'
+import { NotAuthorizedError } from '../../../errors.js'
+import { successor } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { CommandSets } from './command-sets.js'
@@ -25,6 +29,7 @@ import type { MergerInit } from '../../merge/merger.js'
 import type { NodeContext } from '../../peers/node-context.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { FormationOptions, FormationOutcome, JoinClaim, ManualChange, Readiness, SignedJoin } from '../../../formation/index.js'
+import type { MemberId } from '../../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
 import type { Join } from '../../../wire/index.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -334,6 +339,20 @@ export class Membership {
   /** Resolves once the node that makes this claim is a member. This member must lead. */
   async takeIn (claim: JoinClaim, signal: AbortSignal): Promise<void> { await this.#steward(this.#open).join(claim, { signal }) }
 
+  /** Resolves once the group can go on without a member that stops, or nothing helps. This member must lead. */
+  async takeStopNotice (stopping: MemberId, timeoutMs: number): Promise<void> {
+    const own = this.#open
+    const { group } = own
+    if (!isMember(group.status().configuration, stopping)) throw new NotAuthorizedError(`${stopping} is no member of ${group.namespace}`)
+    await takeStopNotice({ clock: this.init.node.clock, group, steward: this.#steward(own) }, stopping, timeoutMs)
+  }
+
+  /** Returns the voter that should lead after this member, unless all others stop too. This member must lead. */
+  heir (): MemberId | undefined {
+    const { status, health } = this.#steward(this.#open).view()
+    return successor(this.#open.group.clusterId, { ...status, progress: status.progress.filter(({ member }) => health.isActive(member)) })
+  }
+
   /** Returns how safe the group is. This member must lead. */
   async readiness (): Promise<Readiness> { return await this.#steward(this.#open).readiness() }
 
@@ -459,7 +478,7 @@ export class Membership {
   }
 
   #makeSteward (group: GroupHandle): Steward {
-    const { access, health, init: { node: { clock, random }, options: { maxVoters, replaceMs, removeMs } } } = this
+    const { access, health, init: { node: { clock, random }, options: { maxVoters, minVoters, replaceMs, removeMs } } } = this
     return new Steward({
       clock,
       random,
@@ -468,7 +487,7 @@ export class Membership {
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
       onFaultTolerance: faultTolerance => { health.measured(faultTolerance, activePeers(group)) },
       onProgress: detail => { this.#report('membership', detail) }
-    }, { maxVoters, replaceMs, removeMs })
+    }, { maxVoters, minVoters, replaceMs, removeMs })
   }
 
   #makeJoiner (own: Incarnation): Joiner {

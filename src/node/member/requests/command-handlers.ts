@@ -161,6 +161,7 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
   if (request.verify !== undefined) return await verify(host, request.verify, options, sender)
   if (request.destroy !== undefined) return await destroy(host, request.destroy, options, sender)
   if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
+  if (request.stopping !== undefined) return await stopping(host, request.stopping, options, sender)
   if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
   if (request.memberClocks !== undefined) return memberClocks(host, request.memberClocks, sender)
   if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
@@ -325,6 +326,13 @@ const destroy: Handler<unknown> = async (host, _body, options, { by }) => {
 function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Caller): Answer {
   checkIncarnation(known.incarnation)
   membership.commandSets?.heard(memberId(peer, known.incarnation), known.commandSet)
+  return {}
+}
+
+/** Only the sender's own member counts, so no peer can take the vote of another one. */
+const stopping: Handler<NonNullable<Request['stopping']>> = async ({ membership }, { incarnation }, { timeoutMs }, { peer }) => {
+  checkIncarnation(incarnation)
+  await membership.takeStopNotice(memberId(peer, incarnation), timeoutMs)
   return {}
 }
 

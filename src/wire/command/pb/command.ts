@@ -537,6 +537,7 @@ export interface Request {
   readQuota?: ReadQuota
   diskReport?: DiskReport
   compact?: Compact
+  stopping?: Stopping
   memberClocks?: MemberClocks
 }
 
@@ -778,6 +779,11 @@ export namespace Request {
         if (obj.compact != null) {
           w.uint32(450)
           Compact.codec().encode(obj.compact, w)
+        }
+
+        if (obj.stopping != null) {
+          w.uint32(562)
+          Stopping.codec().encode(obj.stopping, w)
         }
 
         if (obj.memberClocks != null) {
@@ -1057,6 +1063,12 @@ export namespace Request {
             case 56: {
               obj.compact = Compact.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.compact
+              })
+              break
+            }
+            case 70: {
+              obj.stopping = Stopping.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.stopping
               })
               break
             }
@@ -6298,6 +6310,66 @@ export namespace KnownCommands {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KnownCommands>): KnownCommands {
     return decodeMessage(buf, KnownCommands.codec(), opts)
+  }
+}
+
+export interface Stopping {
+  incarnation: string
+}
+
+export namespace Stopping {
+  let _codec: Codec<Stopping>
+
+  export const codec = (): Codec<Stopping> => {
+    if (_codec == null) {
+      _codec = message<Stopping>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.incarnation != null && obj.incarnation !== '')) {
+          w.uint32(10)
+          w.string(obj.incarnation)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          incarnation: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.incarnation = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Stopping>): Uint8Array {
+    return encodeMessage(obj, Stopping.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Stopping>): Stopping {
+    return decodeMessage(buf, Stopping.codec(), opts)
   }
 }
 

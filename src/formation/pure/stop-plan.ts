@@ -1,0 +1,55 @@
+import { peerOf } from '../../wire/link/member-id.js'
+import { changesToVoters, hopefulLearners } from './steward-plan.js'
+import { faultTolerance, unsafeReason } from './voters.js'
+import type { Plan, StewardView } from './steward-plan.js'
+import type { MemberId } from '../../raft/types.js'
+
+/** The facts from which the leader plans for members that have announced their stop. */
+export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'> {
+  /** Members that responded to a request sent for this plan. Those that stop respond until their notice is answered. */
+  readonly liveMembers: ReadonlySet<MemberId>
+}
+
+/**
+ * Returns the change that lets the group go on without the voters that stop, if it needs one and one can commit.
+ *
+ * Learners that have caught up take the votes. If the running voters are no majority even then, voters that do not run lose their votes,
+ * down to `minVoters`. So a rolling restart changes nothing.
+ */
+export function planStop (view: StopView): Plan | undefined {
+  const { status: { configuration: { voters } }, health, options, liveMembers } = view
+  const runs = (member: MemberId): boolean => liveMembers.has(member) && !health.isStopping(member)
+  const heirs = heirsOf(view)
+  // Those that stop come first. They give up their votes first, and keep them longest in a smaller group, because they have the most data.
+  const idle = voters.filter(voter => !runs(voter)).sort((a, b) => Number(liveMembers.has(b)) - Number(liveMembers.has(a)))
+  const running = [...voters.filter(runs), ...heirs.slice(0, idle.length)]
+  const left = idle.slice(heirs.length)
+  const keepsMajority = (members: readonly MemberId[]): boolean => faultTolerance(members, runs) >= 0
+  const smaller = [...running, ...left.slice(0, Math.max(0, options.minVoters - running.length))]
+  const shrinks = !keepsMajority([...running, ...left]) && keepsMajority(smaller)
+  const after = shrinks ? smaller : [...running, ...left]
+  const changes = changesToVoters(voters, after)
+  if (changes.length === 0) return undefined
+  if (unsafeReason({ before: voters, after, answers: member => liveMembers.has(member), force: true }) !== undefined) return undefined
+  return { changes, why: `a voter stops: ${shrinks ? `the group goes on with ${after.length} of its voters` : 'a learner takes over'}` }
+}
+
+/**
+ * Returns whether more of the voters that stop could give their votes to learners after a wait. `knowsCandidates`: learners have had the
+ * time to tell this leader that they want a vote.
+ */
+export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean {
+  const { status: { configuration: { voters, learners } }, health, record, liveMembers } = view
+  const heirs = heirsOf(view)
+  if (voters.filter(voter => health.isStopping(voter)).length <= heirs.length) return false
+  const hopeful = knowsCandidates ? hopefulLearners(view) : learners.filter(learner => !record.learners.includes(peerOf(learner)))
+  return hopeful.some(learner => liveMembers.has(learner) && !health.isStopping(learner) && !heirs.includes(learner))
+}
+
+/** Returns the learners that can take a vote now, the steadiest first. They need not have kept up for long, because a stop cannot wait. */
+function heirsOf (view: StopView): MemberId[] {
+  const { health, liveMembers } = view
+  return hopefulLearners(view)
+    .filter(learner => liveMembers.has(learner) && health.keepsUp(learner))
+    .sort((a, b) => health.steadyFor(b) - health.steadyFor(a) || (a < b ? -1 : 1))
+}

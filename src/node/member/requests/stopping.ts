@@ -1,0 +1,77 @@
+import { pause, timeLimit } from '../../../base/async/signals.js'
+import { InvalidArgumentError, messageOf, NotAuthorizedError } from '../../../errors.js'
+import { faultTolerance } from '../../../formation/index.js'
+import { incarnationOf, peerOf } from '../../../wire/index.js'
+import { isMember } from '../../protocol/group-view.js'
+import type { MemberParts } from './member-parts.js'
+import type { GroupHandle } from '../../../engine/index.js'
+
+/** Longest time for which the stop of a node waits for the leaders of all its groups, in ms. */
+export const STOP_NOTICE_MS = 5_000
+/** Pause while there is no leader, or after a failed notice, in ms. */
+const RETRY_MS = 25
+
+type Parts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'options'>
+
+/**
+ * Tells the leader that this member stops, and waits until the group can go on without it. A leader then hands over, and tells its
+ * successor. Gives up at the monotonic time `until`, and never rejects.
+ *
+ * Close the group at once afterwards. A later leader would count this member for as long as it responds.
+ */
+export async function announceStop (parts: Parts, until: number): Promise<void> {
+  const { member, log, node: { clock } } = parts
+  const { group } = member
+  while (group !== undefined && clock.now() < until && mayHelp(parts, group)) {
+    try {
+      if (member.leader !== undefined && await tellLeader(parts, group, until - clock.now())) return
+    } catch (error) {
+      log('the leader has not confirmed the notice of the stop: %s', messageOf(error))
+      // The leader does not know this request, or this member.
+      if ((error instanceof InvalidArgumentError && !member.leading) || error instanceof NotAuthorizedError) return
+    }
+    await pause(clock, RETRY_MS)
+  }
+}
+
+/** Returns whether a leader could move a vote now or soon. */
+function mayHelp ({ member, node, options }: Parts, group: GroupHandle): boolean {
+  if (options.keepsVotes === true) return false
+  if (member.group !== group || member.isStopping || group.failure !== undefined || group.closed) return false
+  const { configuration } = group.status()
+  const { voters, learners, outgoing } = configuration
+  if (!isMember(configuration, group.self)) return false
+  if (voters.length <= options.minVoters && learners.length + outgoing.length === 0) return false
+  const isLinked = (voter: string): boolean => voter === group.self || node.engine?.network.isUp(peerOf(voter)) === true
+  return (member.leader !== undefined && !member.leading) || faultTolerance(voters, isLinked) >= 0
+}
+
+/** Returns false if there is another leader by now, which must be told too. */
+async function tellLeader (parts: Parts, group: GroupHandle, timeoutMs: number): Promise<boolean> {
+  const { member, membership, node: { clock } } = parts
+  const { term } = group.status()
+  if (!member.leading) {
+    await tellOther(parts, group, timeoutMs)
+    return group.status().term === term
+  }
+  const signal = timeLimit(clock, timeoutMs)
+  await membership.takeStopNotice(group.self, timeoutMs)
+  if (!member.leading || group.status().term !== term) return false
+  const heir = membership.heir()
+  if (heir === undefined) return true
+  await group.transfer(heir, { signal })
+  return false
+}
+
+/** Ends as soon as the leader changes, because the old one may never respond. */
+async function tellOther ({ member, membership }: Parts, group: GroupHandle, timeoutMs: number): Promise<void> {
+  const replaced = new AbortController()
+  const onLeader = (): void => { replaced.abort(new Error('the leader has changed')) }
+  group.addEventListener('leader', onLeader)
+  try {
+    const stopping = { incarnation: incarnationOf(group.self) }
+    await membership.peers.request(String(member.leader), { stopping }, replaced.signal, Math.ceil(timeoutMs))
+  } finally {
+    group.removeEventListener('leader', onLeader)
+  }
+}
