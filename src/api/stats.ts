@@ -79,6 +79,13 @@ export interface ClusterStats {
    */
   readonly faultTolerance?: number | undefined
   /**
+   * What lowers `faultTolerance`, for people: a voter that does not answer, is stopping or has a stalled disk, or two voters that do not
+   * reach each other. Each entry names the nodes. Absent if nothing is known to be wrong.
+   */
+  readonly faults?: readonly string[] | undefined
+  /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */
+  readonly diskStalled?: boolean | undefined
+  /**
    * Peer ids of the members that this one cannot reach. The leader lists those that do not respond, and the others those whose node they
    * have no link to. Absent on a node that is no member or has failed.
    */
@@ -148,6 +155,8 @@ export interface NodeStats {
   readonly links: LinkStats
   /** The disk of the data directory. Absent without one. */
   readonly disk?: DiskStats | undefined
+  /** True while a write to that disk is overdue. Otherwise absent. */
+  readonly diskStalled?: boolean | undefined
   /** How much of each limit in `NodeLimitOptions` is in use now, and how often something was refused because of a limit. */
   readonly used: {
     /** Size of all incomplete frames, in bytes. */

@@ -37,6 +37,14 @@ export interface EngineStats {
   readonly resting: number
 }
 
+/** Follows the work of an {@link Engine}. */
+export interface EngineObserver {
+  /** Called in each turn, which may begin a write or change the neighbours. */
+  onTurn: () => void
+  /** Called when the link to a peer has gone up or down. */
+  onLink: (peer: string) => void
+}
+
 /**
  * Runs all groups of a node in one loop. In each turn:
  *
@@ -60,6 +68,7 @@ export class Engine implements GroupHost {
   readonly sender: SnapshotSendQueue<GroupSnapshots>
   readonly logBudget: SharedBudget<Trimmable>
   readonly hasRoom: (bytes: number) => boolean
+  observer: EngineObserver | undefined
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
   readonly #groups = new Map<string, HostedGroup>()
@@ -237,6 +246,7 @@ export class Engine implements GroupHost {
     }
     this.peers.flush()
     this.writes.flush()
+    this.observer?.onTurn()
     for (const group of worked) group.apply(isOver)
     if (this.#groupsWithWork.length > 0) this.#schedule()
   }
@@ -272,8 +282,14 @@ export class Engine implements GroupHost {
 
   readonly #handler: NetworkHandler = {
     onFrame: frame => { this.#onFrame(frame) },
-    onPeerUp: peer => { this.peers.up(peer) },
-    onPeerDown: peer => { this.peers.down(peer) },
+    onPeerUp: peer => {
+      this.observer?.onLink(peer)
+      this.peers.up(peer)
+    },
+    onPeerDown: peer => {
+      this.observer?.onLink(peer)
+      this.peers.down(peer)
+    },
     onSnapshotOffer: async offer => await this.#groupOffered(offer)?.stageSnapshot(offer),
     onSnapshotReceived: async offer => { await this.#groupOffered(offer)?.snapshotReceived(offer) }
   }

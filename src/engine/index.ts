@@ -1,5 +1,6 @@
 export { Engine } from './engine.js'
 export { defaultEngineOptions, defaultGroupLimits } from './loop/options.js'
+export type { EngineObserver } from './engine.js'
 export type { EngineInit, EngineOptions, GroupInit, GroupLimits } from './loop/options.js'
 export type * from './loop/types.js'
 export type * from './group/group-handle.js'

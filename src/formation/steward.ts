@@ -3,9 +3,9 @@ import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, Remov
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
-import { readinessOf } from './pure/readiness.js'
+import { readinessOf, safetyAtLeader } from './pure/readiness.js'
 import { formerMembers, hopefulLearners, planStewardship, untilDue } from './pure/steward-plan.js'
-import { faultTolerance, unsafeReason, votersAfter } from './pure/voters.js'
+import { unsafeReason, votersAfter } from './pure/voters.js'
 import { Repeater } from '../base/async/repeater.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
 import type { GroupRecord } from './pure/group-record.js'
@@ -14,6 +14,7 @@ import type { Applicant, Plan, StewardOptions, StewardView } from './pure/stewar
 import type { JoinClaim, StewardGroup } from './types.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { Clock } from '../base/async/clock.js'
+import type { NodeFacts } from '../base/group-safety.js'
 import type { Configuration, MemberId, RaftStatus } from '../raft/types.js'
 
 /** Everything that a {@link Steward} needs from outside. */
@@ -29,8 +30,10 @@ export interface StewardPorts {
   }
   /** Checks whether the node is allowed to become a member. Rejects with NotAuthorizedError if not. */
   readonly admit: (claim: JoinClaim, options: { signal?: AbortSignal }) => Promise<void>
-  /** Called after each check, with the number of voters that may fail. */
-  readonly onFaultTolerance: (faultTolerance: number) => void
+  /** Returns the known trouble of nodes. Call `changed` when it changes. */
+  readonly nodes?: () => NodeFacts | undefined
+  /** Called after each check, with the number of voters that may fail, and what lowers it. */
+  readonly onFaultTolerance: (faultTolerance: number, faults: readonly string[]) => void
   /** Reports changes and failures as text for people. */
   readonly onProgress: (detail: string) => void
 }
@@ -209,7 +212,8 @@ export class Steward implements AsyncDisposable {
     this.#checkLeading()
     const liveMembers = await this.ports.group.liveMembers({ signal })
     const { since } = this.#checkLeading()
-    return readinessOf({ ...this.view(), liveMembers, knowsCandidates: this.ports.clock.now() - since >= INTRODUCTION_MS })
+    const nodes = this.ports.nodes?.()
+    return readinessOf({ ...this.view(), liveMembers, nodes, knowsCandidates: this.ports.clock.now() - since >= INTRODUCTION_MS })
   }
 
   async close (): Promise<void> {
@@ -246,7 +250,8 @@ export class Steward implements AsyncDisposable {
     // That pause is over. If this process is suspended from now on, the time must not count as silence of others.
     this.#checkLeading().plannedMs = 0
     const { status, health } = view
-    this.ports.onFaultTolerance(faultTolerance(status.configuration.voters, member => health.isActive(member)))
+    const { faultTolerance, faults } = safetyAtLeader(view, member => health.isActive(member), this.ports.nodes?.())
+    this.ports.onFaultTolerance(faultTolerance, faults)
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
     return view
   }

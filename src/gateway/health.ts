@@ -1,3 +1,4 @@
+import { describeShortfall } from '../base/group-safety.js'
 import { nodeFailure } from '../node/service/node-failure.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { ServedPools } from './served-pools.js'
@@ -6,7 +7,8 @@ import type { Cluster, ClusterStats, Raft } from '../api/api.js'
 /** The result of a health check: 200 or 503, with a reason for each namespace that fails it, or for the whole `node`. */
 export interface Health { readonly ok: boolean, readonly reasons: Readonly<Record<string, string>> }
 
-type Check = (cluster: Cluster) => string | undefined
+/** `isServed`: whether HTTP clients may know the namespace and its members. */
+type Check = (cluster: Cluster, isServed?: boolean) => string | undefined
 
 /** Checks whether this node serves a namespace: it is a member, and has a leader. */
 export const whyNotServing: Check = cluster => {
@@ -17,15 +19,17 @@ export const whyNotServing: Check = cluster => {
 }
 
 /** Checks whether the group keeps its majority if this node stops now. */
-const canSpareThisNode: Check = cluster => {
+const canSpareThisNode: Check = (cluster, isServed) => {
   const stats = cluster.stats()
   // The group has lost a failed member already, and a restart may bring it back.
   if (stats.state === 'failed' || !isVoter(stats, cluster)) return undefined
   if (stats.faultTolerance === undefined) {
     return `${stats.leader === undefined ? 'there is no leader' : 'the leader is new'}, so it is not known how many voters may fail`
   }
-  if (stats.faultTolerance < 0) return 'the majority of the voters is lost'
-  return stats.faultTolerance < 1 ? 'no voter may fail now' : undefined
+  const { faultTolerance, faults = [], diskStalled = false } = stats
+  // A voter with a stalled disk is not counted, so the group has its majority without it.
+  if (faultTolerance >= (diskStalled ? 0 : 1)) return undefined
+  return describeShortfall({ faultTolerance, faults: isServed === true ? faults : [] })
 }
 
 const isVoter = ({ configuration: { voters, outgoing } }: ClusterStats, cluster: Cluster): boolean => {
@@ -43,7 +47,8 @@ export function checkReady (raft: Raft, served: ServedNamespaces, pools: ServedP
   const look: Check = cluster => pools.contains(cluster.namespace) ? undefined : whyNotServing(cluster)
   const own = check(served, look, 'this node has not joined it yet')
   const missing = Object.fromEntries(pools.missing().map(pool => [pool, 'this node has not opened the pool yet']))
-  const reasons = { ...checkAlive(raft).reasons, ...own.reasons, ...missing }
+  const disk: Health['reasons'] = raft.stats().diskStalled === true ? { node: 'its disk does not finish its writes' } : {}
+  const reasons = { ...disk, ...checkAlive(raft).reasons, ...own.reasons, ...missing }
   return { ok: Object.keys(reasons).length === 0, reasons }
 }
 
@@ -59,7 +64,7 @@ const UNNAMED = 'a namespace that is not served here'
  */
 function check (served: ServedNamespaces, look: Check, missing?: string): Health {
   const reasons = Object.fromEntries(served.ofNode().flatMap(({ name = UNNAMED, cluster }) => {
-    const reason = cluster === undefined ? missing : look(cluster)
+    const reason = cluster === undefined ? missing : look(cluster, name !== UNNAMED)
     return reason === undefined ? [] : [[name, reason]]
   }))
   return { ok: Object.keys(reasons).length === 0, reasons }

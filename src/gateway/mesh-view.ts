@@ -30,6 +30,7 @@ export interface NamespaceView {
   readonly leader?: string | undefined
   readonly commitIndex: number
   readonly faultTolerance?: number | undefined
+  readonly faults?: readonly string[] | undefined
   readonly needsDecision?: string | undefined
   readonly quota?: QuotaStatus | undefined
   /** Number of other groups under this name. */
@@ -95,10 +96,10 @@ export class MeshView {
 
   #view (cluster: Cluster): NamespaceView {
     const own = cluster.stats()
-    const { namespace, clusterId, state, term, leader, commitIndex, faultTolerance, needsDecision, otherGroups } = own
+    const { namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision, otherGroups } = own
     const leading = leader === this.node.peerId.toString() ? own : this.#known.get(`${namespace} ${leader}`)?.stats
     return {
-      namespace, clusterId, state, term, leader, commitIndex, faultTolerance, needsDecision,
+      namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
       quota: own.quota,
       otherGroups: otherGroups.length,
       members: cluster.members().map(member => {

@@ -334,7 +334,7 @@ describe('Steward', () => {
       await clock.advance(6_000)
       expect(await readiness()).toBe(true)
       group.liveMembers = async () => new Set(['A.1', 'B.1'])
-      expect(await steward.readiness()).toEqual({ ready: false, faultTolerance: 0, why: expect.stringMatching(/1 of 3 do not answer: C\.1/) as string })
+      expect(await steward.readiness()).toEqual({ ready: false, faultTolerance: 0, why: expect.stringMatching(/no voter may fail now: node C does not answer/) as string })
     })
 
     it('is false while a node with a lost disk is still a learner', async () => {

@@ -15,17 +15,17 @@ async function showStatus (client: Client, _parsed: Parsed, { signal, output, js
 
 async function listMembers (client: Client, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const answer = await client.members({ signal })
-  const { faultTolerance, unreachable }: Availability = await client.stats({ signal }).catch((error: unknown) => {
+  const { faultTolerance, faults, unreachable }: Availability = await client.stats({ signal }).catch((error: unknown) => {
     // A peer without the right to read still gets a short list of members.
     if (error instanceof NotAuthorizedError) return {}
     throw error
   })
-  const availability = { faultTolerance, unreachable }
+  const availability = { faultTolerance, faults, unreachable }
   printLines(output, json ? [toJson({ ...plainMembers(answer), ...availability })] : memberLines(client.namespace, answer, availability))
   return 0
 }
 
-type Availability = Pick<ClusterStats, 'faultTolerance' | 'unreachable'>
+type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable'>
 
 function toleranceText (faultTolerance: number | undefined): string {
   if (faultTolerance === undefined) return 'not known'
@@ -46,7 +46,8 @@ function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
 }
 
 function memberLines (
-  namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers, { faultTolerance, unreachable = [] }: Availability
+  namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers,
+  { faultTolerance, faults = [], unreachable = [] }: Availability
 ): string[] {
   const rows = members.map(({ peer, name = '-', voter, incarnation, addresses }) => [
     peer.toString(), voter ? 'voter' : 'learner',
@@ -56,7 +57,8 @@ function memberLines (
   return [
     `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
       `may fail: ${toleranceText(faultTolerance)}`,
-    ...table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows])
+    ...table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows]),
+    ...faults.map(fault => `fault: ${fault}`)
   ]
 }
 
@@ -71,6 +73,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['state', `${state}, term ${term}`],
     ['leader', leader ?? 'none'],
     ['may fail', toleranceText(faultTolerance)],
+    ...(stats.faults ?? []).map(fault => ['fault', fault]),
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
     ...stats.disk === undefined ? [] : [['disk', diskText(stats.disk)]],
     ['committed', String(commitIndex)],

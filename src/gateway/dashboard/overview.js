@@ -6,17 +6,20 @@ import { drawQuota } from './quota.js'
 import { drawTimeline } from './timeline.js'
 
 /** Returns what is wrong with a group, in words, or undefined. */
-export function problemOf ({ faultTolerance, leader, members, otherGroups, needsDecision, state }) {
+export function problemOf ({ faultTolerance, faults = [], leader, members, otherGroups, needsDecision, state }) {
+  const why = faults.length === 0 ? '' : `: ${faults.join(', and ')}`
   if (needsDecision !== undefined) return { level: 'bad', text: needsDecision }
   if (state === 'failed') return { level: 'bad', text: 'The group has failed on this node. The log of the node has the cause' }
   if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }
   if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
-  if (faultTolerance < 0) return { level: 'bad', text: 'The majority of the voters is lost, so nothing can be written' }
+  if (faultTolerance < 0) return { level: 'bad', text: `The majority of the voters is lost, so nothing can be written${why}` }
   if (leader === undefined) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
   const short = members.filter(({ disk }) => disk !== undefined && disk.state !== 'ok')
   if (short.length > 0) return { level: 'warn', text: `Short of disk space: ${short.map(({ peer }) => shortPeer(peer)).join(', ')}` }
   const voters = members.filter(({ voter }) => voter).length
-  if (faultTolerance !== undefined && faultTolerance < 1 && voters > 1) return { level: 'warn', text: 'If one more voter fails, writes stop' }
+  if (faultTolerance !== undefined && faultTolerance < 1 && voters > 1) {
+    return { level: 'warn', text: `If one more voter fails, writes stop${why}` }
+  }
   return undefined
 }
 

@@ -21,6 +21,7 @@ const stats = z.looseObject({
   appliedIndex: z.int(),
   lastIndex: z.int(),
   faultTolerance: z.int().optional().describe('Number of voters that may fail now'),
+  faults: z.array(z.string()).readonly().optional().describe('What lowers `faultTolerance`: which node, and why'),
   quota: quotaSchema.optional(),
   members: z.array(z.object({ peer: z.string(), voter: z.boolean(), leader: z.boolean() }))
 })

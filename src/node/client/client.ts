@@ -304,22 +304,30 @@ export class Client extends KvHandle implements ClientApi {
 
   async ready ({ member, ...options }: ReadyOptions & { member?: PeerId | string } = {}): Promise<void> {
     const { timeoutMs, signal, onProgress } = checkReady(options)
+    const { clock, namespace } = this.init
+    let latest: { missing: string, at: number } | undefined
     const onFailedAttempt = (error: Error): void => {
       const missing = missingIn(error)
-      if (missing !== undefined) onProgress?.(missing)
+      if (missing === undefined) return
+      latest = { missing, at: clock.now() }
+      onProgress?.(missing)
     }
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     // Several short requests, so that the client notices if the member dies.
-    const until = this.init.clock.now() + timeoutMs
+    const until = clock.now() + timeoutMs
     for (let ms = onProgress === undefined ? READY_MS : FIRST_PROGRESS_MS; ; ms = Math.min(2 * ms, READY_MS)) {
-      const left = until - this.init.clock.now()
+      const left = until - clock.now()
       try {
         const read: Read<unknown> = (response, peer) => requireField(response.readiness, 'whether it is ready', peer)
         const limits = { signal, at, timeoutMs: Math.min(left, ms), onFailedAttempt }
         await this.#requests.request('ready', { ready: { group: false } }, read, limits)
         return
       } catch (error) {
-        if (!(error instanceof UnavailableError || error instanceof NoLeaderError) || left <= ms) throw error
+        if (!(error instanceof UnavailableError || error instanceof NoLeaderError)) throw error
+        if (left > ms) continue
+        // The last attempts are too short for an answer, so their errors would blame a member that runs.
+        if (latest === undefined || clock.now() - latest.at > READY_MS) throw error
+        throw new UnavailableError(`${namespace} is not ready after ${Math.round(timeoutMs)} ms: ${latest.missing}`, { cause: error })
       }
     }
   }

@@ -299,6 +299,7 @@ export class Cluster extends KvHandle implements ClusterApi {
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
+    if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
     const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0
     if (cronJobsAhead > 0) Object.assign(stats, { cronJobsAhead })
     const accepts = access.policy?.merge?.accepts ?? []

@@ -12,6 +12,7 @@ import type { Scrubs } from './scrubs.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandPort } from '../protocol/requests.js'
+import type { NodeHealth } from '../health/node-health.js'
 import type { NodeSpace } from '../space/node-space.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeriodicSweep, Visited } from '../../base/async/periodic-sweep.js'
@@ -90,6 +91,8 @@ export interface NodeContext {
   readonly scrubs: Scrubs
   /** The disk space of this node, and of those that are short of it. Absent without a data directory, and in simulations. */
   readonly space?: NodeSpace | undefined
+  /** Which disks are stalled, and which nodes do not reach each other. Absent without a data directory. */
+  readonly health?: NodeHealth | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn?: (message: string, kind?: 'damage' | 'repair' | 'waiting') => void
   /** The names of this node and of the other members. Absent in simulations. */

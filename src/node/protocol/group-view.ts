@@ -70,11 +70,11 @@ export function memberList (host: MemberSource, group: GroupHandle, names?: Name
 }
 
 type MemberFacts = Pick<ClusterStats,
-  'state' | 'provisional' | 'otherGroups' | 'refused' | 'faultTolerance' | 'unreachable' | 'needsDecision' | 'connections'>
+  'state' | 'provisional' | 'otherGroups' | 'refused' | 'faultTolerance' | 'faults' | 'unreachable' | 'needsDecision' | 'connections'>
 
 /** Returns the statistics of a member. `facts`: those that the group itself does not know. */
 export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats {
-  const { state, provisional, otherGroups, refused, faultTolerance, unreachable, needsDecision, connections } = facts
+  const { state, provisional, otherGroups, refused, faultTolerance, faults = [], unreachable, needsDecision, connections } = facts
   const status = group.status()
   const stats = group.stats()
   // Without the policy, because clients that may read keys need not know who else may.
@@ -95,6 +95,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     provisional,
     otherGroups,
     ...(faultTolerance === undefined ? {} : { faultTolerance }),
+    ...(faults.length === 0 ? {} : { faults }),
     ...(unreachable === undefined ? {} : { unreachable }),
     ...(needsDecision === undefined ? {} : { needsDecision }),
     commandSet: commandSetOf(status.configuration),

@@ -11,6 +11,7 @@ const CODES = {
   clock: 'RAFTMESH_CRON_AHEAD',
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
+  stall: 'RAFTMESH_DISK_STALLED',
   space: 'RAFTMESH_DISK_SPACE',
   waiting: 'RAFTMESH_WAITING'
 } as const

@@ -6,7 +6,7 @@ import { InvalidArgumentError, MembershipError, NamespaceDeletedError, Unavailab
 import { Engine } from '../../engine/index.js'
 import { KvBudgets } from '../../machine/index.js'
 import { Deletions, openNodeStore } from '../../storage/index.js'
-import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames } from '../../wire/index.js'
+import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames, peerIdOf } from '../../wire/index.js'
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
 import { AddressBook } from '../peers/address-book.js'
 import { AddressNotes } from '../peers/address-notes.js'
@@ -39,6 +39,8 @@ import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
 import { PollLimit, SCANS } from '../peers/poll-limit.js'
 import { Scrubs } from '../peers/scrubs.js'
+import { NodeHealth } from '../health/node-health.js'
+import { soleRelay } from '../health/relays.js'
 import { NodeSpace } from '../space/node-space.js'
 import { hasMetPeers } from '../peers/unknown-node.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
@@ -192,6 +194,14 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
           warn: message => { logger.warn(message, 'space') },
           ...this.#init[SPACE_OVERRIDES]
         })
+      const health = engine === undefined
+        ? undefined
+        : engine.observer = new NodeHealth({
+          self: peerId, clock, port, engine, log: components.logger.forComponent('raft:health'),
+          relayTo: peer => soleRelay(components.connectionManager.getConnections(peerIdOf(peer))),
+          describe: names.describe,
+          warn: message => { logger.warn(message, 'stall') }
+        })
       const openings = new TaskLimit(OPENINGS)
       const balancer = engine === undefined || !this.#init.balanceLeaders
         ? undefined
@@ -223,6 +233,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
         scrubs: new Scrubs(clock),
         space,
+        health,
         warn: logger.warn,
         names,
         rendezvous,
@@ -300,6 +311,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     rendezvous.stop()
     node.exchange.stop()
     node.names?.stop()
+    node.health?.stop()
     await node.addressBook?.stop()
     await node.deletions?.stop()
     node.deadlines.close()
@@ -430,6 +442,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       commands,
       links: linked,
       ...(node.space === undefined ? {} : { disk: node.space.stats() }),
+      ...(node.health?.isStalled === true ? { diskStalled: true } : {}),
       used: {
         partialBytes: partial.bytes,
         partialEvicted: partial.evicted,

@@ -154,7 +154,7 @@ export function requestBytes (r: Request): number {
     for (const bytes of [...r.meet.places, ...r.meet.reports]) size += bytes.byteLength + ELEMENT_BYTES
   }
   if (r.leaderLoad !== undefined) size += groupsBytes(r.leaderLoad)
-  return size
+  return size + healthBytes(r)
 }
 
 /** Estimates how many bytes a response takes in a frame, like {@link requestBytes}. */
@@ -185,6 +185,13 @@ export function responseBytes (r: Response): number {
   for (const p of [...r.peerList?.peers ?? [], ...r.met?.peers ?? []]) size += textBytes(p.peer) + p.record.byteLength + 16
   for (const { peers, report } of r.met?.places ?? []) size += 2 * ELEMENT_BYTES + 4 * peers.length + (report?.byteLength ?? 0)
   if (r.leaderLoad !== undefined) size += groupsBytes(r.leaderLoad)
+  return size + healthBytes(r)
+}
+
+function healthBytes ({ groupHealth, healthReport }: Request | Response): number {
+  let size = 0
+  for (const fault of groupHealth?.faults ?? []) size += textBytes(fault)
+  for (const { peer, relay = '' } of healthReport?.paths ?? []) size += textBytes(peer, relay) + ELEMENT_BYTES
   return size
 }
 

@@ -13,6 +13,7 @@ import { PeerExchange } from '../../../src/node/peers/peer-exchange.js'
 import { PollLimit } from '../../../src/node/peers/poll-limit.js'
 import { Scrubs } from '../../../src/node/peers/scrubs.js'
 import { STOP_NOTICE_MS } from '../../../src/node/member/requests/stopping.js'
+import { NodeHealth } from '../../../src/node/health/node-health.js'
 import { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 import { encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
 import { resolveClientOptions, resolveJoinOptions } from '../../../src/api/options.js'
@@ -81,7 +82,7 @@ export class SimNode {
   get up (): boolean { return this.life !== undefined }
 
   /** The services for requests without a namespace. */
-  get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> { return this.context as NodeContext }
+  get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' | 'health'> { return this.context as NodeContext }
 
   /** The parts of the current process that all namespaces share. */
   get shared (): NodeContext { return this.context as NodeContext }
@@ -128,7 +129,12 @@ export class SimNode {
     const addressBook = store === undefined ? undefined : new AddressBook({ store, peerStore, notes: addresses, events, clock, self: this.identity.peerId, log })
     const exchange = new PeerExchange({ components, addresses, port, clock, store, log })
     const deletions = store === undefined ? undefined : new Deletions(store, log)
+    // Older versions report nothing.
+    const health = engine === undefined || this.commandSet < COMMAND_SET
+      ? undefined
+      : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
     this.context = {
+      health,
       self: this.identity.peerId,
       components,
       logger: this.components.logger,

@@ -119,14 +119,16 @@ export class Membership {
     this.health = new GroupHealth({
       clock,
       random,
-      tell: async (peer, faultTolerance) => {
-        await this.peers.request(peer, { groupHealth: { faultTolerance } })
+      tell: async (peer, { faultTolerance, faults }) => {
+        await this.peers.request(peer, { groupHealth: { faultTolerance, faults: [...faults] } })
       },
       ask: async leader => {
-        const { groupHealth } = await this.peers.request(leader, { groupHealth: {} })
-        return groupHealth?.faultTolerance
+        const { groupHealth } = await this.peers.request(leader, { groupHealth: { faults: [] } })
+        const { faultTolerance, faults = [] } = groupHealth ?? {}
+        return faultTolerance === undefined ? undefined : { faultTolerance, faults }
       }
     })
+    node.health?.noteElectionTimeout(options.timings.electionMs)
   }
 
   /** Whether `start` has loaded what is needed to answer peers. */
@@ -283,6 +285,8 @@ export class Membership {
     own.commandSets?.changed()
     if (leading) this.#steward(own).setLeading(true)
     else own.steward?.setLeading(false)
+    if (leading) this.init.node.health?.watch(this.#onNodeFacts)
+    else this.init.node.health?.unwatch(this.#onNodeFacts)
     this.#joiner(own).changed()
     if (leader !== undefined) this.#strand(undefined)
     this.peers.setSettled(leader !== undefined && isMember(configuration, group.self))
@@ -396,6 +400,7 @@ export class Membership {
     const own = this.#current
     if (own === undefined) return
     this.init.node.memberChecks.delete(this)
+    this.init.node.health?.unwatch(this.#onNodeFacts)
     own.isStarted = false
     await own.joiner?.stop()
     own.provisionalTimer.stop()
@@ -410,6 +415,8 @@ export class Membership {
     const formation = this.#formation
     formation?.rest(() => { if (this.#formation === formation) this.#formation = undefined })
   }
+
+  readonly #onNodeFacts = (): void => { this.#current?.steward?.changed() }
 
   readonly #editPolicy: EditPolicy = async (group, edit) => {
     const { member, node: { clock }, log } = this.init
@@ -485,7 +492,8 @@ export class Membership {
       group,
       records: membershipRecords,
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
-      onFaultTolerance: faultTolerance => { health.measured(faultTolerance, activePeers(group)) },
+      nodes: () => this.init.node.health?.facts,
+      onFaultTolerance: (faultTolerance, faults) => { health.measured({ faultTolerance, faults }, activePeers(group)) },
       onProgress: detail => { this.#report('membership', detail) }
     }, { maxVoters, minVoters, replaceMs, removeMs })
   }

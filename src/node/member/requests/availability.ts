@@ -1,15 +1,15 @@
-import { faultTolerance } from '../../../formation/index.js'
+import { NO_NODE_FACTS, safetyOf } from '../../../base/group-safety.js'
 import { peerOf } from '../../../wire/index.js'
 import { allMembers, isMember } from '../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
-import type { Configuration, MemberId } from '../../../raft/types.js'
+import type { ClusterStats } from '../../../api/api.js'
+import type { MemberId } from '../../../raft/types.js'
 
 type Parts = Pick<MemberParts, 'route' | 'member' | 'membership' | 'node'>
 
-/** The fields of `ClusterStats` with the same names. */
-interface Availability { readonly faultTolerance?: number | undefined, readonly unreachable?: readonly string[] }
+type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable'>
 
-/** Returns how many voters may fail now, and which members this one cannot reach. A member outside its group knows neither. */
+/** Returns how many voters may fail now and why, and which members this one cannot reach. A member outside its group knows nothing. */
 export function availabilityOf ({ route, member, membership, node }: Parts): Availability {
   const status = member.group?.status()
   if (status === undefined || member.state === 'failed' || member.state === 'closed') return {}
@@ -20,17 +20,18 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
     ? progress.some(({ member, recentlyActive }) => member === other && recentlyActive)
     : node.engine?.network.isUp(peerOf(other)) === true)
   const unreachable = allMembers(configuration).filter(other => !isReached(other)).map(peerOf)
-  const counted = toleranceOf(configuration, isReached)
-  if (role === 'leader') return { faultTolerance: counted, unreachable }
-  if (member.leader !== undefined) return { faultTolerance: membership.health.faultTolerance, unreachable }
+  if (role !== 'leader' && member.leader !== undefined) return { ...membership.health.safety, unreachable }
+  const counted = safetyOf({
+    configuration,
+    leader: role === 'leader' ? id : undefined,
+    absenceOf: voter => isReached(voter) ? undefined : 'silent',
+    nodeOf: peerOf,
+    nodes: node.health?.facts ?? NO_NODE_FACTS
+  })
+  if (role === 'leader') return { ...counted, unreachable }
   // Another member reaches a leader, so the group has a majority that this one does not see.
   if (route.servedThrough !== undefined) return { unreachable }
-  if (counted < 0) return { faultTolerance: counted, unreachable }
+  if (counted.faultTolerance < 0) return { ...counted, unreachable }
   // A link does not prove that the group runs on that node. If no leader is elected in time, at least one vote is missing.
-  return { faultTolerance: route.isCutOff ? -1 : undefined, unreachable }
-}
-
-/** A joint configuration needs a majority of both its halves. */
-function toleranceOf ({ voters, outgoing }: Configuration, isReached: (member: MemberId) => boolean): number {
-  return Math.min(faultTolerance(voters, isReached), outgoing.length === 0 ? Infinity : faultTolerance(outgoing, isReached))
+  return { faultTolerance: route.isCutOff ? -1 : undefined, faults: counted.faults, unreachable }
 }

@@ -46,7 +46,7 @@ type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: 
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> &
-  Partial<Pick<NodeContext, 'isOperator' | 'self' | 'space'>>
+  Partial<Pick<NodeContext, 'health' | 'isOperator' | 'self' | 'space'>>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
@@ -56,6 +56,10 @@ export async function serve (
   if (request.diskReport !== undefined) {
     node.space?.reports.heard(from.peer, request.diskReport)
     return {}
+  }
+  if (request.healthReport !== undefined) {
+    if (node.health === undefined) throw new UnavailableError('This node hosts no groups, so it has no health to report')
+    return { healthReport: node.health.answer(from.peer, request.healthReport) }
   }
   if (request.compact !== undefined) return compact(node, request.compact.start, request.operatorToken, from)
   if (request.leaderLoad !== undefined) {
@@ -136,7 +140,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
     membership.access.checkAnyRead(sender.by, 'see the state of this member')
     return { stats: { json: JSON.stringify(host.cluster.stats()) } }
   }
-  if (request.groupHealth !== undefined) return groupHealth(host, request.groupHealth.faultTolerance, sender)
+  if (request.groupHealth !== undefined) return groupHealth(host, request.groupHealth, sender)
   member.checkOpen()
   if (request.leave !== undefined) return await leave(host, request.leave, options, sender)
   if (request.ready?.group === false) return await ready(host, request.ready, options, sender)
@@ -302,14 +306,16 @@ const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, op
 }
 
 /** With `faultTolerance`, the leader reports how many voters may fail. Without it, a member asks for that. */
-function groupHealth ({ member, membership }: RequestHost, faultTolerance: number | undefined, { peer }: Caller): Answer {
+function groupHealth ({ member, membership }: RequestHost, body: NonNullable<Request['groupHealth']>, { peer }: Caller): Answer {
+  const { faultTolerance, faults } = body
   const { access, health } = membership
   if (faultTolerance !== undefined) {
-    health.heard(peer, faultTolerance)
+    health.heard(peer, { faultTolerance, faults })
     return {}
   }
   access.checkAnyRead(peer, 'see how the group stands')
-  return { groupHealth: member.leading && health.faultTolerance !== undefined ? { faultTolerance: health.faultTolerance } : {} }
+  const safety = member.leading ? health.safety : undefined
+  return { groupHealth: { faultTolerance: safety?.faultTolerance, faults: [...safety?.faults ?? []] } }
 }
 
 const verify: Handler<unknown> = async (host, _body, options, { by }) => {

@@ -1,11 +1,14 @@
 import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError } from '../../../errors.js'
+import { describeShortfall } from '../../../base/group-safety.js'
 import { pause } from '../../../base/async/signals.js'
+import { availabilityOf } from './availability.js'
+import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
 import type { WhenReadyOptions } from '../membership/member-changes.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../../formation/index.js'
 
-type Parts = Pick<MemberParts, 'atRest' | 'member' | 'node' | 'operations' | 'options'>
+type Parts = Pick<MemberParts, 'atRest' | 'member' | 'membership' | 'node' | 'operations' | 'options' | 'route'>
 
 const POLL_MS = 250
 
@@ -28,14 +31,19 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
         'or call joinVoter() here')
     }
     let why: string
+    const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
     try {
-      const readiness = await look(parts, Math.min(requestMs, Math.max(1, endsAt - clock.now())), signal)
+      const readiness = await look(parts, limitMs, signal)
       if (readiness.ready) return readiness
       why = readiness.why
     } catch (error) {
       signal?.throwIfAborted()
       if (error instanceof ClosedError || error instanceof InvalidArgumentError || error instanceof NotAuthorizedError) throw error
-      why = (error as Error).message
+      // The leader waits for a silent voter before it answers. If the end of this wait cuts that short, the error blames the wrong nodes.
+      const { message } = error as Error
+      const shortfall = knownShortfall(parts)
+      if (limitMs < requestMs) why = shortfall ?? reported ?? unreachedVoters(parts) ?? message
+      else why = shortfall === undefined ? message : `${shortfall}. ${message}`
     }
     if (clock.now() >= endsAt) {
       throw new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
@@ -48,9 +56,24 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
 /** Returns what is missing, from the error of a member whose {@link whenReady} has timed out. Undefined for any other error. */
 export const missingIn = ({ message }: Error): string | undefined => / is not ready on this node after \d+ ms: (.*)/s.exec(message)?.[1]
 
+/** Returns why no voter may fail, as far as this member knows that without a request. */
+function knownShortfall (parts: Parts): string | undefined {
+  const { faultTolerance = 0, faults = [] } = availabilityOf(parts)
+  return faultTolerance < 1 && faults.length > 0 ? describeShortfall({ faultTolerance, faults }) : undefined
+}
+
+/** Names the voters that this member does not reach. The leader reports a silent voter only after a moment. */
+function unreachedVoters (parts: Parts): string | undefined {
+  const { member, node: { health } } = parts
+  const voters = member.group?.status().configuration.voters.map(peerOf) ?? []
+  const names = (availabilityOf(parts).unreachable ?? []).filter(peer => voters.includes(peer)).map(health?.facts.describe ?? String)
+  return names.length === 0 ? undefined : `this node does not reach node ${names.join(' and node ')}`
+}
+
 async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
   const { member, operations } = parts
   const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
+  if (parts.node.health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
   if (status === undefined) return notReady(member.damage ?? 'its group is forming')
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady('this node is joining the group')

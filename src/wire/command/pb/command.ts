@@ -539,6 +539,7 @@ export interface Request {
   compact?: Compact
   stopping?: Stopping
   memberClocks?: MemberClocks
+  healthReport?: HealthReport
 }
 
 export namespace Request {
@@ -789,6 +790,11 @@ export namespace Request {
         if (obj.memberClocks != null) {
           w.uint32(458)
           MemberClocks.codec().encode(obj.memberClocks, w)
+        }
+
+        if (obj.healthReport != null) {
+          w.uint32(602)
+          HealthReport.codec().encode(obj.healthReport, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1078,6 +1084,12 @@ export namespace Request {
               })
               break
             }
+            case 75: {
+              obj.healthReport = HealthReport.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.healthReport
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1132,6 +1144,7 @@ export interface Response {
   deleted?: Deleted
   quotaState?: QuotaState
   compaction?: CompactionState
+  healthReport?: HealthReport
   memberClocks?: MemberClocks
 }
 
@@ -1293,6 +1306,11 @@ export namespace Response {
         if (obj.compaction != null) {
           w.uint32(450)
           CompactionState.codec().encode(obj.compaction, w)
+        }
+
+        if (obj.healthReport != null) {
+          w.uint32(602)
+          HealthReport.codec().encode(obj.healthReport, w)
         }
 
         if (obj.memberClocks != null) {
@@ -1487,6 +1505,12 @@ export namespace Response {
             case 56: {
               obj.compaction = CompactionState.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.compaction
+              })
+              break
+            }
+            case 75: {
+              obj.healthReport = HealthReport.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.healthReport
               })
               break
             }
@@ -6186,6 +6210,7 @@ export namespace Leave {
 
 export interface GroupHealth {
   faultTolerance?: number
+  faults: string[]
 }
 
 export namespace GroupHealth {
@@ -6203,11 +6228,20 @@ export namespace GroupHealth {
           w.sint32(obj.faultTolerance)
         }
 
+        if (obj.faults != null && obj.faults.length > 0) {
+          for (const value of obj.faults) {
+            w.uint32(602)
+            w.string(value)
+          }
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
       }, (reader, length, opts = {}) => {
-        const obj: any = {}
+        const obj: any = {
+          faults: []
+        }
 
         const end = length == null ? reader.len : reader.pos + length
 
@@ -6217,6 +6251,14 @@ export namespace GroupHealth {
           switch (tag >>> 3) {
             case 1: {
               obj.faultTolerance = reader.sint32()
+              break
+            }
+            case 75: {
+              if (opts.limits?.faults != null && obj.faults.length === opts.limits.faults) {
+                throw new MaxLengthError('Decode error - repeated field "faults" had too many elements')
+              }
+
+              obj.faults.push(reader.string())
               break
             }
             default: {
@@ -6239,6 +6281,155 @@ export namespace GroupHealth {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupHealth>): GroupHealth {
     return decodeMessage(buf, GroupHealth.codec(), opts)
+  }
+}
+
+export interface HealthReport {
+  stalled: boolean
+  paths: IndirectPath[]
+}
+
+export namespace HealthReport {
+  let _codec: Codec<HealthReport>
+
+  export const codec = (): Codec<HealthReport> => {
+    if (_codec == null) {
+      _codec = message<HealthReport>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.stalled != null && obj.stalled !== false)) {
+          w.uint32(8)
+          w.bool(obj.stalled)
+        }
+
+        if (obj.paths != null && obj.paths.length > 0) {
+          for (const value of obj.paths) {
+            w.uint32(18)
+            IndirectPath.codec().encode(value, w)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          stalled: false,
+          paths: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.stalled = reader.bool()
+              break
+            }
+            case 2: {
+              if (opts.limits?.paths != null && obj.paths.length === opts.limits.paths) {
+                throw new MaxLengthError('Decode error - repeated field "paths" had too many elements')
+              }
+
+              obj.paths.push(IndirectPath.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.paths$
+              }))
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<HealthReport>): Uint8Array {
+    return encodeMessage(obj, HealthReport.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HealthReport>): HealthReport {
+    return decodeMessage(buf, HealthReport.codec(), opts)
+  }
+}
+
+export interface IndirectPath {
+  peer: string
+  relay?: string
+}
+
+export namespace IndirectPath {
+  let _codec: Codec<IndirectPath>
+
+  export const codec = (): Codec<IndirectPath> => {
+    if (_codec == null) {
+      _codec = message<IndirectPath>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.peer != null && obj.peer !== '')) {
+          w.uint32(10)
+          w.string(obj.peer)
+        }
+
+        if (obj.relay != null) {
+          w.uint32(18)
+          w.string(obj.relay)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          peer: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.peer = reader.string()
+              break
+            }
+            case 2: {
+              obj.relay = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<IndirectPath>): Uint8Array {
+    return encodeMessage(obj, IndirectPath.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<IndirectPath>): IndirectPath {
+    return decodeMessage(buf, IndirectPath.codec(), opts)
   }
 }
 

@@ -1,0 +1,105 @@
+import { majority } from '../raft/quorum.js'
+
+/** Two nodes without a direct path. With `relay`, that node carries their traffic. Without it, they do not reach each other. */
+export interface WeakPath { readonly ends: readonly [string, string], readonly relay?: string | undefined }
+
+/** Known trouble of nodes, which concerns all their groups. Nodes are named by their peer ids. */
+export interface NodeFacts {
+  /** Nodes whose disk does not finish a write. */
+  readonly stalled: ReadonlySet<string>
+  readonly paths: readonly WeakPath[]
+  /** Returns the name of a node for people. */
+  readonly describe: (peer: string) => string
+}
+
+export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), paths: [], describe: peer => peer }
+
+/** Why a voter does not count, as far as its group can see. */
+export type Absence = 'silent' | 'stopping'
+
+export interface SafetyView {
+  /** A joint configuration needs a majority of `outgoing` too. */
+  readonly configuration: { readonly voters: readonly string[], readonly outgoing: readonly string[] }
+  readonly leader: string | undefined
+  readonly absenceOf: (voter: string) => Absence | undefined
+  /** Returns the peer id of a voter's node. */
+  readonly nodeOf: (voter: string) => string
+  readonly nodes: NodeFacts
+}
+
+export interface GroupSafety {
+  /** Number of nodes that may fail now. If negative, at least that many voters are missing for a majority. */
+  readonly faultTolerance: number
+  /** What lowers that number, for people: which node, and why. */
+  readonly faults: readonly string[]
+}
+
+const REASONS = { silent: 'does not answer', stopping: 'is stopping', stalled: 'has a disk that does not finish its writes' }
+
+/**
+ * Returns how safe a group is. A fault tolerance of k means that whichever k nodes die now, the rest has or elects a leader, and commits.
+ * Every signal of health derives from this function.
+ */
+export function safetyOf (view: SafetyView): GroupSafety {
+  const { configuration: { voters, outgoing }, absenceOf, nodeOf, nodes } = view
+  const halves = outgoing.length === 0 ? [voters] : [voters, outgoing]
+  const faults: string[] = []
+  const working: string[] = []
+  for (const voter of new Set(halves.flat())) {
+    const absence = absenceOf(voter)
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? 'stalled' : absence
+    if (fault === undefined) working.push(voter)
+    else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
+  }
+  const spare = spareVotes(halves, working)
+  const peers = working.map(nodeOf)
+  const paths = nodes.paths.filter(({ ends }) => ends.every(end => peers.includes(end)))
+  if (paths.length === 0) return { faultTolerance: spare, faults }
+
+  const mortal = [...new Set([...peers, ...paths.flatMap(({ relay }) => relay ?? [])])]
+  const survives = (dead: readonly string[]): boolean => commits(view, halves, working, paths, dead)
+  let faultTolerance = Math.min(spare, -1)
+  while (faultTolerance < spare && everyChoice(mortal, faultTolerance + 1, survives)) faultTolerance++
+  if (faultTolerance < spare) faults.push(...paths.map(path => describePath(path, nodes)))
+  return { faultTolerance, faults }
+}
+
+/** Says why no voter may fail, for a group whose fault tolerance is below 1. */
+export function describeShortfall ({ faultTolerance, faults }: GroupSafety): string {
+  const state = faultTolerance < 0 ? 'the majority of the voters is lost' : 'no voter may fail now'
+  return faults.length === 0 ? state : `${state}: ${faults.join(', and ')}`
+}
+
+/** Returns by how many votes `present` exceeds the majority of the weaker half. */
+function spareVotes (halves: ReadonlyArray<readonly string[]>, present: readonly string[]): number {
+  return Math.min(...halves.map(half => half.filter(voter => present.includes(voter)).length - majority(half.length)))
+}
+
+/** Returns whether the group is sure to commit after the death of the nodes in `dead`. */
+function commits (
+  { leader, nodeOf }: SafetyView, halves: ReadonlyArray<readonly string[]>, working: readonly string[], paths: readonly WeakPath[],
+  dead: readonly string[]
+): boolean {
+  const broken = paths.filter(({ relay }) => relay === undefined || dead.includes(relay))
+  const reaches = (a: string, b: string): boolean => a === b || !broken.some(({ ends }) => ends.includes(a) && ends.includes(b))
+  let left = working.filter(voter => !dead.includes(nodeOf(voter)))
+  const hasMajority = (voter: string): boolean => spareVotes(halves, left.filter(other => reaches(nodeOf(voter), nodeOf(other)))) >= 0
+  if (leader !== undefined && left.includes(leader) && hasMajority(leader)) return true
+  // A voter that reaches no majority may have the longest log, and then votes for nobody. So it does not count for the others either.
+  for (;;) {
+    const electable = left.filter(hasMajority)
+    if (electable.length === left.length) return left.length > 0
+    left = electable
+  }
+}
+
+/** Returns whether `holds` is true for every choice of `count` items. */
+function everyChoice (items: readonly string[], count: number, holds: (chosen: string[]) => boolean, chosen: string[] = []): boolean {
+  if (count === 0) return holds(chosen)
+  return items.every((item, i) => everyChoice(items.slice(i + 1), count - 1, holds, [...chosen, item]))
+}
+
+function describePath ({ ends: [a, b], relay }: WeakPath, { describe }: NodeFacts): string {
+  const how = relay === undefined ? 'do not reach each other' : `reach each other only through ${describe(relay)}`
+  return `nodes ${describe(a)} and ${describe(b)} ${how}`
+}

@@ -1,0 +1,151 @@
+import { HealthReports } from './health-reports.js'
+import type { HealthReportsInit } from './health-reports.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { NodeFacts, WeakPath } from '../../base/group-safety.js'
+import type { Engine, EngineObserver } from '../../engine/index.js'
+import type { HealthReport } from '../../wire/index.js'
+
+export interface NodeHealthInit extends Pick<HealthReportsInit, 'clock' | 'log' | 'port'> {
+  /** This node's peer id. */
+  readonly self: string
+  readonly engine: Pick<Engine, 'neighbours'> & {
+    readonly network: Pick<Engine['network'], 'isUp'>
+    readonly writes: Pick<Engine['writes'], 'stalledFor'>
+  }
+  /** Returns the node that carries all connections to a peer. Undefined if one of them is direct. */
+  readonly relayTo?: (peer: string) => string | undefined
+  readonly describe: NodeFacts['describe']
+  readonly warn: (message: string) => void
+}
+
+const CHECK_MS = 500
+/** Number of checks for which a link must be down, or up again, before that counts. A node that restarts needs time to dial the others. */
+const SETTLING_CHECKS = 6
+/** A disk is stalled if a write takes longer than this many election timeouts, and longer than `MIN_STALL_MS`. */
+const STALL_ELECTIONS = 3
+const MIN_STALL_MS = 2_000
+/** Shortest time between two warnings, because a slow disk may stall again and again. */
+const WARNING_MS = 60_000
+/** Maximum number of paths in a report. */
+const MAX_PATHS = 256
+
+/**
+ * Finds out whether this node's disk finishes its writes, and which neighbours the node reaches. Together with the reports of the
+ * neighbours, that gives the {@link NodeFacts} for all groups. An idle node runs no timer and sends nothing.
+ */
+export class NodeHealth implements EngineObserver {
+  #facts: NodeFacts
+  #own: HealthReport = { stalled: false, paths: [] }
+  readonly #reports: HealthReports
+  /** For each neighbour, the number of checks since its link went up or down. Checks and not time, because this process may be paused. */
+  readonly #linkAges = new Map<string, number>()
+  readonly #listeners = new Set<() => void>()
+  #electionMs = Infinity
+  #wasOverdue = false
+  #warnedAt = -Infinity
+  #timer: Timer | undefined
+  #isStopped = false
+
+  constructor (private readonly init: NodeHealthInit) {
+    this.#facts = { stalled: new Set(), paths: [], describe: init.describe }
+    this.#reports = new HealthReports({ ...init, own: () => this.#own, onChange: () => { this.#plan() } })
+  }
+
+  get facts (): NodeFacts { return this.#facts }
+
+  /** Whether a write to this node's disk is overdue. */
+  get isStalled (): boolean { return this.#own.stalled }
+
+  /** Call it for each group. The shortest election timeout decides when the disk counts as stalled. */
+  noteElectionTimeout (ms: number): void { this.#electionMs = Math.min(this.#electionMs, ms) }
+
+  /** Calls `listener` whenever the facts have changed, until `unwatch`. */
+  watch (listener: () => void): void { this.#listeners.add(listener) }
+  unwatch (listener: () => void): void { this.#listeners.delete(listener) }
+
+  /**
+   * Takes the report of a neighbour, and returns that of this node.
+   *
+   * @throws NotAuthorizedError if the peer shares no group with this node
+   */
+  answer (peer: string, report: HealthReport): HealthReport { return this.#reports.answer(peer, report) }
+
+  onTurn (): void { this.#plan() }
+
+  onLink (peer: string): void {
+    this.#linkAges.delete(peer)
+    this.#reports.forget(peer)
+    this.#plan()
+  }
+
+  stop (): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+    this.#reports.stop()
+  }
+
+  #plan (): void {
+    if (this.#timer === undefined && !this.#isStopped) this.#timer = this.init.clock.setTimer(CHECK_MS, () => { this.#check() })
+  }
+
+  #check (): void {
+    const { clock, engine: { neighbours, writes } } = this.init
+    this.#timer = undefined
+    for (const peer of this.#linkAges.keys()) if (!neighbours.has(peer)) this.#linkAges.delete(peer)
+    for (const peer of neighbours) this.#linkAges.set(peer, (this.#linkAges.get(peer) ?? 0) + 1)
+    const writingMs = writes.stalledFor(clock.now())
+    const own = { stalled: this.#checkDisk(writingMs), paths: [...neighbours].flatMap(peer => this.#pathTo(peer)).slice(0, MAX_PATHS) }
+    if (JSON.stringify(own) !== JSON.stringify(this.#own)) {
+      this.#own = own
+      this.#reports.changed()
+    }
+    const isSending = this.#reports.send(neighbours)
+    this.#updateFacts()
+    if (isSending || writingMs > 0 || [...neighbours].some(peer => !this.#isSettled(peer))) this.#plan()
+  }
+
+  /** Returns whether the disk is stalled, and warns when that begins. */
+  #checkDisk (writingMs: number): boolean {
+    const { clock, log, warn } = this.init
+    const isOverdue = writingMs > Math.max(MIN_STALL_MS, STALL_ELECTIONS * this.#electionMs)
+    // After a pause of this process, one check may run before the end of a write is noticed.
+    const isStalled = isOverdue && this.#wasOverdue
+    this.#wasOverdue = isOverdue
+    if (!isStalled && this.isStalled) log('the disk finishes its writes again')
+    if (isStalled && !this.isStalled && clock.now() - this.#warnedAt >= WARNING_MS) {
+      this.#warnedAt = clock.now()
+      warn(`The disk of this node has not finished a write for ${Math.round(writingMs / 1_000)} s. ` +
+        'Until it does, the node is not ready and does not count as a voter. Check the disk, and stop no other node')
+    }
+    return isStalled
+  }
+
+  #isSettled (peer: string): boolean { return (this.#linkAges.get(peer) ?? 0) >= SETTLING_CHECKS }
+
+  #pathTo (peer: string): HealthReport['paths'] {
+    const { engine, relayTo } = this.init
+    if (!engine.network.isUp(peer)) return this.#isSettled(peer) ? [{ peer }] : []
+    const relay = relayTo?.(peer)
+    return relay === undefined ? [] : [{ peer, relay }]
+  }
+
+  #updateFacts (): void {
+    const { self, engine, describe } = this.init
+    const runs = (peer: string): boolean => peer === self || (this.#isSettled(peer) && engine.network.isUp(peer))
+    const stalled: string[] = []
+    const byPair = new Map<string, WeakPath>()
+    for (const [from, report] of [[self, this.#own] as const, ...this.#reports.all]) {
+      if (report.stalled) stalled.push(from)
+      for (const { peer, relay } of report.paths.slice(0, MAX_PATHS)) {
+        const ends = [from, peer].sort() as [string, string]
+        // A node that is down or has just returned is no news. Each group sees for itself which members this node does not reach.
+        if (relay === undefined && (ends.includes(self) || !ends.every(runs))) continue
+        if (relay === undefined || !byPair.has(ends.join())) byPair.set(ends.join(), { ends, relay })
+      }
+    }
+    const paths = [...byPair.keys()].sort().map(pair => byPair.get(pair) as WeakPath)
+    if (JSON.stringify([stalled.sort(), paths]) === JSON.stringify([[...this.#facts.stalled], this.#facts.paths])) return
+    this.#facts = { stalled: new Set(stalled), paths, describe }
+    for (const listener of this.#listeners) listener()
+  }
+}

@@ -1,0 +1,67 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { NO_NODE_FACTS, safetyOf } from '../../src/base/group-safety.js'
+import type { GroupSafety, SafetyView, WeakPath } from '../../src/base/group-safety.js'
+
+interface Situation {
+  voters: string[], outgoing?: string[], leader?: string | undefined, silent?: string[], stopping?: string[], stalled?: string[], paths?: WeakPath[]
+}
+
+function safety ({ voters, outgoing = [], leader, silent = [], stopping = [], stalled = [], paths = [] }: Situation): GroupSafety {
+  const absenceOf: SafetyView['absenceOf'] = voter => stopping.includes(voter) ? 'stopping' : silent.includes(voter) ? 'silent' : undefined
+  return safetyOf({ configuration: { voters, outgoing }, leader, absenceOf, nodeOf: voter => voter, nodes: { ...NO_NODE_FACTS, stalled: new Set(stalled), paths } })
+}
+
+const subsets = (items: string[]): string[][] => items.reduce<string[][]>((all, item) => [...all, ...all.map(set => [...set, item])], [[]])
+const orders = (items: string[]): string[][] => items.length === 0 ? [[]] : items.flatMap(item => orders(items.filter(other => other !== item)).map(rest => [item, ...rest]))
+
+/** Plays the election for every order of the logs' lengths. A voter votes only for a candidate whose log is at least as long as its own. */
+function commitsWithout (dead: string[], { voters, outgoing = [], leader, silent = [], stalled = [], paths = [] }: Situation): boolean {
+  const alive = [...new Set([...voters, ...outgoing])].filter(voter => ![...dead, ...silent, ...stalled].includes(voter))
+  const reaches = (a: string, b: string): boolean => a === b || paths.every(({ ends, relay }) => {
+    return !(ends.includes(a) && ends.includes(b)) || (relay !== undefined && !dead.includes(relay))
+  })
+  const wins = (candidate: string, willing: string[]): boolean => [voters, outgoing].every(half => {
+    return half.length === 0 || 2 * half.filter(voter => willing.includes(voter) && reaches(candidate, voter)).length > half.length
+  })
+  if (leader !== undefined && alive.includes(leader) && wins(leader, alive)) return true
+  return orders(alive).every(order => order.some((candidate, i) => wins(candidate, order.slice(0, i + 1))))
+}
+
+describe('the safety of a group', () => {
+  const three = { voters: ['a', 'b', 'c'], leader: 'a' }
+
+  it('is the largest number of nodes whose death the rest always survives', () => {
+    const nodes = ['a', 'b', 'c', 'd', 'e']
+    const few = fc.subarray(nodes, { maxLength: 1 })
+    const ends = fc.subarray(nodes, { minLength: 2, maxLength: 2 }) as fc.Arbitrary<[string, string]>
+    const relay = fc.option(fc.constantFrom('a', 'b', 'relay'), { nil: undefined, freq: 2 })
+    const situations = fc.record({
+      voters: fc.oneof(fc.constant(nodes), fc.subarray(nodes, { minLength: 1 })),
+      outgoing: fc.oneof(fc.constant<string[]>([]), fc.subarray(nodes)),
+      leader: fc.option(fc.constantFrom(...nodes), { nil: undefined }),
+      silent: few,
+      stalled: few,
+      paths: fc.array(fc.record({ ends, relay }), { maxLength: 4 })
+    })
+    fc.assert(fc.property(situations, situation => {
+      const fatal = subsets([...nodes, 'relay']).sort((a, b) => a.length - b.length).find(dead => !commitsWithout(dead, situation)) as string[]
+      expect(Math.max(-1, safety(situation).faultTolerance)).toBe(fatal.length - 1)
+    }), { numRuns: 400 })
+  })
+
+  it.each<[Partial<Situation>, number, string[]]>([
+    [{}, 1, []],
+    [{ silent: ['c'] }, 0, ['node c does not answer']],
+    [{ stopping: ['c'] }, 0, ['node c is stopping']],
+    [{ stalled: ['b', 'learner'] }, 0, ['node b has a disk that does not finish its writes']],
+    [{ silent: ['b', 'c'] }, -1, ['node b does not answer', 'node c does not answer']],
+    [{ paths: [{ ends: ['b', 'c'] }] }, 0, ['nodes b and c do not reach each other']],
+    [{ paths: [{ ends: ['b', 'c'], relay: 'a' }] }, 0, ['nodes b and c reach each other only through a']],
+    [{ paths: [{ ends: ['b', 'c'], relay: 'other' }] }, 1, []],
+    [{ paths: [{ ends: ['b', 'learner'] }] }, 1, []],
+    [{ silent: ['c'], paths: [{ ends: ['b', 'c'] }] }, 0, ['node c does not answer']]
+  ])('names what is missing: %j', (situation, faultTolerance, faults) => {
+    expect(safety({ ...three, ...situation })).toEqual({ faultTolerance, faults })
+  })
+})

@@ -1,0 +1,153 @@
+import { describe, expect, it } from 'vitest'
+import { inMacrotask } from './drain.js'
+import { hostOf, namespace, Triangle } from './triangle.js'
+import type { SimNode } from './sim-node.js'
+
+/** Waits until all running members report this, and returns how long that took. */
+function untilAllSay (triangle: Triangle, faultTolerance: number, faults?: string[]): number {
+  const { scheduler, nodes } = triangle.world
+  const began = scheduler.now
+  triangle.until(`all say that ${faultTolerance} may fail`, () => nodes.filter(node => node.up).every(node => {
+    const stats = hostOf(node).cluster.stats()
+    return stats.faultTolerance === faultTolerance && String(stats.faults) === String(faults)
+  }))
+  return scheduler.now - began
+}
+
+function wait (triangle: Triangle, ms: number): void { triangle.world.await('time passes', 2 * ms, async () => { await triangle.world.sleep(ms) }) }
+
+/** Kills a node, and returns whether another one can still write. */
+function writesWithout (triangle: Triangle, victim: SimNode, writer: SimNode): boolean {
+  victim.crash()
+  wait(triangle, 3_000)
+  return triangle.await('the write ends', async () => await hostOf(writer).cluster.set('after', 'v').then(() => true, () => false))
+}
+
+const whyNotReady = (triangle: Triangle, ready: () => Promise<void>): string => {
+  return triangle.await('the wait ends', async () => await ready().then(() => 'ready', (error: Error) => error.message))
+}
+
+describe('a follower with a frozen disk', () => {
+  const stalled = ({ name }: SimNode): string[] => [`node ${name} has a disk that does not finish its writes`]
+
+  function frozen (ms: number): Triangle {
+    const triangle = new Triangle()
+    untilAllSay(triangle, 1)
+    triangle.cutOff.disk.stall(ms)
+    triangle.await('the others write', async () => await hostOf(triangle.leader).cluster.set('k', 'v'))
+    expect(untilAllSay(triangle, 0, stalled(triangle.cutOff))).toBeLessThan(5_000)
+    return triangle
+  }
+
+  it('does not count and is not ready, and the group indeed needs both other voters', async () => {
+    await inMacrotask(() => {
+      const triangle = frozen(600_000)
+      const { leader, between, cutOff, cluster } = triangle
+      expect(cluster.stats().diskStalled).toBe(true)
+      expect(whyNotReady(triangle, async () => { await cluster.ready({ timeout: 1_000 }) })).toMatch(/the disk of this node/)
+      expect(whyNotReady(triangle, async () => { await hostOf(between).cluster.ready({ timeout: 1_000 }) })).toContain(stalled(cutOff)[0])
+      expect(writesWithout(triangle, between, leader)).toBe(false)
+    })
+  })
+
+  it('counts again within seconds after the thaw, and the group then survives the loss of its leader', async () => {
+    await inMacrotask(() => {
+      const triangle = frozen(15_000)
+      wait(triangle, triangle.cutOff.disk.stalledUntil - triangle.world.scheduler.now)
+      expect(untilAllSay(triangle, 1)).toBeLessThan(2_000)
+      expect(whyNotReady(triangle, async () => { await triangle.cluster.ready({ timeout: 1_000 }) })).toBe('ready')
+      expect(writesWithout(triangle, triangle.leader, triangle.between)).toBe(true)
+    })
+  })
+
+  it('does not count in an idle group of the same nodes', async () => {
+    await inMacrotask(() => {
+      const other = { ...namespace, name: '/raft/n2', group: '/raft/n2' }
+      const triangle = new Triangle({ namespaces: [namespace, other] })
+      const busy = (node: SimNode): ReturnType<typeof hostOf> => node.hosts.get(other.name) as ReturnType<typeof hostOf>
+      triangle.await('the other group forms', async () => await busy(triangle.leader).cluster.set('k', 'v'))
+      wait(triangle, 10_000)
+      const victim = [triangle.between, triangle.cutOff].find(node => !busy(node).leading) as SimNode
+      victim.disk.stall(10_000)
+      triangle.await('the other group writes', async () => await busy(triangle.leader).cluster.set('k', 'w'))
+      untilAllSay(triangle, 0, stalled(victim))
+      expect(hostOf(triangle.leader).cluster.stats().quiesced).toBe(true)
+      untilAllSay(triangle, 1)
+    })
+  })
+
+  it('counts again after a restart with a disk that works', async () => {
+    await inMacrotask(() => {
+      const triangle = frozen(600_000)
+      triangle.cutOff.crash()
+      triangle.cutOff.start()
+      expect(untilAllSay(triangle, 1)).toBeLessThan(5_000)
+    })
+  })
+})
+
+describe.each([['connections are refused', false], ['packets vanish', true]])('two followers that do not reach each other (%s)', (_, quiet) => {
+  function apart (): Triangle {
+    const triangle = new Triangle()
+    const { between, cutOff } = triangle
+    wait(triangle, 10_000)
+    triangle.cut(between, cutOff, quiet)
+    const [a, b] = [between, cutOff].sort((x, y) => x.peer < y.peer ? -1 : 1)
+    const fault = `nodes ${a.name} and ${b.name} do not reach each other`
+    expect(untilAllSay(triangle, 0, [fault])).toBeLessThan(7_000)
+    expect(whyNotReady(triangle, async () => { await triangle.cluster.ready({ timeout: 1_000 }) })).toContain(fault)
+    return triangle
+  }
+
+  it('are named, and the group indeed needs its leader', async () => {
+    await inMacrotask(() => {
+      const triangle = apart()
+      expect(writesWithout(triangle, triangle.leader, triangle.between)).toBe(false)
+    })
+  })
+
+  it('count again within seconds after the repair, and the group then survives the loss of its leader', async () => {
+    await inMacrotask(() => {
+      const triangle = apart()
+      triangle.world.mesh.healAll()
+      expect(untilAllSay(triangle, 1)).toBeLessThan(2_000)
+      expect(writesWithout(triangle, triangle.leader, triangle.between)).toBe(true)
+    })
+  })
+})
+
+describe('a follower that restarts', () => {
+  it.each([0, 1_000, 3_000, 20_000])('is not taken for a broken path after %i ms', async downMs => {
+    await inMacrotask(() => {
+      const triangle = new Triangle()
+      const { leader, cutOff, world } = triangle
+      wait(triangle, 10_000)
+      cutOff.crash()
+      if (downMs > 0) wait(triangle, downMs)
+      cutOff.start()
+      const end = world.scheduler.now + 8_000
+      triangle.until('it has settled', () => {
+        expect(leader.shared.health?.facts.paths).toEqual([])
+        return world.scheduler.now > end
+      })
+      expect(untilAllSay(triangle, 1)).toBeLessThan(100)
+    })
+  })
+})
+
+describe('one of three nodes that is down', () => {
+  it.each([100, 1_000, 4_000, 12_000])('is named by a wait of %i ms on each member and on a client', async timeout => {
+    await inMacrotask(() => {
+      const triangle = new Triangle()
+      const { leader, between, cutOff } = triangle
+      const client = triangle.client(leader, between)
+      triangle.await('the client is connected', async () => await client.set('k', 'v'))
+      cutOff.crash()
+      for (const waiter of [hostOf(between).cluster, hostOf(leader).cluster, client]) {
+        const why = whyNotReady(triangle, async () => { await waiter.ready({ timeout }) })
+        expect(why).toContain(`node ${cutOff.name}`)
+        for (const innocent of ['majority', leader.peer, between.peer]) expect(why).not.toContain(innocent)
+      }
+    })
+  })
+})
