@@ -20,6 +20,10 @@ export interface State { readonly applied: number, readonly rows: ReadonlyArray<
 
 export interface FaultNodeMethods extends Pick<NodeMethods, 'join' | 'set' | 'get' | 'delete' | 'batch' | 'barrier' | 'stats'> {
   start: (config: FaultNodeConfig) => Promise<{ peer: string }>
+  /** Holds back the end of every write to the disk, or lets them end. */
+  freezeDisk: (args: { isFrozen: boolean }) => Promise<void>
+  /** Serves the HTTP API on loopback, and resolves with its URL. */
+  serveHttp: (args: object) => Promise<string>
   /** Opens the namespace as a client, instead of `join`. */
   visit: (args: { namespace: string, options: ClientOptions }) => Promise<void>
   /** Resolves with undefined if an entry was applied meanwhile. Then call it again. */

@@ -1,6 +1,9 @@
 /** A node under test, or a client. Unlike an ordinary node, it listens on and dials from given addresses only. */
 import { tcp } from '@libp2p/tcp'
 import { createNode } from '../../src/index.js'
+import { defer } from '../../src/base/async/deferred.js'
+import { serveHttp } from '../../src/gateway/index.js'
+import { JournaledStore } from '../../src/storage/node/journaled-store.js'
 import { emit, release, serve } from '../../test/support/rpc.js'
 import { CLOSING_FAILED } from './node-api.js'
 import type { NodeEvents } from '../../test/support/node-api.js'
@@ -33,6 +36,23 @@ function watch (cluster: Cluster): void {
 const within = (timeoutMs: number | undefined): { signal?: AbortSignal } => timeoutMs === undefined ? {} : { signal: AbortSignal.timeout(timeoutMs) }
 const text = (bytes: Uint8Array | undefined): string | undefined => bytes === undefined ? undefined : new TextDecoder().decode(bytes)
 
+/** Makes all writes of this process wait. Returns a function that lets them go on. */
+function freezeDisk (): () => void {
+  const { prototype } = JournaledStore
+  const batch = Reflect.get(prototype, 'batch')
+  const thawed = defer<void>()
+  prototype.batch = async function (...args) {
+    await thawed.promise
+    await batch.apply(this, args)
+  }
+  return () => {
+    prototype.batch = batch
+    thawed.resolve()
+  }
+}
+
+let thaw: (() => void) | undefined
+
 const methods: FaultNodeMethods = {
   start: async ({ dataDir, listen, announce, localAddress, bootstrap }) => {
     const some = (address: string | undefined): string[] => address === undefined ? [] : [address]
@@ -44,6 +64,14 @@ const methods: FaultNodeMethods = {
     if (node === undefined) throw new Error('The node has not been started')
     joined = await node.join(namespace, options)
     watch(joined)
+  },
+  freezeDisk: async ({ isFrozen }) => {
+    thaw?.()
+    thaw = isFrozen ? freezeDisk() : undefined
+  },
+  serveHttp: async () => {
+    if (node === undefined) throw new Error('The node has not been started')
+    return (await serveHttp(node)).url
   },
   visit: async ({ namespace, options }) => {
     if (node === undefined) throw new Error('The node has not been started')

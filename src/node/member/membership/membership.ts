@@ -358,7 +358,7 @@ export class Membership {
   }
 
   /** Returns how safe the group is. This member must lead. */
-  async readiness (): Promise<Readiness> { return await this.#steward(this.#open).readiness() }
+  async readiness (signal?: AbortSignal): Promise<Readiness> { return await this.#steward(this.#open).readiness(signal) }
 
   async formationMessage (from: string, message: Uint8Array): Promise<Uint8Array> {
     const { member, node } = this.init

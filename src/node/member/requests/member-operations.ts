@@ -312,7 +312,7 @@ export class MemberOperations {
     return await this.callLeader({
       what: 'a question',
       write: false,
-      here: async () => await this.init.membership.readiness(),
+      here: async () => await this.init.membership.readiness(options.signal),
       action: { ready: { group: true } },
       read: (response, peer) => requireField(response.readiness, 'how the group stands', peer)
     }, options)

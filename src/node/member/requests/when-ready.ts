@@ -1,6 +1,6 @@
 import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError } from '../../../errors.js'
 import { describeShortfall } from '../../../base/group-safety.js'
-import { pause } from '../../../base/async/signals.js'
+import { limited, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
@@ -49,7 +49,7 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
       throw new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
     }
     if (why !== reported) onProgress?.(reported = why)
-    await pause(clock, POLL_MS, signal)
+    await pause(clock, Math.min(POLL_MS, endsAt - clock.now()), signal)
   }
 }
 
@@ -80,7 +80,7 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
   await operations.readIndex(false, { timeoutMs, signal })
-  return await operations.readiness({ timeoutMs, signal })
+  return await limited(parts.node.clock, timeoutMs, signal, async signal => await operations.readiness({ timeoutMs, signal }))
 }
 
 /** Describes the progress, while data on this member's disk is not encrypted with the current key. That includes data that is set aside. */

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { inMacrotask } from './drain.js'
-import { hostOf, namespace, Triangle } from './triangle.js'
-import type { SimNode } from './sim-node.js'
+import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
+import { hostOf, namespace, Triangle } from '../../../test/simulation/nodes/triangle.js'
+import type { SimNode } from '../../../test/simulation/nodes/sim-node.js'
 
 /** Waits until all running members report this, and returns how long that took. */
 function untilAllSay (triangle: Triangle, faultTolerance: number, faults?: string[]): number {
   const { scheduler, nodes } = triangle.world
   const began = scheduler.now
-  triangle.until(`all say that ${faultTolerance} may fail`, () => nodes.filter(node => node.up).every(node => {
+  triangle.until(`all say that ${faultTolerance} may fail`, () => nodes.filter(node => node.up && !node.isClient).every(node => {
     const stats = hostOf(node).cluster.stats()
     return stats.faultTolerance === faultTolerance && String(stats.faults) === String(faults)
   }))
@@ -80,6 +80,7 @@ describe('a follower with a frozen disk', () => {
     await inMacrotask(() => {
       const triangle = frozen(600_000)
       triangle.cutOff.crash()
+      triangle.world.watch.started(triangle.cutOff)
       triangle.cutOff.start()
       expect(untilAllSay(triangle, 1)).toBeLessThan(5_000)
     })
@@ -124,6 +125,7 @@ describe('a follower that restarts', () => {
       wait(triangle, 10_000)
       cutOff.crash()
       if (downMs > 0) wait(triangle, downMs)
+      world.watch.started(cutOff)
       cutOff.start()
       const end = world.scheduler.now + 8_000
       triangle.until('it has settled', () => {
