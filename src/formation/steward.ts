@@ -113,6 +113,9 @@ export class Steward implements AsyncDisposable {
     } else this.#resign(new NotLeaderError('this member is no longer the leader: send the request to the leader', this.#leader()))
   }
 
+  /** Returns whether a member has told this leader that it stops. */
+  isStopping (member: MemberId): boolean { return this.#term?.health.isStopping(member) === true }
+
   /** Time for which this member has led, in ms. Throws NotLeaderError or ClosedError. */
   get leadingFor (): number { return this.ports.clock.now() - this.#checkLeading().since }
 

@@ -4,7 +4,7 @@ import { isAppointed } from './group-record.js'
 import { mayChange } from './steward-plan.js'
 import { MAX_VOTERS, voterCount } from './voters.js'
 import type { StewardView } from './steward-plan.js'
-import type { GroupSafety, NodeFacts } from '../../base/group-safety.js'
+import type { Absence, GroupSafety, NodeFacts } from '../../base/group-safety.js'
 import type { MemberId } from '../../raft/types.js'
 
 /** Whether a group is as safe as its members can make it. */
@@ -26,24 +26,25 @@ export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | '
 
 /** Returns how safe the group is, as its leader sees it. */
 export function safetyAtLeader (
-  { status: { configuration, id } }: Pick<StewardView, 'status' | 'health'>, answers: (member: MemberId) => boolean, nodes = NO_NODE_FACTS
+  { status, health }: Pick<StewardView, 'status' | 'health'>, answers: (member: MemberId) => boolean, nodes = NO_NODE_FACTS
 ): GroupSafety {
-  return safetyOf({ configuration, leader: id, absenceOf: voter => answers(voter) ? undefined : 'silent', nodeOf: peerOf, nodes })
+  const absenceOf = (voter: MemberId): Absence | undefined => health.isStopping(voter) ? 'stopping' : answers(voter) ? undefined : 'silent'
+  return safetyOf({ configuration: status.configuration, leader: status.id, absenceOf, nodeOf: peerOf, nodes })
 }
 
 /** Returns whether the group is ready: as many voters respond as its members allow, and with three or more voters at least one may fail. */
 export function readinessOf (view: ReadinessView): Readiness {
-  const { status, liveMembers, record, options, nodes } = view
+  const { status, health, liveMembers, record, options, nodes } = view
   const { voters } = status.configuration
-  const stores = (member: MemberId): boolean => nodes?.stalled.has(peerOf(member)) !== true
-  const alive = voters.filter(voter => liveMembers.has(voter) && stores(voter))
+  const counts = (member: MemberId): boolean => !health.isStopping(member) && nodes?.stalled.has(peerOf(member)) !== true
+  const alive = voters.filter(voter => liveMembers.has(voter) && counts(voter))
   const { faultTolerance: tolerance, faults } = safetyAtLeader(view, voter => liveMembers.has(voter), nodes)
   const not = (why: string): Readiness => ({ ready: false, faultTolerance: tolerance, why })
   if (!mayChange(status)) return not('its members are being changed')
   if (tolerance < 0 || (voters.length >= 3 && tolerance < 1)) {
     return not(describeShortfall({ faultTolerance: tolerance, faults }))
   }
-  const able = [...alive, ...comingVoters(view).filter(stores)]
+  const able = [...alive, ...comingVoters(view).filter(counts)]
   const appointed = Math.min(MAX_VOTERS, able.filter(member => isAppointed(record, member)).length)
   const wanted = Math.max(voterCount(able.length, options.maxVoters), appointed)
   if (alive.length < wanted) return not(`it has ${alive.length} voters that answer, and should have ${wanted}: a learner is catching up`)

@@ -351,6 +351,9 @@ export class Membership {
     await takeStopNotice({ clock: this.init.node.clock, group, steward: this.#steward(own) }, stopping, timeoutMs)
   }
 
+  /** Returns whether a member has announced its stop. Only the leader knows that. */
+  isStopping (member: MemberId): boolean { return this.#current?.steward?.isStopping(member) === true }
+
   /** Returns the voter that should lead after this member, unless all others stop too. This member must lead. */
   heir (): MemberId | undefined {
     const { status, health } = this.#steward(this.#open).view()

@@ -24,7 +24,7 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   const counted = safetyOf({
     configuration,
     leader: role === 'leader' ? id : undefined,
-    absenceOf: voter => isReached(voter) ? undefined : 'silent',
+    absenceOf: voter => !isReached(voter) ? 'silent' : membership.isStopping(voter) ? 'stopping' : undefined,
     nodeOf: peerOf,
     nodes: node.health?.facts ?? NO_NODE_FACTS
   })

@@ -1,6 +1,6 @@
 import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError } from '../../../errors.js'
 import { describeShortfall } from '../../../base/group-safety.js'
-import { limited, pause } from '../../../base/async/signals.js'
+import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
@@ -80,7 +80,10 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
   await operations.readIndex(false, { timeoutMs, signal })
-  return await limited(parts.node.clock, timeoutMs, signal, async signal => await operations.readiness({ timeoutMs, signal }))
+  // A leader that asks itself waits for silent voters, whatever the timeout.
+  using limit = new LinkedSignal([signal])
+  limit.limit(parts.node.clock, timeoutMs, () => new UnavailableError('the leader has not heard from all members yet'))
+  return await operations.readiness({ timeoutMs, signal: limit.signal })
 }
 
 /** Describes the progress, while data on this member's disk is not encrypted with the current key. That includes data that is set aside. */
