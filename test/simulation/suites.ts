@@ -82,6 +82,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'platform',
+    seeds: 2,
+    longSeeds: 1_000,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runPlatform }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/platform/run.js')])
+      return await inMacrotask(() => runPlatform(seed))
+    }
+  },
+  {
     name: 'pool',
     // `npm test` runs a few in nodes/pool/pool.test.ts.
     seeds: 0,

@@ -110,7 +110,8 @@ export class Nemesis {
     })
   }
 
-  private strike (kind: FaultKind): void {
+  /** Causes one fault now. */
+  strike (kind: FaultKind): void {
     const { random, world } = this
     const { mesh } = world
     const up = this.members.filter(node => node.up)

@@ -33,7 +33,7 @@ export class EverydayWorld extends World {
   readonly people: People
   /** Processors of machines that have been overloaded. */
   readonly cpus = new Map<SimNode, Cpu>()
-  private readonly voters: CommittedVoters
+  readonly voters: CommittedVoters
   private readonly checks: WriteCheck[] = []
   /** Members whose disk was deleted by a person. */
   private readonly lost = new Set<MemberId>()
@@ -93,7 +93,7 @@ export class EverydayWorld extends World {
     this.known.introduce()
     this.watchWrites()
     this.workload.start()
-    this.await(story.name, STORY_MS, async () => { await story.run(this.people) })
+    this.await(story.name, STORY_MS, async () => { await story.run(this.people, this) })
     this.trace('the story has ended')
     this.settleGroups()
     this.over = true
@@ -180,10 +180,11 @@ export class EverydayWorld extends World {
     }))
   }
 
-  /** Returns whether the member's process runs at normal speed, with the disk of its first start. */
+  /** Returns whether the member's process runs at normal speed, with the disk of its first start, and that disk works. */
   private isWell (member: MemberId): boolean {
     const node = this.nodes.find(({ peer }) => member.startsWith(peer))
-    return node?.life !== undefined && !node.life.paused && this.cpus.get(node)?.overloaded !== true && !this.lost.has(member)
+    return node?.life !== undefined && !node.life.paused && this.cpus.get(node)?.overloaded !== true && !this.lost.has(member) &&
+      node.disk.stalledUntil <= this.scheduler.now
   }
 
   private clusterOf (node: SimNode, namespace: string): string | undefined {

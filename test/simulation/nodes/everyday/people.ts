@@ -173,7 +173,8 @@ export class People {
     })
   }
 
-  private async writeOnce (node: SimNode): Promise<void> {
+  /** Writes through the handle of a member's own program, and rejects if that fails. */
+  async writeOnce (node: SimNode): Promise<void> {
     const cluster = this.handle(node)
     const value = this.world.workload.value()
     await cluster.set('written', value)

@@ -1,6 +1,5 @@
 import { draw, tell } from './draw.js'
 import { EverydayWorld } from './everyday-world.js'
-import { storyOf } from './script.js'
 import { assertDrains } from '../drain.js'
 import { Violation } from '../oracle.js'
 import { digestOf, SimulationError, tailOf } from '../../replay.js'
@@ -20,9 +19,32 @@ export function runStory (story: Story, seed: number, options: RunOptions = {}):
 /** Runs the random story of this seed. Shrinks it if it fails. */
 export function runEveryday (seed: number, options: RunOptions = {}): RunResult {
   const drawn = draw(seed)
-  return run(tell(drawn), seed, options, error => {
-    const smaller = 'steps' in drawn ? shrink(drawn, seed, options, error) : drawn
-    return `seed ${seed}; to replay: npm run test:sim -- --suite everyday --seed ${seed}\n\nMade smaller: ${JSON.stringify(smaller)}. Its trace:\n${traceOf(tell(smaller), seed, options)}`
+  return runDrawn({ suite: 'everyday', drawn, tell, shrink: take => { if ('steps' in drawn) shrinkScript(drawn, take) } }, seed, options)
+}
+
+/** Returns whether a smaller candidate fails in the same way. */
+export type Take<T> = (candidate: T) => boolean
+
+/** The random story of a seed, as plain data. */
+export interface Drawn<T> {
+  readonly suite: string
+  readonly drawn: T
+  readonly tell: (drawn: T) => Story
+  /** Offers smaller and smaller candidates. The last one that is taken is printed. */
+  readonly shrink: (take: Take<T>) => void
+}
+
+/** Runs a random story. If it fails, the error has the trace of the smallest story that fails in the same way. */
+export function runDrawn<T> ({ suite, drawn, tell, shrink }: Drawn<T>, seed: number, options: RunOptions): RunResult {
+  return run(tell(drawn), seed, options, failure => {
+    let smallest = drawn
+    let runs = 0
+    shrink(candidate => {
+      if (runs++ >= BUDGET || failureOf(tell(candidate), seed, options) !== kindOf(failure)) return false
+      smallest = candidate
+      return true
+    })
+    return `seed ${seed}; to replay: npm run test:sim -- --suite ${suite} --seed ${seed}\n\nMade smaller: ${JSON.stringify(smallest)}. Its trace:\n${traceOf(tell(smallest), seed, options)}`
   })
 }
 
@@ -51,26 +73,23 @@ function run (story: Story, seed: number, options: RunOptions, explain: (error: 
 }
 
 /** Removes all parts that are not needed for the same failure. */
-function shrink (script: Script, seed: number, options: RunOptions, failure: unknown): Script {
-  const wanted = kindOf(failure)
+function shrinkScript (script: Script, stillFails: Take<Script>): void {
   let smallest = script
-  let runs = 0
-  const stillFails = (candidate: Script): boolean => {
-    if (runs++ >= BUDGET) return false
-    try {
-      new EverydayWorld(seed, storyOf(candidate), options).run()
-      return false
-    } catch (error) {
-      return kindOf(error) === wanted
-    }
-  }
   const take = (candidate: Script): void => { if (stillFails(candidate)) smallest = candidate }
   for (const step of script.steps) take({ ...smallest, steps: smallest.steps.filter(other => other !== step) })
   if (script.opening.load > 0) take({ ...smallest, opening: { ...smallest.opening, load: 0 } })
   if (script.opening.order !== 'at once') take({ ...smallest, opening: { ...smallest.opening, order: 'at once' } })
   if (script.expect) take({ ...smallest, expect: false })
   for (const nodes of [1, 2, 3, 5]) if (nodes < smallest.nodes) take({ ...smallest, nodes })
-  return smallest
+}
+
+function failureOf (story: Story, seed: number, options: RunOptions): string | undefined {
+  try {
+    new EverydayWorld(seed, story, options).run()
+    return undefined
+  } catch (error) {
+    return kindOf(error)
+  }
 }
 
 function traceOf (story: Story, seed: number, options: RunOptions): string {

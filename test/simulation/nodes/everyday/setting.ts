@@ -5,7 +5,7 @@ import type { FaultKind, NamespacePlan, Plan } from '../plan.js'
 const NAME = '/raft/n'
 
 /** Returns a plan without random faults. */
-export function planOf ({ nodes, later = 0, founded, namespaces = 1, thinkMs = 1_000 }: Setting): Plan {
+export function planOf ({ nodes, later = 0, founded, namespaces = 1, thinkMs = 1_000, faults }: Setting): Plan {
   const all = Array.from({ length: nodes }, (_, i) => i)
   return {
     nodes: nodes + later,
@@ -26,7 +26,8 @@ export function planOf ({ nodes, later = 0, founded, namespaces = 1, thinkMs = 1
     outageMs: 0,
     every: Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Record<FaultKind, number>,
     programs: [],
-    older: []
+    older: [],
+    ...faults
   }
 }
 

@@ -1,4 +1,6 @@
+import type { EverydayWorld } from './everyday-world.js'
 import type { People } from './people.js'
+import type { Plan } from '../plan.js'
 import type { JoinOptions } from '../../../../src/api/api.js'
 
 /** Features of the product that some stories need. */
@@ -40,6 +42,8 @@ export interface Setting {
   readonly namespaces?: number
   /** Mean time between two requests of a client, in ms. Default: 1,000. */
   readonly thinkMs?: number
+  /** The network and the length of outages, for a story that causes faults. */
+  readonly faults?: Pick<Plan, 'network' | 'outageMs'>
 }
 
 /** Describes what happens to the nodes of one mesh. */
@@ -51,5 +55,5 @@ export interface Story {
   readonly groupsInTheEnd?: number
   /** If true, `npm run test:long` runs the story, and `npm test` does not. */
   readonly isSlow?: boolean
-  readonly run: (people: People) => Promise<void>
+  readonly run: (people: People, world: EverydayWorld) => Promise<void>
 }

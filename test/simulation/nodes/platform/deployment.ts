@@ -1,0 +1,103 @@
+import { Random } from '../../random.js'
+
+/** How fast the platform works. All times are in ms. */
+export interface Pace {
+  /** Time between two readiness probes of a node. */
+  readonly probeMs: number
+  /** Time between two signals, when several nodes stop. With 0, they stop at the same moment. */
+  readonly gapMs: number
+  /** Time between the end of a process and its restart. */
+  readonly downMs: number
+  /** Pause before the next step. */
+  readonly restMs: number
+}
+
+/** A reason why fewer voters may fail. */
+export type Cause = 'frozen disk' | 'cut pair' | 'crash' | 'pause'
+
+/** A test of what the members say about their health. */
+export interface Trial {
+  readonly what: 'trial'
+  readonly causes: readonly Cause[]
+  /** Whether as many nodes are killed as the group says may fail. */
+  readonly kills: boolean
+}
+
+/** `batch` is the number of nodes that the platform replaces at a time, as far as enough others remain. */
+export type Step =
+  /** With `reuses`, nodes of earlier steps return with their disks, as far as there are any. */
+  | { readonly what: 'scale', readonly to: number, readonly reuses: boolean }
+  | { readonly what: 'rolling restart', readonly batch: number }
+  /** New nodes have empty disks and new peer ids. With `surge`, they are ready before the old ones get their signal. */
+  | { readonly what: 'rolling replacement', readonly batch: number, readonly surge: boolean }
+  | { readonly what: 'blue-green' }
+  | { readonly what: 'restart of all', readonly startGapMs: number }
+  | Trial
+
+/** The life of an application on a platform, as plain data. */
+export interface Deployment {
+  readonly nodes: number
+  /** Undefined means the default. */
+  readonly minVoters?: 1
+  /** Mean time between two calls of a client, in ms. */
+  readonly thinkMs: number
+  /** Mean time between two faults, in ms. Undefined means that there are none. */
+  readonly faultMs?: number
+  readonly pace: Pace
+  readonly steps: readonly Step[]
+}
+
+const MAX_NODES = 7
+/** A client with this pause leaves its group idle. */
+export const IDLE_MS = 3_600_000
+
+/** Returns the smallest number of running nodes with which the group must work. */
+export const fewestOf = ({ minVoters }: Pick<Deployment, 'minVoters'>): number => minVoters ?? 2
+
+export function drawDeployment (seed: number): Deployment {
+  const random = new Random(seed)
+  const minVoters = random.chance(0.25) ? 1 : undefined
+  const size = (): number => random.chance(0.4) ? random.pick([3, 3, 5]) : random.int(fewestOf({ minVoters }), MAX_NODES)
+  return {
+    nodes: size(),
+    minVoters,
+    thinkMs: random.pick([300, 2_000, IDLE_MS]),
+    faultMs: random.chance(0.3) ? random.pick([500, 2_000, 5_000]) : undefined,
+    pace: {
+      probeMs: random.pick([5, 100, 1_000]),
+      gapMs: random.pick([0, 0, 3, 50, 1_000]),
+      downMs: random.pick([0, 300, 3_000]),
+      restMs: random.pick([0, 0, 1_000, 6_000, 15_000])
+    },
+    steps: Array.from({ length: random.int(2, 4) }, () => drawStep(random, size()))
+  }
+}
+
+function drawStep (random: Random, size: number): Step {
+  const what = random.pick<Step['what']>(['scale', 'scale', 'scale', 'rolling restart', 'rolling replacement', 'blue-green', 'restart of all', 'trial'])
+  const batch = random.pick([1, 1, 1, 2, 3])
+  switch (what) {
+    case 'scale': return { what, to: size, reuses: random.chance(0.4) }
+    case 'rolling restart': return { what, batch }
+    case 'rolling replacement': return { what, batch, surge: random.chance(0.6) }
+    case 'blue-green': return { what }
+    case 'restart of all': return { what, startGapMs: random.pick([0, 0, 500, 4_000]) }
+    case 'trial': {
+      const causes = Array.from({ length: random.pick([0, 1, 1, 1, 2, 3]) }, () => random.pick<Cause>(['frozen disk', 'frozen disk', 'cut pair', 'cut pair', 'crash', 'pause']))
+      return { what, causes, kills: random.chance(0.6) }
+    }
+  }
+}
+
+/** Returns the largest number of new nodes that the steps can need. */
+export function newNodesOf ({ nodes, steps }: Deployment): number {
+  let size = nodes
+  let needed = 0
+  for (const step of steps) {
+    if (step.what === 'rolling replacement' || step.what === 'blue-green') needed += size
+    if (step.what !== 'scale') continue
+    needed += Math.max(0, step.to - size)
+    size = step.to
+  }
+  return needed
+}
