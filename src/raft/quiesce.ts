@@ -97,6 +97,8 @@ export function hearMember (s: RaftState, m: Message): void {
   const p = s.tracker.get(m.from)
   if (p?.unreachable !== true) return
   p.unreachable = false
+  // A quiet group has no ticks, so its reply will not show that the member was silent.
+  s.hasReturn = true
   p.heardAt = Math.max(p.heardAt, s.ticks - s.options.electionTicks)
 }
 

@@ -238,6 +238,16 @@ describe('a group with a dead member', () => {
     expect(group.node('a').status.progress.find(p => p.member === 'c')).toMatchObject({ recentlyActive: true, state: 'replicate' })
   })
 
+  it('reports the return of a member whose first message wakes the group', () => {
+    const group = asleep()
+    const { raft } = group.node('a')
+    raft.unreachable('c')
+    raft.takeReturn()
+    group.node('c').raft.callLeader()
+    group.settle().tick(4)
+    expect(raft.takeReturn()).toBe(true)
+  })
+
   it('wakes when a member returns that has missed an entry', () => {
     const group = asleepWithoutC()
     group.node('a').propose('y')

@@ -7,7 +7,6 @@ import type { Deployment, Step } from './deployment.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'
 import type { Story } from '../everyday/story.js'
 import type { SimNode } from '../sim-node.js'
-import type { JoinOptions } from '../../../../src/api/api.js'
 
 /** Time limit for an orderly stop without faults. */
 const STOP_MS = 6_000
@@ -52,7 +51,7 @@ class Platform {
 
   async run (): Promise<void> {
     const { world: { people }, deployment: { minVoters, pace, steps }, fleet, faults, majority } = this
-    fleet.join = (minVoters === undefined ? {} : { minVoters }) as JoinOptions
+    fleet.join = { minVoters }
     await this.launch(people.all)
     // New nodes that are cut off from all old ones could found a group of their own.
     if (faults !== undefined) fleet.join = { ...fleet.join, bootstrap: { mode: 'join' } }
