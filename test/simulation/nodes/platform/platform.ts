@@ -3,6 +3,7 @@ import { Faults } from './faults.js'
 import { Fleet, statusOf } from './fleet.js'
 import { HealthTrial } from './health-trial.js'
 import { MajorityCheck } from './majority-check.js'
+import { UnknownOutcomeError } from '../../../../src/errors.js'
 import type { Deployment, Step } from './deployment.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'
 import type { Story } from '../everyday/story.js'
@@ -155,7 +156,9 @@ class Platform {
     const since = world.scheduler.now
     world.people.writeOnce(node).catch((error: Error) => {
       const isOwed = node.life === life && fleet.wanted.has(node) && majority.isOn && majority.excusedAt <= since
-      if (isOwed) world.fail('the first write of a new node succeeds', `${node.name}: ${error.name}: ${error.message}`)
+      // The member that got the write may stop before it responds.
+      const isCutShort = error instanceof UnknownOutcomeError && world.scheduler.now - since < world.plan.requestMs
+      if (isOwed && !isCutShort) world.fail('the first write of a new node succeeds', `${node.name}: ${error.name}: ${error.message}`)
     })
   }
 
