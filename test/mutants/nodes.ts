@@ -278,6 +278,16 @@ export const clients = [
 ]
 
 export const formation = [
+  ...inFile('src/node/member/namespace-host.ts', [
+    {
+      name: 'stop-keeps-vote',
+      bug: 'A node stops without telling its leader, so its vote does not move',
+      find: 'await announceStop(this, noticeUntil)',
+      replace: '',
+      caughtBy: 'platform',
+      seeds: 10
+    }
+  ]),
   ...inFile('src/formation/joiner.ts', [
     {
       name: 'leaving-member-never-asks',
