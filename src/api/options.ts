@@ -60,6 +60,8 @@ export interface ResolvedJoinOptions {
   readonly keepsVotes?: boolean
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
+  /** Whether the program has set `timeouts.request`. */
+  readonly hasRequestTimeout?: boolean
   readonly keys?: KeyRing
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
@@ -141,6 +143,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
+    ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),

@@ -19,6 +19,8 @@ export interface StartOptions {
   readonly dataDir?: string
   readonly privateKey?: Uint8Array
   readonly limits?: NodeConfig['limits']
+  /** The name by which other nodes know it. */
+  readonly name?: string
   /** Default: the program of the mesh. */
   readonly program?: string
 }
@@ -59,7 +61,8 @@ export class Mesh implements AsyncDisposable {
       listen: options.listen ?? LOOPBACK,
       bootstrap: options.bootstrap ?? (entry === undefined ? [] : [entry.address]),
       privateKey: options.privateKey,
-      limits: options.limits
+      limits: options.limits,
+      name: options.name
     }
     const node = await NodeProcess.start(name, config, options.program ?? this.options.program)
     this.#nodes.set(name, node)

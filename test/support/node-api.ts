@@ -14,6 +14,8 @@ export interface NodeConfig {
   /** As a protobuf. Default: created at the first start and kept in the data directory. */
   readonly privateKey?: Uint8Array
   readonly limits?: NodeLimitOptions
+  /** Default: that of `createNode`. */
+  readonly name?: string
 }
 
 export interface NodeInfo { readonly peer: string, readonly addresses: readonly string[] }
@@ -43,6 +45,8 @@ export interface NodeMethods extends ProfilerMethods {
   keys: (args: Named & { prefix?: string, consistency?: Consistency, limit?: number, after?: string }) => Promise<string[]>
   batch: (args: Named & { operations: readonly BatchOperation[] }) => Promise<Written>
   barrier: (args: Named & { timeoutMs?: number }) => Promise<number>
+  /** Acquires a lock and releases it. */
+  lock: (args: Named & { name: string, wait?: number }) => Promise<void>
   /** All keys under a prefix in this node's own state, which may be behind. */
   dump: (args: Named & { prefix: string }) => Promise<Array<[key: string, value: string]>>
 

@@ -82,8 +82,8 @@ const methods: NodeMethods = {
   ...profilerMethods,
   start: async config => {
     const privateKey = config.privateKey === undefined ? undefined : privateKeyFromProtobuf(config.privateKey)
-    const { dataDir, listen, bootstrap, limits } = config
-    running = await createNode({ dataDir, listen: [...listen], bootstrap: [...bootstrap], privateKey, limits })
+    const { dataDir, listen, bootstrap, limits, name } = config
+    running = await createNode({ dataDir, listen: [...listen], bootstrap: [...bootstrap], privateKey, limits, name })
     const { libp2p } = running
     libp2p.addEventListener('peer:connect', ({ detail }) => { tell('peer:connect', { peer: detail.toString() }) })
     libp2p.addEventListener('peer:disconnect', ({ detail }) => { tell('peer:disconnect', { peer: detail.toString() }) })
@@ -107,6 +107,7 @@ const methods: NodeMethods = {
   keys: async ({ namespace, ...options }) => await cluster(namespace).keys(options),
   batch: async ({ namespace, operations }) => await cluster(namespace).batch(operations),
   barrier: async ({ namespace, timeoutMs }) => await cluster(namespace).barrier(within(timeoutMs)),
+  lock: async ({ namespace, name, wait }) => { await (await cluster(namespace).lock(name, { wait })).release() },
   dump: async ({ namespace, prefix }) => {
     const joined = cluster(namespace)
     const keys = await joined.keys({ prefix, consistency: 'stale' })

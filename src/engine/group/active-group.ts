@@ -209,6 +209,8 @@ export class ActiveGroup {
     return this.#proposals.enqueue(commands, signal, waitMs === undefined ? Infinity : this.#host.clock.now() + waitMs)
   }
 
+  get confirmedReadIndex (): number { return this.#reads.confirmedIndex }
+
   readIndex (lease: boolean, signal?: AbortSignal): Promise<number> {
     this.requestTurn()
     return this.#reads.add(this.#host.clock.now(), lease, signal)

@@ -45,6 +45,8 @@ export interface GroupHandle {
    * if it holds one.
    */
   readIndex: (options?: WaitOptions & { lease?: boolean }) => Promise<number>
+  /** Highest index that a leader has confirmed for a recent read, or 0. A member that has applied less is behind a working leader. */
+  readonly confirmedReadIndex: number
   /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
   changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
   /** Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. */

@@ -51,6 +51,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   get namespace (): string { return this.#init.namespace }
   get failure (): Error | undefined { return this.#active?.failure }
+  get confirmedReadIndex (): number { return this.#active?.confirmedReadIndex ?? 0 }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
   propose (commands: readonly Uint8Array[], { signal, waitMs }: ProposeOptions = {}): Promise<ProposalResult[]> {

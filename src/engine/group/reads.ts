@@ -58,6 +58,8 @@ export class Reads {
   /** Reads whose index is confirmed, and that wait until this node has applied that index. */
   #confirmed: Read[] = []
   #nextContext = 1
+  /** Highest index that a leader has confirmed for a read. */
+  confirmedIndex = 0
 
   constructor (namespace: string, patienceMs: number) {
     this.#namespace = namespace
@@ -99,6 +101,7 @@ export class Reads {
         this.#refused.push(...reads)
         continue
       }
+      this.confirmedIndex = Math.max(this.confirmedIndex, result.index)
       for (const read of reads) {
         read.index = result.index
         if (result.index <= applied) {
@@ -134,9 +137,11 @@ export class Reads {
     if (!this.pending) return
     const late = (read: Read): boolean => {
       if (!read.settled && read.deadline <= now) {
-        read.fail(new UnavailableError(
-          `no leader of ${this.#namespace} confirmed a read within ${Math.round(this.#leaderWaitMs)} ms: ` +
-          'check that a majority of its members can be reached, then try again'))
+        const within = `within ${Math.round(this.#leaderWaitMs)} ms`
+        read.fail(new UnavailableError(read.index > 0
+          ? `this member of ${this.#namespace} has not caught up with its leader ${within}: try again`
+          : `no leader of ${this.#namespace} confirmed a read ${within}: ` +
+            'check that a majority of its members can be reached, then try again'))
       }
       return read.settled
     }

@@ -7,6 +7,7 @@ import { rendezvousCids } from '../../formation/index.js'
 import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../../wire/index.js'
 import { peerIdOrNone } from '../peers/addresses.js'
 import { MAX_PEERS_EXCHANGED } from '../peers/peer-exchange.js'
+import { MemberTracker } from './member-tracker.js'
 import { SearchSteps } from './search-steps.js'
 import { pause, timeLimit } from '../../base/async/signals.js'
 import type { ClientGroup } from './client-group.js'
@@ -14,6 +15,7 @@ import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-requests.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { KeyRing } from '../../crypto/index.js'
+import type { PeerList } from '../../wire/index.js'
 import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -42,6 +44,11 @@ export class ClientFinder implements PeerFinder {
   readonly #topologies: Promise<string[]>
   readonly #log: Log
   #refreshedAt = -Infinity
+  #tracker: MemberTracker | undefined
+  /** The members, as the last peer that follows a leader has named them. */
+  #members: PeerId[] = []
+  /** Peers that were still joining the group when they responded last. */
+  readonly #joiners = new Set<string>()
   readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
 
   constructor (
@@ -53,7 +60,9 @@ export class ClientFinder implements PeerFinder {
     private readonly group: ClientGroup,
     private readonly keys: () => KeyRing | undefined,
     /** Whether this node hosts the namespace itself and may serve the client. */
-    private readonly hostsIt: () => boolean
+    private readonly hostsIt: () => boolean,
+    /** Returns the peers that this node has heard of in the namespace, if it joins that. */
+    private readonly known: () => readonly string[] = () => []
   ) {
     this.#log = node.logger.forComponent('raft:client')
     this.#steps = new SearchSteps(node.clock)
@@ -70,14 +79,36 @@ export class ClientFinder implements PeerFinder {
     this.#topologies.catch((error: Error) => { this.#log.error('cannot watch for peers: %s', error.message) })
   }
 
+  /** Follows the members from now on. `clients` returns the number of clients on this node. */
+  trackMembers (clients: () => number): void {
+    this.#tracker = new MemberTracker({
+      clock: this.node.clock,
+      clients,
+      isNeeded: () => !this.group.isDeleted && !(this.hostsIt() && this.group.trusts(this.node.self)),
+      ask: async peer => { await this.#track(peer) },
+      others: () => this.#members.length > 0 ? this.#members : this.routing.peers(),
+      onLost: () => { this.#searchNearby() }
+    })
+  }
+
   search (wanted?: PeerId | Multiaddr): void {
+    this.#searchNearby(wanted)
+    this.#steps.start('the DHT', async () => { await this.#lookUp() })
+  }
+
+  /** Tries the peers that need no query of the DHT. */
+  #searchNearby (wanted?: PeerId | Multiaddr): void {
     this.#addSelf()
+    // A busy member may take long to respond to an exchange. The request itself need not wait for that.
+    for (const name of this.known()) {
+      const peer = peerIdOrNone(name)
+      if (peer !== undefined && this.#isConnected(peer)) this.routing.add(peer)
+    }
     for (const { remotePeer } of this.node.components.connectionManager.getConnections()) this.#tryPeer(remotePeer)
     for (const target of wanted === undefined ? this.named : [wanted, ...this.named]) {
       if (isMultiaddr(target)) this.#dial(target)
       else this.#tryPeer(target)
     }
-    this.#steps.start('the DHT', async () => { await this.#lookUp() })
   }
 
   report (): string { return this.#steps.report() }
@@ -86,7 +117,7 @@ export class ClientFinder implements PeerFinder {
     const { connectionManager } = this.node.components
     if (peer.equals(this.node.self)) return this.hostsIt()
     const isTrusted = this.group.trusts(peer)
-    if (isTrusted && connectionManager.getConnections(peer).length > 0) return true
+    if (isTrusted && this.#isConnected(peer)) return true
     const signal = this.#limit(QUERY_MS)
     await this.#exchange(via, EXCHANGE_MS, signal)
     if (!isTrusted && !this.group.trusts(peer)) return false
@@ -105,8 +136,20 @@ export class ClientFinder implements PeerFinder {
 
   close (): void {
     this.#closing.abort()
+    this.#tracker?.close()
     this.node.components.events.removeEventListener('peer:connect', this.#onConnect)
     this.#topologies.then(ids => { for (const id of ids) this.node.components.registrar.unregister(id) }, () => { /* logged above */ })
+  }
+
+  #isConnected (peer: PeerId): boolean { return this.node.components.connectionManager.getConnections(peer).length > 0 }
+
+  async #track (peer: PeerId): Promise<void> {
+    if (!this.group.trusts(peer)) throw new Error(`${peer.toString()} is not trusted any more`)
+    const list = await this.#exchange(peer, EXCHANGE_MS, this.#closing.signal)
+    if (list?.leader === undefined) throw new Error(`${peer.toString()} follows no leader`)
+    // A request to a node that is gone would wait for its dial, perhaps for most of its timeout.
+    const next = this.routing.pick()
+    if (next === undefined || !this.#isConnected(next)) this.routing.prefer(peer)
   }
 
   #addSelf (): void {
@@ -150,7 +193,7 @@ export class ClientFinder implements PeerFinder {
   }
 
   /** Asks a peer which others it knows. Only peers that host the namespace respond. */
-  async #exchange (peer: PeerId, timeoutMs: number, signal: AbortSignal): Promise<void> {
+  async #exchange (peer: PeerId, timeoutMs: number, signal: AbortSignal): Promise<PeerList | undefined> {
     const { peerList } = await this.node.port.request(peer, {
       namespace: this.namespace, forwarded: false, timeoutMs, exchangePeers: {}
     }, { timeoutMs, signal, keys: this.keys() })
@@ -163,18 +206,33 @@ export class ClientFinder implements PeerFinder {
       }
       this.group.met(peerList, peer)
     }
-    this.routing.hosts(peer)
-    for (const { peer: name, record } of (peerList?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED)) {
-      const other = peerIdOrNone(name)
-      if (other === undefined || other.equals(this.node.self) || !this.group.trusts(other)) continue
-      await this.node.addresses.learn(other, record)
-      this.routing.add(other)
+    // A node that is still joining refuses every request. Its response must neither end its rest, nor the search for a member.
+    if (peerList !== undefined && isJoining(peerList, peer)) {
+      if (this.#joiners.size >= MAX_PEERS_EXCHANGED) this.#joiners.clear()
+      this.#joiners.add(peer.toString())
+      this.routing.add(peer)
+    } else {
+      this.#joiners.delete(peer.toString())
+      this.routing.hosts(peer)
     }
+    const others = (peerList?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED).flatMap(({ peer: name, record, member }) => {
+      const id = peerIdOrNone(name)
+      return id === undefined || id.equals(this.node.self) || !this.group.trusts(id) ? [] : [{ id, record, member }]
+    })
+    const members = others.filter(({ member }) => member).map(({ id }) => id)
+    if (peerList?.leader !== undefined && members.length > 0) this.#members = members
+    // At the same time, so that one slow address holds back no other peer.
+    await Promise.all(others.map(async ({ id, record }) => {
+      await this.node.addresses.learn(id, record)
+      this.routing.add(id)
+    }))
+    return peerList
   }
 
   async #lookUp (): Promise<void> {
     await pause(this.node.clock, HEAD_START_MS, this.#closing.signal)
-    if (this.routing.pick() !== undefined) return
+    const next = this.routing.pick()
+    if (next !== undefined && !this.#joiners.has(next.toString())) return
     const signal = this.#limit(QUERY_MS)
     let found = 0
     await Promise.all(rendezvousCids(this.namespace, this.keys()).map(async cid => {
@@ -194,6 +252,11 @@ export class ClientFinder implements PeerFinder {
   }
 
   #limit (ms: number): AbortSignal { return AbortSignal.any([this.#closing.signal, timeLimit(this.node.clock, ms)]) }
+}
+
+/** Returns whether the peer that sent this list has chosen a group, but is no member of it yet. */
+function isJoining ({ clusterId, leader, peers }: PeerList, from: PeerId): boolean {
+  return clusterId.byteLength > 0 && leader === undefined && !peers.some(({ peer, member }) => member && peer === from.toString())
 }
 
 /** Returns the message of the error's cause, or else its own. */

@@ -117,6 +117,12 @@ export class ClientRouting {
     if (!poll) this.#current = record
   }
 
+  /** Sends the next requests to this peer, in place of the leader and of the peer that served last. */
+  prefer (id: PeerId): void {
+    this.#leaderRecord = undefined
+    this.served(id)
+  }
+
   /** A member of the client's group has responded, perhaps with an error. */
   groupResponded (): void {
     this.#responses++

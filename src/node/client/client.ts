@@ -73,7 +73,10 @@ export class Client extends KvHandle implements ClientApi {
     const { clock, random, newId, log, self } = init
     this.namespace = init.namespace
     this.#requests = new ClientRequests(init)
-    this.context = { self, clock, random, newId, log, signal: this.#requests.signal, checkPeer: peer => { this.#chosen(peer) } }
+    const { signal, routing } = this.#requests
+    this.context = {
+      self, clock, random, newId, log, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report()
+    }
     const { namespace } = this
     this.#writes = new GatheredWrites({
       namespace, clock, send: async (what, command, options) => await this.send(what, command, true, options), onBundle: freeWhenWritten

@@ -68,6 +68,8 @@ export interface HandleContext {
   readonly maxOperations?: number
   /** Checks the option `peer` of a call. Only clients have it. */
   readonly checkPeer?: (peer: unknown) => void
+  /** Says why the group does not respond. Returns an empty string if no reason is known. */
+  readonly whyUnserved?: () => string
 }
 
 export interface ProposeOptions extends WriteOptions {
@@ -75,6 +77,8 @@ export interface ProposeOptions extends WriteOptions {
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
   readonly attemptMs?: number
+  /** The caller has limited its wait, so the command does not wait longer than usual after a restart. */
+  readonly isLimited?: boolean
   /** The result may be large, so the command must not share a response with others. */
   readonly alone?: boolean
   /** The result may be large, but the command may follow others in a bundle. No command follows it. */

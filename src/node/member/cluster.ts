@@ -5,6 +5,7 @@ import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './requests/availability.js'
 import { checkLeave, checkReady, memberChanges, requestVote } from './membership/member-changes.js'
 import { whenReady } from './requests/when-ready.js'
+import { RestartWait } from './requests/restart-wait.js'
 import { emptyPolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../access/policy-edits.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
@@ -84,6 +85,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   readonly #member: MemberState
   #madeWrites: GatheredWrites | undefined
   #madeReads: GatheredReads | undefined
+  #restartWait: RestartWait | undefined
   /** Exists while there are listeners, because it takes 2 KB. */
   #events: TypedEventEmitter<ClusterEvents> | undefined
 
@@ -95,7 +97,8 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   protected get context (): HandleContext {
     const { member: { signal }, node: { clock, random, newId, self }, log, options } = this.host
-    return { self: self.toString(), clock, random, newId, log, signal, maxOperations: options.limits.batch }
+    const whyUnserved = (): string => this.#member.leader === undefined ? this.#member.leaderless().message : ''
+    return { self: self.toString(), clock, random, newId, log, signal, maxOperations: options.limits.batch, whyUnserved }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }
@@ -114,21 +117,23 @@ export class Cluster extends KvHandle implements ClusterApi {
     }
     // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
     const own = copyOf(command)
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     return await this.host.operations.propose(own, false, this.#requestOptions(options))
   }
 
   async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
     this.host.kv.checkBuiltIn(what)
     checkKvCommand(command, this.host.options.limits)
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal, options?.timeoutMs)
+    if (this.#isStarting) await this.#whenStarted(options)
     return await this.#writes.propose(what, command, options)
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     this.host.kv.checkBuiltIn(queryNames[query.type])
     if ('key' in query) checkKey(query.key, this.host.options.limits)
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal, options?.timeoutMs)
+    // A member serves these from its own disk, without a leader.
+    const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
+    if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
     if (query.type === 'row') return await this.#reads.ask(query as Query<'row'>, options) as Answer<K>
     return await this.#ask(query, options)
   }
@@ -176,7 +181,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async barrier (options?: AbortOptions): Promise<number> {
     warnOfIgnored(options, 'barrier')
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     const index = await this.host.operations.barrier(this.#requestOptions(options))
     // The program reads its own state machine next, and that is about to be closed and reset.
     if (this.#member.group === undefined) {
@@ -189,7 +194,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async latestRevision (options?: AbortOptions): Promise<number> {
     this.host.kv.checkBuiltIn('watch')
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     const { revision } = await this.host.operations.latest(this.#requestOptions(options))
     if (revision === undefined) throw new UnavailableError(`${this.namespace} is being loaded on this node: try again`)
     return revision
@@ -199,7 +204,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     warnOfIgnored(options, 'backup')
     const { namespace, host: { snapshots, options: { keys } } } = this
     const takeSnapshot = async (): Promise<SnapshotReader> => {
-      if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+      if (this.#isStarting) await this.#whenStarted(options)
       return await snapshots.take({ ...this.#requestOptions(options), timeoutMs: SNAPSHOT_MS })
     }
     return backupStream({ namespace, keys, takeSnapshot })
@@ -229,7 +234,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async joinVoter (options?: AbortOptions): Promise<VoteResult> {
     warnOfIgnored(options, 'joinVoter')
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
     this.host.membership.insist()
     await this.#member.whenMember(timeoutMs, signal)
@@ -240,7 +245,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     await this.host.destroy({ timeoutMs: this.host.options.requestMs, signal: options?.signal })
   }
 
@@ -248,6 +253,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async verify (options?: VerifyOptions): Promise<Verification> {
     const limits = checkVerify(options)
+    if (this.#member.isResuming && options?.timeout === undefined) await this.#whenStarted({ signal: limits.signal })
     if (!this.#member.isForming) return await this.host.operations.verify(limits)
     // Only the caller's own timeout includes the wait for the group.
     const { clock } = this.host.node
@@ -259,7 +265,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
     warnOfIgnored(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.transfer(peer, this.#requestOptions(options))
   }
 
@@ -355,7 +361,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   get #changes (): ReturnType<typeof memberChanges> {
     return memberChanges(async (changes, { signal, ...options }) => {
-      if (this.#member.isForming) await this.#member.whenFormed(signal)
+      if (this.#isStarting) await this.#whenStarted({ signal })
       await this.host.operations.changeMembers(changes, { ...this.#requestOptions({ signal }), ...options })
     })
   }
@@ -376,8 +382,18 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   async #changePolicy (edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
     const expectedIndex = checkExpectedIndex(options)
-    if (this.#member.isForming) await this.#member.whenFormed(options?.signal)
+    if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
+  }
+
+  get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }
+
+  /** Waits for a group that is forming, or for the first leader after a restart. The timeout of the call starts afterwards. */
+  async #whenStarted ({ signal, timeoutMs, forward, isLimited }: ProposeOptions = {}): Promise<void> {
+    if (this.#member.isForming) await this.#member.whenFormed(signal, timeoutMs)
+    if (!this.#member.isResuming || this.host.options.hasRequestTimeout === true) return
+    if (timeoutMs !== undefined || forward === false || isLimited === true) return
+    await (this.#restartWait ??= new RestartWait(this.host)).wait(signal)
   }
 
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {

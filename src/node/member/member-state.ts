@@ -23,6 +23,8 @@ export interface MemberStateInit {
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines'>
   /** Says why there is no group yet. */
   readonly notFormed: () => string
+  /** Says why the group does not serve a call. `origin`: the peer that gets the text. */
+  readonly whyUnserved: (origin?: string) => string
   /** Called when this node's group has another cluster id. */
   readonly onGroupId: () => void
   readonly onState: (change: { readonly state: ClusterState, readonly previous: ClusterState }) => void
@@ -55,6 +57,8 @@ export class MemberState {
   damage: string | undefined
   /** The deletion of the group is known to be committed. */
   isDeleted = false
+  /** This node has opened its group from the disk, and has had no leader since. */
+  isRestarted = false
   #groupId: Uint8Array | undefined
   #state: ClusterState = 'forming'
   #failure: Error | undefined
@@ -78,6 +82,9 @@ export class MemberState {
 
   /** Whether this node is not a member yet, or not any more, and follows no leader. The members then serve its callers. */
   get isGuest (): boolean { return (this.#state === 'joining' || this.#state === 'removed') && this.leader === undefined }
+
+  /** Whether this node is a member that still waits for its first leader after a restart. */
+  get isResuming (): boolean { return this.isRestarted && !this.isGuest }
 
   get isStopping (): boolean { return this.#stopping.aborted }
   /** Aborts when the handle is closed. Use `isStopping` if that is enough, because thousands of signals take much memory. */
@@ -107,6 +114,7 @@ export class MemberState {
   /** Raft follows another leader now, or none. */
   follow (peer: string | undefined, leading: boolean): void {
     this.leading = leading
+    if (peer !== undefined) this.isRestarted = false
     if (this.leader?.toString() !== peer) this.leader = peer === undefined ? undefined : peerIdOf(peer)
   }
 
@@ -204,8 +212,11 @@ export class MemberState {
     }, this.init.options.requestMs, this.signal, late, CONFIGURATION_POLL_MS)
   }
 
+  /** Says why the group does not serve a call, and what to do. `origin`: the peer that gets the text. Default: the program. */
+  whyUnserved (origin?: string): string { return this.init.whyUnserved(origin) }
+
   /** The error for a request that no leader could serve. */
-  leaderless (): Error { return this.#unavailable(`${this.namespace} has no leader: a majority of its voters may be out of reach`) }
+  leaderless (origin?: string): Error { return this.#unavailable(`${this.namespace} has no leader: ${this.whyUnserved(origin)}`) }
 
   #unavailable (message: string): Error {
     return this.keyTrouble === undefined ? new NoLeaderError(message) : new EncryptionKeyError(this.keyTrouble)

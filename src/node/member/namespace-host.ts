@@ -16,6 +16,7 @@ import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
 import { announceStop } from './requests/stopping.js'
 import { MemberOperations } from './requests/member-operations.js'
+import { whyUnserved } from './requests/missing-voters.js'
 import { MemberState } from './member-state.js'
 import { Membership } from './membership/membership.js'
 import { Repair } from './damage/repair.js'
@@ -94,6 +95,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const member = this.member = new MemberState({
       namespace, options, node,
       notFormed: () => this.membership.notFormed,
+      whyUnserved: origin => whyUnserved(this, origin),
       onGroupId: () => { this.membership.peers.groupChanged() },
       onState: change => { this.#emit('state', change) }
     })
@@ -162,7 +164,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get guest (): GuestClient {
     const timeouts = { request: this.options.requestMs }
     const trusts = (peer: string): boolean => this.membership.access.mayServe(peer)
-    this.#guest ??= this.node.makeGuest(this.namespace, this.member.groupId as Uint8Array, { timeouts }, trusts)
+    const known = (): string[] => [...this.membership.peers.members(), ...this.membership.peers.candidates.candidates()]
+    this.#guest ??= this.node.makeGuest(this.namespace, this.member.groupId as Uint8Array, { timeouts }, { trusts, known })
     return this.#guest
   }
 
@@ -238,6 +241,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       if (mark?.isFinal === true) throw mark.damage
       const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} with the data on this disk`
       this.formationEvents.report({ phase: 'restored', detail, elapsedMs: 0 })
+      this.member.isRestarted = true
       await this.#openGroup(storage, { scrubsAll: mark !== undefined })
       if (mark !== undefined) await writeDamageMark(store, storage, undefined)
       const { voters, outgoing } = this.group?.status().configuration ?? { voters: [], outgoing: [] }

@@ -12,6 +12,8 @@ import type { TypedEventTarget } from 'main-event'
 
 /** Keys of the records in the node's store: this, then the peer id. */
 const PREFIX = 'address/'
+/** The same for their names. */
+const NAME_PREFIX = 'name/'
 /** Maximum number of peers kept. Beyond it, the oldest that is in no group of this node is deleted. */
 const MAX_PEERS = 4_096
 /** How often the addresses are added to the peer store again, in ms. It forgets an address after an hour. */
@@ -61,6 +63,7 @@ export class BookedMembers {
  */
 export class AddressBook {
   readonly #known = new Map<string, Entry>()
+  readonly #names = new Map<string, string>()
   /** Number of groups on this node that each peer is a member of. */
   readonly #uses = new Map<string, number>()
   #timer: Timer | undefined
@@ -81,10 +84,8 @@ export class AddressBook {
   /** Reads the stored addresses, and adds them to the peer store. */
   async start (): Promise<void> {
     const { store, events } = this.init
-    const range = prefixRange(nodeKey(PREFIX))
-    for await (const page of store.range(range)) {
-      for (const [key, record] of page) this.#keep(new TextDecoder().decode(key.subarray(range.gte.length)), record)
-    }
+    for await (const [peer, record] of storedByPeer(store, PREFIX)) this.#keep(peer, record)
+    for await (const [peer, name] of storedByPeer(store, NAME_PREFIX)) this.#names.set(peer, new TextDecoder().decode(name))
     await this.#feed()
     events.addEventListener('peer:update', this.#onUpdate)
     this.#refreshLater()
@@ -102,6 +103,15 @@ export class AddressBook {
   addressesOf (peer: string): Multiaddr[] { return [...this.#known.get(peer)?.addresses ?? []] }
 
   recordOf (peer: string): Uint8Array | undefined { return this.#known.get(peer)?.record }
+
+  /** Returns the last name of a member, also from before a restart. Errors name the voters that have not come back. */
+  nameOf (peer: string): string | undefined { return this.#names.get(peer) }
+
+  setName (peer: string, name: string): void {
+    if (!this.#uses.has(peer) || this.#names.get(peer) === name) return
+    this.#names.set(peer, name)
+    this.#save([{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
+  }
 
   #use (peer: string): void {
     const uses = this.#uses.get(peer) ?? 0
@@ -125,6 +135,7 @@ export class AddressBook {
     for (const gone of this.#surplus()) {
       this.#known.delete(gone)
       ops.push({ type: 'del', key: keyOf(gone) })
+      if (this.#names.delete(gone)) ops.push({ type: 'del', key: keyOf(gone, NAME_PREFIX) })
     }
     this.#save(ops)
   }
@@ -169,16 +180,19 @@ export class AddressBook {
 
 /** Reads the stored addresses of all peers, for a node that is not running. */
 export async function storedAddresses (store: OrderedStore): Promise<Map<string, Multiaddr[]>> {
-  const range = prefixRange(nodeKey(PREFIX))
   const found = new Map<string, Multiaddr[]>()
-  for await (const page of store.range(range)) {
-    for (const [key, record] of page) {
-      const peer = new TextDecoder().decode(key.subarray(range.gte.length))
-      const id = peerIdOrNone(peer)
-      if (id !== undefined) found.set(peer, [...readRecord(id, record)?.addresses ?? []])
-    }
+  for await (const [peer, record] of storedByPeer(store, PREFIX)) {
+    const id = peerIdOrNone(peer)
+    if (id !== undefined) found.set(peer, [...readRecord(id, record)?.addresses ?? []])
   }
   return found
 }
 
-function keyOf (peer: string): Uint8Array { return nodeKey(`${PREFIX}${peer}`) }
+async function * storedByPeer (store: OrderedStore, prefix: string): AsyncGenerator<[peer: string, value: Uint8Array]> {
+  const range = prefixRange(nodeKey(prefix))
+  for await (const page of store.range(range)) {
+    for (const [key, value] of page) yield [new TextDecoder().decode(key.subarray(range.gte.length)), value]
+  }
+}
+
+function keyOf (peer: string, prefix = PREFIX): Uint8Array { return nodeKey(`${prefix}${peer}`) }

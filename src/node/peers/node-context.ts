@@ -35,6 +35,13 @@ export interface GuestClient {
   close: () => Promise<void>
 }
 
+/** The peers that a {@link GuestClient} uses. */
+export interface GuestPeers {
+  readonly trusts: (peer: string) => boolean
+  /** Returns the peers that this node has heard of in the namespace. */
+  readonly known: () => readonly string[]
+}
+
 /** Spreads the leaders of all groups over the nodes. */
 export interface LeaderBalancing {
   /** Call this when the leader or the members of a group have changed. */
@@ -121,7 +128,5 @@ export interface NodeContext {
   /** The same for reading the keys. */
   readonly readSlice: TimeSlice
   /** Creates a client for the group with this cluster id. It uses only other nodes, and only those that it trusts. */
-  readonly makeGuest: (
-    namespace: string, clusterId: Uint8Array, options: ClientOptions, trusts: (peer: string) => boolean
-  ) => GuestClient
+  readonly makeGuest: (namespace: string, clusterId: Uint8Array, options: ClientOptions, peers: GuestPeers) => GuestClient
 }

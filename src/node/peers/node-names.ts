@@ -49,7 +49,7 @@ interface Known { readonly name: string | undefined, readonly isOwn: boolean }
 
 /**
  * The names of the nodes that share a group with this one. Two nodes exchange their names once, however many groups they share, and again
- * after one of them has restarted. Names are only kept in memory, and no connection is opened for them.
+ * after one of them has restarted. No connection is opened for them.
  */
 export class NodeNames {
   readonly #known = new Map<string, Known>()

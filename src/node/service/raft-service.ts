@@ -50,7 +50,7 @@ import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../../api/api.js'
 import type { Compacted, CompactOptions } from '../../api/disk.js'
-import type { NodeContext } from '../peers/node-context.js'
+import type { GuestPeers, NodeContext } from '../peers/node-context.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
@@ -181,7 +181,11 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
           }
         })
       const names = new NodeNames({
-        name: logger.name, components, addressBook, clock, log, onName: detail => { this.safeDispatchEvent('name', { detail }) }
+        name: logger.name, components, addressBook, clock, log,
+        onName: detail => {
+          addressBook?.setName(detail.peer.toString(), detail.name)
+          this.safeDispatchEvent('name', { detail })
+        }
       })
       logger.describePeer = names.describe
       const space: NodeSpace | undefined = store === undefined || engine === undefined
@@ -247,7 +251,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         checkSlice: new TimeSlice(clock, CHECKS_MS),
         readSlice: new TimeSlice(clock, READS_MS),
         policyStaggerer: new Staggerer(clock, POLICY_SPACING_MS),
-        makeGuest: (namespace, clusterId, options, trusts) => this.#makeClient(namespace, options, { clusterId, trusts })
+        makeGuest: (namespace, clusterId, options, peers) => this.#makeClient(namespace, options, { clusterId, ...peers })
       }
       const server = new CommandServer(components, handle, { ...requests, partial, keys, maxStreams: limits.streams })
       const advertised = new AdvertisedNamespaces(this.#init.advertise, [server, links])
@@ -403,14 +407,13 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   /** `guest`: set for the client that a hosted namespace uses while this node is not a member. */
-  #makeClient (
-    namespace: string, options: ClientOptions | undefined, guest?: Required<Pick<ClientInit, 'clusterId' | 'trusts'>>
-  ): Client {
+  #makeClient (namespace: string, options: ClientOptions | undefined, guest?: GuestPeers & Pick<ClientInit, 'clusterId'>): Client {
     const resolved = resolveClientOptions(options)
     const { node } = this.#open()
     const client: Client = new Client({
       namespace,
-      ...guest,
+      clusterId: guest?.clusterId,
+      trusts: guest?.trusts,
       options: resolved,
       // A timeout that the program has chosen also limits the wait for the group.
       formingNotice: options?.timeouts?.request === undefined ? node.formingNotice : undefined,
@@ -423,7 +426,10 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       finder: (routing, group) => {
         const keys = (): KeyRing | undefined => resolved.keys ?? this.#hosts.get(namespace)?.options.keys
         const hostsIt = (): boolean => guest === undefined && this.#hosts.has(namespace)
-        return new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt)
+        const finder = new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt, guest?.known)
+        // The node of a guest follows the members by itself.
+        if (guest === undefined) finder.trackMembers(() => this.#clients.size)
+        return finder
       },
       signJoin: async (group, incarnation) => {
         return await signOwnJoin(node, namespace, group, incarnation ?? this.#hosts.get(namespace)?.incarnation)

@@ -27,7 +27,7 @@ export interface TurnRequest extends TurnRule { readonly value: Uint8Array }
 
 /** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
-  { clock }: RecipeContext, line: Line, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
+  { clock, whyUnserved }: RecipeContext, line: Line, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
 ): Promise<Ticket> {
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
@@ -40,9 +40,11 @@ export async function takeTurn (
     return linked
   }
 
-  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => new UnavailableError(
-    `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
-  ))
+  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => {
+    const problem = `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
+    const why = whyUnserved?.() ?? ''
+    return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
+  })
   const joining = joinLimit?.signal ?? signal
   const place = await line.enter(value, check !== undefined, { ttl, signal: joining })
   const { ticket } = place

@@ -22,6 +22,8 @@ export interface TakeRequest {
   readonly worker: string | undefined
   /** Returns whether the caller still wants to know the outcome, however many attempts that takes. */
   readonly insists: () => boolean
+  /** The caller has set a finite `wait`. */
+  readonly isLimited?: boolean
 }
 
 /** The result of a take. */
@@ -64,13 +66,14 @@ export async function sendTake (context: RecipeContext, request: TakeRequest): P
       claimedTake.noteRefusal(context)
     }
   }
-  const { queue, limit, visibility } = request
+  const { queue, limit, visibility, isLimited } = request
   const sentAt = context.clock.now()
-  const { items, revision } = await runExpecting(context, 'taken', { type: 'queue-take', queue, limit, visibility })
+  const { items, revision } = await runExpecting(context, 'taken', { type: 'queue-take', queue, limit, visibility }, { isLimited })
   return { items, revision, lease: revision, sentAt }
 }
 
-async function sendClaimed (context: RecipeContext, { queue, limit, visibility, worker, insists }: TakeRequest): Promise<Take> {
+async function sendClaimed (context: RecipeContext, request: TakeRequest): Promise<Take> {
+  const { queue, limit, visibility, worker, insists, isLimited } = request
   const { clock, random, log, newId, signal } = context
   const claim = Buffer.from(newId() + newId(), 'hex')
   const sentAt = clock.now()
@@ -80,7 +83,7 @@ async function sendClaimed (context: RecipeContext, { queue, limit, visibility, 
       const taker = { claim, repeated: lost !== undefined, worker: workerName(context, worker) }
       const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
       const attemptMs = tries >= TRIES && !insists() ? undefined : attemptMsAfter(tries - 1)
-      const { items, revision, lease } = await runExpecting(context, 'taken', command, { attemptMs })
+      const { items, revision, lease } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
       return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0 }
     } catch (error) {
       if (error instanceof RaftMeshError && error.outcome === 'unknown') lost = error

@@ -25,7 +25,7 @@ const CONTENTION = { minMs: 8, maxMs: 256 }
 export const GIVE_BACK_MS = 10_000
 
 /** The checked options of a `pop`. */
-export interface Wanted extends Pick<TakeRequest, 'limit' | 'visibility' | 'worker'> { readonly wait: number }
+export interface Wanted extends Pick<TakeRequest, 'limit' | 'visibility' | 'worker' | 'isLimited'> { readonly wait: number }
 
 /** Takes items from one queue, waits for them, and gives back those that arrive after their caller has given up. */
 export class Taker {
@@ -101,12 +101,12 @@ export class Taker {
   /** Takes items. The request itself is not cancelled by the signal: nobody would know which items it took. */
   async #take (wanted: Wanted, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
     const { clock } = this.context
-    const { limit, visibility, worker, wait } = wanted
+    const { limit, visibility, worker, wait, isLimited } = wanted
     let repeatUntil = wait === Infinity ? Infinity : -Infinity
     const insists = (): boolean => clock.now() < repeatUntil
     for (;;) {
       signal.throwIfAborted()
-      const taking = sendTake(this.context, { queue: this.queue, limit, visibility, worker, insists })
+      const taking = sendTake(this.context, { queue: this.queue, limit, visibility, worker, insists, isLimited })
       try {
         const take = await raceSignal(taking, signal)
         if (take.isOutdated === true) continue

@@ -180,10 +180,11 @@ export class Queue {
     const visibility = checkVisibility(options.visibility)
     const limit = checkInteger(options.limit ?? 1, 1, MAX_QUEUE_ITEMS, 'limit')
     const wait = checkWait(options.wait ?? 0, 'wait')
+    const isLimited = options.wait !== undefined && wait !== Infinity
     const worker = checkWorker(options.worker)
     using linked = new LinkedSignal([options.signal, this.#context.signal])
     try {
-      return await this.#taker.pop({ limit, visibility, wait, worker }, linked.signal)
+      return await this.#taker.pop({ limit, visibility, wait, worker, isLimited }, linked.signal)
     } catch (error) {
       if (linked.signal.aborted) await this.#taker.untilGivenBack(ABORTED_POP_MS)
       throw error

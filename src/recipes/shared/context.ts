@@ -7,6 +7,8 @@ import type { Log } from '../../base/log.js'
 export interface CommandOptions extends WriteOptions {
   /** For a command that the caller repeats: how long it waits for the peer that it was sent to, in ms. Default: until the timeout. */
   readonly attemptMs?: number
+  /** The caller has limited its wait, so the command does not wait longer than usual after a restart. */
+  readonly isLimited?: boolean
 }
 
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
@@ -29,6 +31,8 @@ export interface RecipeContext {
   /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly log: Log
+  /** Says why the group does not respond. Returns an empty string if no reason is known. */
+  readonly whyUnserved?: () => string
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
 }

@@ -7,6 +7,7 @@ import { NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../
 import { ClientFinder } from '../../../src/node/client/client-finder.js'
 import { ClientGroup } from '../../../src/node/client/client-group.js'
 import { ClientRouting } from '../../../src/node/client/client-routing.js'
+import { TRACK_MS } from '../../../src/node/client/member-tracker.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { NodeContext } from '../../../src/node/peers/node-context.js'
 import type { RequestBody, Response } from '../../../src/wire/index.js'
@@ -29,7 +30,7 @@ async function fate<T> (what: Fate<T> | undefined): Promise<T> {
 }
 
 /** Creates a finder. No peer is ever identified, and the DHT hangs unless the test sets `providers`. */
-function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId[], providers?: PeerId[], trusted?: PeerId[] } = {}): Setup {
+function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId[], providers?: PeerId[], trusted?: PeerId[], known?: PeerId[], slowAddresses?: PeerId[] } = {}): Setup {
   const clock = new ManualClock()
   const routing: ClientRouting = new ClientRouting(clock, () => 0, peer => group.trusts(peer))
   const events = new TypedEventEmitter<Libp2pEvents>()
@@ -42,18 +43,18 @@ function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId
     self,
     clock,
     logger: { forComponent: () => log },
-    addresses: { learn: async () => true },
+    addresses: { learn: async (peer: PeerId) => await fate(options.slowAddresses?.some(slow => slow.equals(peer)) === true ? 'hangs' : true) },
     port: {
       request: async (peer: PeerId, _body: RequestBody) => {
         asked.push(peer)
-        return await fate(fates.get(peer))
+        return await fate([...fates].find(([id]) => id.equals(peer))?.[1])
       }
     },
     components: {
       events,
       registrar: { register: async () => 'id', unregister: () => {} },
       connectionManager: {
-        getConnections: () => connected.map(remotePeer => ({ remotePeer })),
+        getConnections: (peer?: PeerId) => connected.filter(other => peer?.equals(other) ?? true).map(remotePeer => ({ remotePeer })),
         openConnection: async () => ({ remotePeer: await fate(dials.shift()) })
       },
       contentRouting: {
@@ -67,7 +68,7 @@ function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId
   const { trusted } = options
   const trusts = trusted === undefined ? undefined : (name: string): boolean => trusted.some(peer => peer.toString() === name)
   const group: ClientGroup = new ClientGroup({ namespace: '/raft/t', port: node.port, trusts, onChange: () => { routing.dropUntrusted() } })
-  const finder = new ClientFinder('/raft/t', options.named ?? [], node as unknown as NodeContext, routing, group, () => undefined, () => false)
+  const finder = new ClientFinder('/raft/t', options.named ?? [], node as unknown as NodeContext, routing, group, () => undefined, () => false, () => options.known?.map(String) ?? [])
   const connect = (peer: PeerId): void => {
     connected.push(peer)
     events.safeDispatchEvent('peer:connect', { detail: peer })
@@ -187,5 +188,89 @@ describe('ClientFinder', () => {
     await clock.advance(0)
     expect(finder.report().split('; ')).toHaveLength(9)
     expect(finder.report()).toMatch(/and 13 more$/)
+  })
+})
+
+/** The response of a peer that follows `leader`, and knows these members and other peers. */
+function listOf (leader: PeerId | undefined, members: PeerId[], others: PeerId[] = [], configurationIndex = 1): Response {
+  const peers = [...members, ...others].map(peer => ({ peer: peer.toString(), record: new Uint8Array(0), ageMs: 0, member: members.includes(peer) }))
+  return { id: 1, peerList: { clusterId: new Uint8Array(32).fill(1), configurationIndex, peers, leader: leader?.toString() } }
+}
+
+describe('a search in which a node that is still joining responds first', () => {
+  const [joiner, member] = [a, b]
+
+  /** Plays ten seconds of a write that the joiner refuses. Returns the peers that got it. */
+  async function tried ({ clock, routing, finder }: Setup): Promise<string[]> {
+    const peers: string[] = []
+    for (let ms = 0; ms < 10_000 && !peers.includes(member.toString()); ms += 250) {
+      const peer = routing.pick()
+      if (peer !== undefined) peers.push(peer.toString())
+      if (peer?.equals(joiner) === true) routing.failed(joiner)
+      if (routing.pick() === undefined) finder.search()
+      await clock.advance(250)
+    }
+    return peers
+  }
+
+  it('uses a member that its node knows, while that is too busy for the exchange', async () => {
+    const world = setup({ connected: [joiner, member], known: [joiner, member] })
+    world.fates.set(joiner, listOf(undefined, [], [joiner])).set(member, 'hangs')
+    expect(await tried(world)).toContain(member.toString())
+  })
+
+  it('goes on to the DHT', async () => {
+    const world = setup({ connected: [joiner], providers: [member] })
+    world.fates.set(joiner, listOf(undefined, [], [joiner])).set(member, listOf(member, [member]))
+    expect(await tried(world)).toContain(member.toString())
+  })
+
+  it('uses a member that the joiner names, while the address of another peer is still being stored', async () => {
+    const world = setup({ connected: [joiner], slowAddresses: [joiner] })
+    world.fates.set(joiner, listOf(undefined, [], [joiner, member]))
+    expect(await tried(world)).toContain(member.toString())
+  })
+
+  it('lets the joiner rest', async () => {
+    const world = setup({ connected: [joiner] })
+    world.fates.set(joiner, listOf(undefined, [], [joiner]))
+    expect((await tried(world)).length).toBeLessThan(10)
+  })
+})
+
+describe('a client that sends no requests', () => {
+  const gone = new UnavailableError('ECONNREFUSED')
+
+  it.each([['any peer', undefined], ['named peers', [a]]])('follows a group whose members are all replaced, if it trusts %s', async (_trust, trusted) => {
+    const { clock, routing, finder, fates } = setup({ named: [a], trusted })
+    finder.trackMembers(() => 1)
+    fates.set(a, listOf(a, [a]))
+    await clock.advance(3 * TRACK_MS)
+    routing.leads(a)
+    for (const [index, old, fresh] of [[2, a, b], [4, b, c]] as const) {
+      fates.set(old, listOf(old, [old, fresh], [], index))
+      await clock.advance(TRACK_MS)
+      fates.set(old, gone).set(fresh, listOf(fresh, [fresh], [], index + 1))
+      await clock.advance(TRACK_MS)
+      expect(routing.pick()?.toString()).toBe(fresh.toString())
+    }
+  })
+
+  it('asks one member, less often on a node with many clients, and not after it is closed', async () => {
+    const { clock, finder, fates, asked } = setup({ named: [a] })
+    let clients = 1
+    finder.trackMembers(() => clients)
+    fates.set(a, listOf(a, [a, b])).set(b, listOf(a, [a, b]))
+    const askedIn = async (ms: number): Promise<number> => {
+      asked.length = 0
+      await clock.advance(ms)
+      return asked.length
+    }
+    await clock.advance(5 * TRACK_MS)
+    expect(await askedIn(5 * TRACK_MS)).toBe(5)
+    clients = 1_000
+    expect(await askedIn(60_000)).toBe(1)
+    finder.close()
+    expect(await askedIn(600_000)).toBe(0)
   })
 })

@@ -24,7 +24,13 @@ const RETRY_LEADER_MS = 10_000
 /** Errors that say that a peer cannot serve anybody now. All others are about the request. */
 const AWAY = [RequestLostError, ForeignClusterError, UnavailableError, UnknownNamespaceError, NoLeaderError, ClosedError]
 
-export interface WaitLimits { readonly ms: number, readonly signal?: AbortSignal, readonly late: () => Error }
+export interface WaitLimits {
+  readonly ms: number
+  readonly signal?: AbortSignal
+  readonly late: () => Error
+  /** Called after each election timeout without a response. It throws to end the wait. */
+  readonly check?: () => void
+}
 
 export interface LeaderRouteInit {
   readonly member: MemberState
@@ -83,7 +89,12 @@ export class LeaderRoute {
     try {
       // A write must not be sent twice, so it waits for its response to the end.
       const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
-      const response = write || relayed ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late })
+      const check = (): void => {
+        const leader = this.#leader
+        if (leader === undefined || leader.equals(peer) || action.verify !== undefined) return
+        throw new NotLeaderError(`${peer.toString()} did not answer, and does not lead ${namespace} any more`, leader.toString())
+      }
+      const response = write || relayed ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late, check })
       if (!relayed) this.reached()
       return response
     } catch (error) {
@@ -141,22 +152,23 @@ export class LeaderRoute {
   }
 
   /** Resolves once there is a peer to send requests for the leader to: the leader, or a member that reaches it. */
-  async whenServed (ms: number, signal?: AbortSignal): Promise<PeerId> {
+  async whenServed (ms: number, { signal, origin }: Pick<RequestOptions, 'signal' | 'origin'>): Promise<PeerId> {
     const { member, node: { self } } = this.init
     return await member.until(() => {
       const { peer } = this
       return peer !== undefined && (member.leading || !peer.equals(self)) ? peer : undefined
-    }, ms, signal, () => member.leaderless(), this.#graceMs / 2)
+    }, ms, signal, () => member.leaderless(origin), this.#graceMs / 2)
   }
 
   /** Resolves as `response` does. Rejects with CutOffError once this member is cut off, because the response may then never come. */
-  async whileHeard<T> (response: Promise<T>, { ms, signal, late }: WaitLimits): Promise<T> {
+  async whileHeard<T> (response: Promise<T>, { ms, signal, late, check }: WaitLimits): Promise<T> {
     const { clock, deadlines } = this.init.node
     const endsAt = clock.now() + ms
     for (;;) {
       if (await resolvesWithin(response, { deadlines, ms: Math.min(endsAt - clock.now(), this.#graceMs), signal })) return await response
       this.check()
       if (clock.now() >= endsAt) throw late()
+      check?.()
     }
   }
 

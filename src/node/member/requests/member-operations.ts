@@ -7,6 +7,7 @@ import { peerOf, PolicyOp } from '../../../wire/index.js'
 import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
+import { CatchUp } from './catch-up.js'
 import { proposeKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
 import { proposeWithoutGrowth } from './space-gate.js'
@@ -73,6 +74,7 @@ export class MemberOperations {
   #entries: SharedEntries | undefined
   #forwards: SharedForwards | undefined
   #reads: SharedReads | undefined
+  #madeCatchUp: CatchUp | undefined
 
   constructor (private readonly init: MemberOperationsInit) {}
 
@@ -91,16 +93,16 @@ export class MemberOperations {
       this.#checkMember(options)
       const { group, leader } = member
       if (member.leading && group !== undefined) {
-        return await bounded(call.here(group, ms), { deadlines, ms, signal, ...unknownOutcome(what, timeoutMs) })
+        return await bounded(call.here(group, ms), { deadlines, ms, signal, ...unknownOutcome(what, member, options) })
       }
       if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
       // A relay does not use another relay.
       const peer = relayed ? leader : route.peer
       if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: Math.min(ms, attemptMs), signal, origin }), peer)
       if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
-      await route.whenServed(ms, signal)
+      await route.whenServed(ms, options)
       const left = endsAt - clock.now()
-      if (left <= 0) throw new NoLeaderError(`${namespace} has no leader: a majority of its voters may be out of reach`)
+      if (left <= 0) throw new NoLeaderError(`A leader of ${namespace} was found too late: try again`)
       return await attempt(left)
     }
 
@@ -124,11 +126,12 @@ export class MemberOperations {
     const { member, guest, node: { clock } } = this.init
     const elsewhere = options.forwarded !== true && options.forward !== false
     const endsAt = clock.now() + options.timeoutMs
-    if (!elsewhere || !member.isGuest) {
+    if (!elsewhere || !member.isGuest || options.origin !== undefined) {
       try {
         return await this.#proposeAtLeader(command, kv, { elsewhere, ...options })
       } catch (error) {
-        if (!(error instanceof NotMemberError)) throw error
+        // A peer goes to the members itself. This node would hold its write, and send it with this node's own rights.
+        if (!(error instanceof NotMemberError) || options.origin !== undefined) throw error
       }
     }
     // This node is not a member, or was removed before it had sent the write.
@@ -190,7 +193,7 @@ export class MemberOperations {
     const endsAt = clock.now() + options.timeoutMs
     for (;;) {
       try {
-        return await this.#readIndex(false, { ...options, timeoutMs: endsAt - clock.now() })
+        return await this.#readIndex(false, { ...options, timeoutMs: endsAt - clock.now() }, false)
       } catch (error) {
         if (!(error instanceof CutOffError)) throw error
         await this.init.member.whenLeader(endsAt - clock.now(), options.signal)
@@ -223,29 +226,44 @@ export class MemberOperations {
   /**
    * Resolves once this member has applied everything that was committed before the call. `lease`: the leader may confirm that by its lease.
    *
-   * @throws CutOffError at once if this member has followed no leader for an election timeout, or takes no entries, because another member
-   * can serve the read
+   * @throws CutOffError at once if this member has followed no leader for an election timeout, takes no entries or is catching up,
+   * because another member can serve the read
    */
   readIndex (lease: boolean, options: RequestOptions): Promise<number> {
-    return this.#takesNoEntries ? Promise.reject(this.#fullError()) : this.#readIndex(lease, options)
+    const refusal = this.#refusal()
+    return refusal === undefined ? this.#readIndex(lease, options, true) : Promise.reject(refusal)
   }
 
   /** @throws CutOffError if this member does not get the changes of the group now */
   readonly checkFollowing = (): void => {
     this.init.route.check()
-    if (this.#takesNoEntries) throw this.#fullError()
+    const refusal = this.#refusal()
+    if (refusal !== undefined) throw refusal
   }
 
-  get #takesNoEntries (): boolean {
-    const { member, node } = this.init
-    return node.space?.gauge.state === 'full' && !member.leading && member.leader !== undefined
+  get #catchUp (): CatchUp { return this.#madeCatchUp ??= new CatchUp(this.init.member) }
+
+  /** Returns the error for a read, if this member follows a leader but is too far behind it. */
+  #refusal (): CutOffError | undefined {
+    const { member: { namespace, leading, leader }, node } = this.init
+    if (leading || leader === undefined) return undefined
+    if (node.space?.gauge.state === 'full') {
+      return new CutOffError(`The disk of this member of ${namespace} is full, so it falls behind: ask another`)
+    }
+    return this.#catchUp.isBehind ? new CutOffError(`This member of ${namespace} is still catching up with its leader`) : undefined
   }
 
-  #fullError (): CutOffError {
-    return new CutOffError(`The disk of this member of ${this.init.member.namespace} is full, so it falls behind: ask another`)
+  #lateRead ({ timeoutMs, origin }: RequestOptions): UnavailableError {
+    const { member } = this.init
+    this.#catchUp.readIsOverdue()
+    const why = this.#catchUp.isBehind
+      ? 'this member is still catching up with its leader. Try again, or wait until it is ready'
+      : member.whyUnserved(origin)
+    return new UnavailableError(`A read in ${member.namespace} was not confirmed within ${Math.round(timeoutMs)} ms: ${why}`)
   }
 
-  async #readIndex (lease: boolean, options: RequestOptions): Promise<number> {
+  /** `mayMove`: another member can serve the caller, so the wait ends when this one turns out to be behind. */
+  async #readIndex (lease: boolean, options: RequestOptions, mayMove: boolean): Promise<number> {
     const { member, route, node: { clock, random } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
@@ -257,8 +275,11 @@ export class MemberOperations {
       const index = await route.whileHeard(confirmed, {
         ms: startedAt + options.timeoutMs - callAt,
         signal: options.signal,
-        late: () => new UnavailableError(`A read in ${member.namespace} was not confirmed by a leader ` +
-          `within ${Math.round(options.timeoutMs)} ms: a majority of the voters may be out of reach`)
+        late: () => this.#lateRead(options),
+        check: () => {
+          this.#catchUp.readIsOverdue()
+          if (mayMove) this.checkFollowing()
+        }
       })
       // Another group has taken over the state, or soon will, and may have changed it.
       if (group.closed) {
@@ -449,10 +470,12 @@ function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderErr
 }
 
 /** Returns the errors for a call that the leader has begun, and that has not ended when its caller stops waiting. */
-function unknownOutcome (what: string, timeoutMs: number): { late: () => Error, aborted: (reason: unknown) => Error } {
+function unknownOutcome (
+  what: string, member: MemberState, { timeoutMs, origin }: RequestOptions
+): { late: () => Error, aborted: (reason: unknown) => Error } {
   return {
     late: () => new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
-      'it may have happened or may still happen; a majority of the voters may be out of reach'),
+      `it may have happened or may still happen; ${member.whyUnserved(origin)}`),
     aborted: reason => givenUpError(what, reason)
   }
 }

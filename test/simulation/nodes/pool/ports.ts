@@ -15,7 +15,7 @@ import type { PoolPorts } from '../../../../src/pool/ports.js'
 /** Returns the ports of a pool for the current process of a node. They do what the raft service does. */
 export function simulatedPorts (world: World, node: SimNode, pool: string, onHost: (host: NamespaceHost) => void): PoolPorts {
   const { hosts, alive: life } = node
-  const context: NodeContext = { ...node.shared, makeGuest: (namespace, clusterId, options, trusts) => client(namespace, options, { clusterId, trusts }) }
+  const context: NodeContext = { ...node.shared, makeGuest: (namespace, clusterId, options, { trusts }) => client(namespace, options, { clusterId, trusts }) }
   const { clock, random, newId, port, logger, store, deletions } = context
   const log = logger.forComponent('pool')
 

@@ -1,0 +1,61 @@
+import { majority } from '../../../raft/quorum.js'
+import { describeNode } from '../../peers/describe-node.js'
+import { peerPart } from '../../protocol/group-view.js'
+import { availabilityOf } from './availability.js'
+import type { MemberParts } from './member-parts.js'
+import type { Configuration } from '../../../raft/types.js'
+
+/** The facts from which a member explains why its group does not serve a call. */
+export interface VoterFacts {
+  readonly configuration: Pick<Configuration, 'voters' | 'outgoing'>
+  /** Peer ids of the members that this one does not reach. */
+  readonly unreachable: readonly string[]
+  /** Peer id of the leader, if this member follows one or leads. */
+  readonly leader: string | undefined
+  readonly self: string
+  /** This member has had no leader since its restart, so its configuration may be out of date. */
+  readonly isResuming: boolean
+  /** Returns a peer's name and address. Undefined if the caller may not know the members. */
+  readonly describe: ((peer: string) => string) | undefined
+}
+
+const REMEDIES = 'Start the missing voters. To run fewer nodes, set minVoters: 1 (--min-voters 1) before you scale down. ' +
+  'If the voters are gone for good, use "raftmesh recover"'
+
+/** Says why a group does not serve a call, and what to do. It blames the majority only if that is missing. */
+export function explainVoters ({ configuration, unreachable, leader, self, isResuming, describe }: VoterFacts): string {
+  // Links between followers say nothing about the majority of a leader.
+  if (leader !== undefined && leader !== self) return `the leader, ${describe?.(leader) ?? leader}, has not responded in time. Try again`
+  const halves = [configuration.voters, configuration.outgoing].filter(half => half.length > 0).map(half => half.map(peerPart))
+  const voters = [...new Set(halves.flat())]
+  const missing = voters.filter(peer => unreachable.includes(peer))
+  const isLost = halves.some(half => half.filter(peer => !missing.includes(peer)).length < majority(half.length))
+  if (!isLost && leader === self) return 'this member leads, but its voters have not confirmed the request in time. Try again'
+  const others = voters.filter(peer => peer !== self)
+  if (describe === undefined || others.length === 0) return 'a majority of its voters may be out of reach'
+  const outdated = isResuming ? ' These are the voters that this node knew when it stopped, and the group may have others by now.' : ''
+  if (isLost) {
+    return `a majority of its voters is out of reach. Missing are ${missing.length} of ${voters.length}: ` +
+      `${missing.map(describe).join(', ')}.${outdated} ${REMEDIES}`
+  }
+  // A link does not prove that the group runs on that node.
+  return `no majority of its voters has elected a leader. The other voters are ${others.map(describe).join(', ')}.${outdated} ` +
+    'If this lasts, check that they run, have joined the namespace and reach each other'
+}
+
+/** Calls {@link explainVoters} with what a member knows now. `origin`: the peer that gets the text. Default: this node's own program. */
+export function whyUnserved (parts: MemberParts, origin?: string): string {
+  const { member, membership, node } = parts
+  const describe = (peer: string): string => {
+    const name = node.names?.nameOf(peer) ?? node.addressBook?.nameOf(peer)
+    return describeNode({ peer, name, addresses: membership.addressesOf(peer) })
+  }
+  return explainVoters({
+    configuration: member.group?.status().configuration ?? { voters: [], outgoing: [] },
+    unreachable: availabilityOf(parts).unreachable ?? [],
+    leader: member.leader?.toString(),
+    self: node.self.toString(),
+    isResuming: member.isResuming,
+    describe: origin === undefined || membership.access.mayRead(origin) ? describe : undefined
+  })
+}
