@@ -36,8 +36,10 @@ export interface ClusterEvents {
 /**
  * A member's handle on a namespace, from `join`.
  *
- * Calls wait for as long as the group is still forming. After that, they fail if they take longer than the option `timeouts.request` of
- * `join`. When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
+ * Calls wait for as long as the group is still forming. After a restart, they wait for up to two minutes for the first leader, unless the
+ * option `timeouts.request` of `join` is set. After that, they fail if they take longer than `timeouts.request`.
+ *
+ * When a write fails, `error.outcome` tells whether it certainly did not happen (`refused`) or may have happened (`unknown`).
  */
 export interface Cluster
   extends KeyValue, Recipes, PolicyOperations, MemberOperations, BackupOperations, VerifyOperations, AsyncDisposable,

@@ -9,6 +9,8 @@ import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js
 import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
 import { DEFAULT_RESERVE } from '../../src/node/space/disk-gauge.js'
 import { DEFAULT_REPLICAS, resolvePoolOptions } from '../../src/pool/options.js'
+import { TRACK_MS } from '../../src/node/client/member-tracker.js'
+import { RESTART_WAIT_MS } from '../../src/node/member/requests/restart-wait.js'
 import { root } from './program.js'
 import { namesIn, numbersIn, page, rowsOf } from './tables.js'
 
@@ -27,6 +29,11 @@ function defaultsIn (markdown: string, header: string): Record<string, number[]>
 }
 
 describe('the numbers in the manual are those of the code', () => {
+  it('for the wait after a restart, and for clients that track the members', () => {
+    expect([RESTART_WAIT_MS, page('guide/forming.md')]).toEqual([2 * 60_000, expect.stringContaining('up to two minutes')])
+    expect(page('security.md')).toContain(`for the others every ${TRACK_MS / 1_000} s`)
+  })
+
   it('for the versions of formats and protocols', () => {
     const rows = rowsOf(page('operations.md'), 'what', 'number now')
     expect(Object.fromEntries(rows.map(([what, number]) => [what, number]))).toEqual({

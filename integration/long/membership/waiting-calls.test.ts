@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { Mesh } from '../../../test/support/mesh.js'
 import type { NodeProcess } from '../../../test/support/node.js'
@@ -32,7 +33,7 @@ beforeEach(async () => {
 }, 90_000)
 afterEach(async () => { await mesh[Symbol.asyncDispose]() }, 60_000)
 
-describe('calls during a deploy', { timeout: 180_000 }, () => {
+describe('calls during a deploy', { timeout: 600_000 }, () => {
   it('wait on a restarted member whose peers start 15 s later, and say once which are missing', async () => {
     await Promise.all(founders.map(async node => { await node.stop() }))
     const first = await start('web-1', FOUNDING)
@@ -61,9 +62,23 @@ describe('calls during a deploy', { timeout: 180_000 }, () => {
     expect(messages.filter(message => !advice.every(part => message.includes(part)))).toEqual([])
   })
 
+  it('name the missing voters over HTTP, where a restart makes no request wait longer', async () => {
+    await Promise.all(founders.map(async node => { await node.stop() }))
+    await using node = await createNode({ dataDir: mesh.dataDir('web-1'), name: 'web-1' })
+    await node.join(namespace, FOUNDING)
+    await using server = await serveHttp(node, { port: 0 })
+    const responses = await Promise.all([{ method: 'PUT', body: 'w' }, {}].map(async init => await fetch(new URL('/v1/kv/k', server.url), init)))
+    for (const response of responses) {
+      expect(response.status).toBe(503)
+      expect(await response.text()).toMatch(/gave up after 10000 ms.*Missing are 2 of 3: web-[23] .*--min-voters 1/)
+    }
+  })
+
   it('are served by another member while a new one copies 250 MB', async () => {
     const leader = await mesh.leader(namespace)
-    for (let i = 0; i < 250; i++) await leader.call('set', { namespace, key: `large/${i}`, value: randomBytes(1_000_000) })
+    for (let i = 0; i < 250; i += 5) {
+      await Promise.all([0, 1, 2, 3, 4].map(async j => await leader.call('set', { namespace, key: `large/${i + j}`, value: randomBytes(1_000_000) })))
+    }
     const { commitIndex } = await leader.call('stats', { namespace })
     const fresh = await start('web-4', JOINING)
     await fresh.call('waitForLeader', { namespace })

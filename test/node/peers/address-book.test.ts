@@ -53,6 +53,15 @@ async function update (peer: PeerId, signed: Multiaddr[], planted: Multiaddr[] =
 const list = (book: AddressBook, peer: PeerId): string[] => book.addressesOf(peer.toString()).map(String)
 
 describe('AddressBook', () => {
+  it('remembers the names of members after a restart, and of no other peers', async () => {
+    const book = await open()
+    book.enter().set([self, a].map(String))
+    for (const peer of [a, b]) book.setName(peer.toString(), 'web')
+    await book.stop()
+    const again = await open()
+    expect([a, b].map(peer => again.nameOf(peer.toString()))).toEqual(['web', undefined])
+  })
+
   it('remembers the addresses of members after a restart, and adds them to the peer store', async () => {
     const book = await open()
     met.set(a.toString(), await recordOf(a, address(1)))
