@@ -112,10 +112,13 @@ describe('running clients follow a group', { timeout: 180_000 }, () => {
     const [trusting, idle, watching] = [a.client(namespace), b.client(namespace, { peers }), c.client(namespace, { peers })]
     await Promise.all([trusting.get('k'), idle.get('k')])
     await using watch = await watching.watch({ key: 'after' })
-    await deploy()
-    await mesh.nodes[0].call('set', { namespace, key: 'after', value: 'deploy' })
+    const deployAndWrite = async (): Promise<void> => {
+      await deploy()
+      await mesh.nodes[0].call('set', { namespace, key: 'after', value: 'deploy' })
+    }
+    const [events] = await Promise.all([watch.nextBatch(), deployAndWrite()])
     for (const client of [trusting, idle]) await client.set('k', 'w')
-    expect(await watch.nextBatch()).toMatchObject([{ type: 'set' }])
+    expect(events).toMatchObject([{ type: 'set' }])
   }
 
   it('whose members restart on new ports, one after another', async () => {

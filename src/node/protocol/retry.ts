@@ -13,6 +13,9 @@ const KEY_TRIES = 3
 /** Last part of its timeout in which a write is not sent to a busy group again. Its outcome would likely be unknown, and not refused. */
 const TOO_LATE_PART = 1 / 4
 
+/** A message with more characters, such as one with advice, is not repeated in the list of the peers that were tried. */
+const LONG_MESSAGE = 200
+
 export interface RetryOptions {
   readonly clock: Clock
   readonly random: () => number
@@ -126,7 +129,8 @@ export class NotMemberError extends NoLeaderError { static override readonly nam
 export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
 
 function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
-  const peers = report?.() ?? ''
+  const tried = report?.() ?? ''
+  const peers = last.message.length > LONG_MESSAGE ? tried.replaceAll(last.message, 'the same') : tried
   const outcome = write ? ', nothing was written' : ''
   const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${last.message}${peers === '' ? '' : ` (tried ${peers})`}`
   if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })
