@@ -111,7 +111,7 @@ export interface PoolStatus {
   readonly nodes: readonly PoolNode[]
   /** Number of namespaces. */
   readonly namespaces: number
-  /** The first 100 namespaces that have too few copies on nodes that are up. Without a majority, a namespace serves nobody. */
+  /** The first 100 namespaces that have too few copies on nodes that are up and store. Without a majority, one serves nobody. */
   readonly lacking: ReadonlyArray<{ readonly name: string, readonly copies: number, readonly hasMajority: boolean }>
   /** Number of all such namespaces. */
   readonly lackingCount: number

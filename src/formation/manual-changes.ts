@@ -62,7 +62,7 @@ export async function changeByHand (
     }
     let why = 'another change of the members is in progress'
     if (mayChange(status)) {
-      const liveMembers = await group.liveMembers()
+      const liveMembers = steward.storing(await group.liveMembers())
       const view = steward.view()
       const outcome = planByHand({ ...view, liveMembers }, wanted, options)
       // A node that was invited and has joined is a member. Older callers expect success at this point, so the vote is a

@@ -113,6 +113,12 @@ export class Steward implements AsyncDisposable {
     } else this.#resign(new NotLeaderError('this member is no longer the leader: send the request to the leader', this.#leader()))
   }
 
+  /** Returns those of the members whose disk is not stalled. The others respond, but cannot help to commit a change. */
+  storing (members: ReadonlySet<MemberId>): ReadonlySet<MemberId> {
+    const stalled = this.ports.nodes?.()?.stalled
+    return new Set([...members].filter(member => stalled?.has(peerOf(member)) !== true))
+  }
+
   /** Returns whether a member has told this leader that it stops. */
   isStopping (member: MemberId): boolean { return this.#term?.health.isStopping(member) === true }
 
@@ -262,7 +268,7 @@ export class Steward implements AsyncDisposable {
   async #change ({ signal }: LazyAbortController): Promise<void> {
     // Check again who responds: a member may have died since the last heartbeat, and a change that cannot commit would stop the group. Then
     // plan again, because a member that was silent may have responded.
-    const liveMembers = await this.ports.group.liveMembers({ signal })
+    const liveMembers = this.storing(await this.ports.group.liveMembers({ signal }))
     const now = this.view()
     const plan = planStewardship(now)
     if (plan === undefined) return

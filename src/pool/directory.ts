@@ -43,7 +43,7 @@ export interface NodeRecord {
 }
 
 /** A row that lasts as long as its node keeps a lease alive. */
-export interface Presence { readonly copies: number }
+export interface Presence { readonly copies: number, readonly diskStalled?: true | undefined }
 export interface Settings { readonly replicas: number }
 /** How a node takes part in the directory. */
 export type Seat = 'member' | 'client'

@@ -10,7 +10,7 @@ import { loop } from './loop.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { supervise } from './supervisor.js'
 import type { CopyInit } from './copy.js'
-import type { Directory, Placement, Seat, Settings, Versioned } from './directory.js'
+import type { Directory, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
 import type { DirectorySeat } from './seat.js'
@@ -18,7 +18,7 @@ import type { Client, TxnOperation } from '../api/api.js'
 import type { Repeater } from '../base/async/repeater.js'
 
 const REPLICAS = 'replicas'
-/** Time between two looks at the number of this node's copies, in ms. */
+/** Time between two looks at this node's copies and its disk, in ms. */
 const REPORT_MS = 500
 /** Maximum number of namespaces that are closed at a time. Each may hand over its leadership. */
 const CLOSING = 128
@@ -76,24 +76,25 @@ export class Host {
 
   /** Keeps a row with a lease in the directory, until the lease is lost. */
   async #stayPresent (stopping: AbortSignal): Promise<number> {
-    const { ports: { self, clock, nodeName: name, addresses }, client, directory, options: { zone } } = this.init
+    const { ports: { self, clock, nodeName: name, addresses, isDiskStalled }, client, directory, options: { zone } } = this.init
     if (!this.#hasSettings) await this.#readSettings(stopping)
     const lease = await client.lease({ signal: stopping })
     using ended = new LinkedSignal([stopping, lease.signal])
     const { signal } = ended
-    const count = (): number => [...this.#copies.values()].filter(copy => copy.isWished).length
-    const present = (copies: number): TxnOperation => {
-      return { type: 'set', key: PRESENCE + self, value: JSON.stringify({ copies }), lease: lease.id }
-    }
+    const look = (): string => JSON.stringify({
+      copies: [...this.#copies.values()].filter(copy => copy.isWished).length,
+      diskStalled: isDiskStalled() || undefined
+    } satisfies Presence)
+    const present = (value: string): TxnOperation => ({ type: 'set', key: PRESENCE + self, value, lease: lease.id })
     try {
-      let reported = count()
+      let reported = look()
       await directory.changeNode(self, before => ({ name, zone, addresses: addresses(), draining: before?.draining }), {
         signal, also: [present(reported)]
       })
       for (;;) {
         await pause(clock, REPORT_MS, signal)
-        const copies = count()
-        if (copies !== reported) await client.txn({ then: [present(reported = copies)] }, { signal })
+        const value = look()
+        if (value !== reported) await client.txn({ then: [present(reported = value)] }, { signal })
       }
     } catch (error) {
       if (!lease.signal.aborted) throw error

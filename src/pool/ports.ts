@@ -23,6 +23,8 @@ export interface PoolPorts {
   readonly log: Log
   /** Undefined on a node without a data directory. */
   readonly memory: PoolMemory | undefined
+  /** Returns whether a write to this node's disk is overdue. */
+  readonly isDiskStalled: () => boolean
   /** Returns the multiaddrs of this node. */
   readonly addresses: () => string[]
   /** Connects to a peer, unless there is a connection. Resolves with false if that fails. */

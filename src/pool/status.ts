@@ -1,10 +1,11 @@
-import { majority } from '../raft/quorum.js'
+import { NO_NODE_FACTS, safetyOf } from '../base/group-safety.js'
 import { without } from './directory.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { plan } from './planner.js'
 import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
 import type { PlannedNamespace, PlannedNode } from './planner.js'
 import type { PoolStatus } from '../api/api.js'
+import type { Absence } from '../base/group-safety.js'
 
 /** Maximum number of copies that one node gets at a time. */
 const MOVES_PER_NODE = 8
@@ -45,6 +46,10 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
   const copies = new Map<string, number>()
   const lacking: Array<PoolStatus['lacking'][number]> = []
   const moves: Array<PoolStatus['moves'][number]> = []
+  const stalled = new Set([...presence].flatMap(([peer, { value }]) => value.diskStalled === true ? peer : []))
+  const facts = { ...NO_NODE_FACTS, stalled }
+  const works = (peer: string): boolean => presence.has(peer) && !stalled.has(peer)
+  const absenceOf = (peer: string): Absence | undefined => presence.has(peer) ? undefined : 'silent'
   let namespaces = 0
   for (const [name, { value: { state, nodes, arriving, leaving } }] of placements) {
     const giving = leaving.filter(peer => presence.has(peer))
@@ -52,10 +57,13 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
     if (state !== 'deleted') namespaces++
     if (state !== 'ready') continue
     // Until a move is confirmed, the node that gives up its copy still votes.
-    const confirmed = without(nodes, arriving)
-    const live = confirmed.filter(peer => presence.has(peer)).length + Math.min(giving.length, arriving.length)
-    const voters = confirmed.length + Math.min(leaving.length, arriving.length)
-    if (live < replicas) lacking.push({ name, copies: live, hasMajority: live >= majority(voters) })
+    const givers = leaving.toSorted((a, b) => Number(works(b)) - Number(works(a))).slice(0, arriving.length)
+    const voters = [...without(nodes, arriving), ...givers]
+    const live = voters.filter(works).length
+    if (live < replicas) {
+      const view = { configuration: { voters, outgoing: [] }, leader: undefined, absenceOf, nodeOf: String, nodes: facts }
+      lacking.push({ name, copies: live, hasMajority: safetyOf(view).faultTolerance >= 0 })
+    }
     if (arriving.length > 0) moves.push({ name, from: leaving, to: arriving })
   }
   return {
@@ -66,6 +74,9 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
     lackingCount: lacking.length,
     moves: moves.slice(0, MAX_LISTED),
     moveCount: moves.length,
-    alarms: planFor(contents).alarms
+    alarms: [...planFor(contents).alarms, ...[...stalled].map(peer => {
+      const name = records.get(peer)?.value.name ?? peer
+      return `The disk of node ${name} does not finish its writes, so its copies do not count. Check that disk`
+    })]
   }
 }

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { NO_NODE_FACTS } from '../../src/base/group-safety.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { MembershipError } from '../../src/errors.js'
 import { changeByHand } from '../../src/formation/manual-changes.js'
@@ -14,17 +15,20 @@ let group: FakeGroup
 let steward: Steward
 /** Peers that do not know the newest command set. */
 let outdated: string[]
+/** Peers whose disk is stalled. */
+let stalled: Set<string>
 
 beforeEach(() => {
   clock = new ManualClock()
   outdated = []
+  stalled = new Set()
 })
 afterEach(async () => { await steward.close() })
 
 /** Creates a leader that has known its group for `knownFor` ms. All learners want a vote, unless `candidates` is set. */
 async function lead (shape: GroupShape, { candidates = shape.learners ?? [], knownFor = 1_000 }: { candidates?: string[], knownFor?: number } = {}): Promise<void> {
   group = new FakeGroup({ commandSet: COMMAND_SET, ...shape })
-  steward = new Steward({ clock, random: () => 0, group, records, admit: async () => {}, onFaultTolerance: () => {}, onProgress: () => {} })
+  steward = new Steward({ clock, random: () => 0, group, records, admit: async () => {}, nodes: () => ({ ...NO_NODE_FACTS, stalled }), onFaultTolerance: () => {}, onProgress: () => {} })
   steward.setLeading(true)
   for (const member of candidates) await ask(member)
   await clock.advance(knownFor)
@@ -82,6 +86,13 @@ describe('removing a member manually', () => {
     const why = /only 1 of the new 2 voters answer, so it could not be committed \(no answer from C\.1\)/
     expect(await change([remove('B')])).toMatch(why)
     expect(await change([remove('B')], { force: true })).toMatch(why)
+    expect(await change([remove('C')])).toBe('done')
+  })
+
+  it('is refused if it needs a voter whose disk is stalled', async () => {
+    await lead({ voters: ['A.1', 'B.1', 'C.1'] })
+    stalled.add('C')
+    expect(await change([remove('B')], { force: true })).toMatch(/could not be committed .*C\.1/)
     expect(await change([remove('C')])).toBe('done')
   })
 

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
+import { PoolWorld } from '../../../test/simulation/nodes/pool/pool-world.js'
 import { hostOf, namespace, Triangle } from '../../../test/simulation/nodes/triangle.js'
+import type { PoolStatus } from '../../../src/api/api.js'
 import type { SimNode } from '../../../test/simulation/nodes/sim-node.js'
 
 /** Waits until all running members report this, and returns how long that took. */
@@ -150,6 +152,28 @@ describe('one of three nodes that is down', () => {
         expect(why).toContain(`node ${cutOff.name}`)
         for (const innocent of ['majority', leader.peer, between.peer]) expect(why).not.toContain(innocent)
       }
+    })
+  })
+})
+
+describe('a node of a pool with a frozen disk', () => {
+  it.each([0, 1, 2])('is named by the status, and its copies do not count until the thaw (node %i)', async index => {
+    await inMacrotask(() => {
+      const world = new PoolWorld(1, { nodes: 3 })
+      const [frozen, asked] = [world.nodes[index], world.nodes[(index + 1) % 3]]
+      const statusAfter = (ms: number): PoolStatus | undefined => {
+        world.pass(ms)
+        return world.await('the status', 20_000, async () => await world.call(asked, 'status', async pool => await pool.status()))
+      }
+      world.begin(world.nodes)
+      world.await('a write', 20_000, async () => await world.write(asked, 'a'))
+      world.whenWhole()
+      frozen.disk.stall(40_000)
+      world.await('another write', 20_000, async () => await world.write(asked, 'a'))
+      const alarms = [expect.stringContaining(`The disk of node ${frozen.name}`)]
+      for (const ms of [10_000, 15_000]) expect(statusAfter(ms)).toMatchObject({ lacking: [{ name: 'a', copies: 2, hasMajority: true }], alarms })
+      expect(statusAfter(frozen.disk.stalledUntil - world.scheduler.now + 3_000)).toMatchObject({ lacking: [], alarms: [] })
+      world.finish()
     })
   })
 })

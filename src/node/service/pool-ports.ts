@@ -3,6 +3,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { systemClock } from '../../base/async/clock.js'
 import { prefixRange } from '../../storage/index.js'
 import { nodeKey } from '../../storage/keys.js'
+import { isDiskStalled } from './raft-service.js'
 import type { Raft } from '../../api/api.js'
 import type { Log } from '../../base/log.js'
 import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
@@ -26,6 +27,7 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
     random: Math.random,
     log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
+    isDiskStalled: () => isDiskStalled(libp2p.services.raft),
     addresses: () => libp2p.getMultiaddrs().map(String),
     reach: async (peer, addresses, { signal }) => {
       const id = peerIdFromString(peer)

@@ -535,6 +535,9 @@ export function raftService (
   return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted)
 }
 
+/** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
+export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftService && raft.running?.node.health?.isStalled === true
+
 /** HTTP clients get this message too, and they cannot start the node. */
 function notRunning (): UnavailableError {
   return new UnavailableError('This node is not started, or is stopping: try again when it has started, or use another node')

@@ -65,6 +65,7 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
     nodeName: node.name,
     clock, random, log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
+    isDiskStalled: () => life.alive && node.shared.health?.isStalled === true,
     addresses: () => [],
     reach: async peer => {
       await life.sleep(1)
