@@ -20,7 +20,9 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
     ? progress.some(({ member, recentlyActive }) => member === other && recentlyActive)
     : node.engine?.network.isUp(peerOf(other)) === true)
   const unreachable = allMembers(configuration).filter(other => !isReached(other)).map(peerOf)
-  if (role !== 'leader' && member.leader !== undefined) return { ...membership.health.safety, unreachable }
+  const follows = role !== 'leader' && member.leader !== undefined
+  const told = membership.health.safety
+  if (follows && node.health?.isStalled !== true) return { ...told, unreachable }
   const counted = safetyOf({
     configuration,
     leader: role === 'leader' ? id : undefined,
@@ -29,6 +31,8 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
     nodes: node.health?.facts ?? NO_NODE_FACTS
   })
   if (role === 'leader') return { ...counted, unreachable }
+  // A member with a stalled disk does not notice the loss of its leader, so that leader's number may be old.
+  if (follows) return { ...told !== undefined && told.faultTolerance < counted.faultTolerance ? told : counted, unreachable }
   // Another member reaches a leader, so the group has a majority that this one does not see.
   if (route.servedThrough !== undefined) return { unreachable }
   if (counted.faultTolerance < 0) return { ...counted, unreachable }

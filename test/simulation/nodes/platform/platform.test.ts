@@ -5,12 +5,32 @@ import { runStory } from '../everyday/run.js'
 import { IDLE_MS } from './deployment.js'
 import { storyOfDeployment } from './platform.js'
 import type { Deployment, Step } from './deployment.js'
+import type { People } from '../everyday/people.js'
+import type { SimNode } from '../sim-node.js'
 
 const pace = { probeMs: 100, gapMs: 0, downMs: 0, restMs: 0 }
 
 async function deploy (nodes: number, steps: readonly Step[], more: Partial<Deployment> = {}, seed = 1): Promise<void> {
   await inMacrotask(() => runStory(storyOfDeployment({ nodes, thinkMs: IDLE_MS, pace, steps, ...more }), seed))
 }
+
+describe('a member with a frozen disk', () => {
+  it('does not repeat the number of a leader that has stepped down', async () => {
+    let claims: unknown[] = []
+    const run = async (people: People): Promise<void> => {
+      await people.start(people.all)
+      await people.ready(...people.all)
+      const leader = people.leader() as SimNode
+      const frozen = [leader, people.all.find(node => node !== leader) as SimNode]
+      for (const { disk } of frozen) disk.stall(60_000)
+      await people.sleep(12_000)
+      claims = people.all.map(node => people.handle(node).stats().faultTolerance)
+      for (const { disk } of frozen) disk.heal()
+    }
+    await inMacrotask(() => runStory({ name: 'two disks freeze', setting: { nodes: 3, founded: [[0, 1, 2]] }, needs: [], run }, 1))
+    expect(claims).toEqual([-1, -1, -1])
+  })
+})
 
 describe('the checks of a platform', () => {
   afterEach(() => { vi.restoreAllMocks() })
