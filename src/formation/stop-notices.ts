@@ -1,4 +1,4 @@
-import { pause } from '../base/async/signals.js'
+import { pause, timeLimit } from '../base/async/signals.js'
 import { MembershipError, UnavailableError } from '../errors.js'
 import { mayChange } from './pure/steward-plan.js'
 import { mayGainHeirs, planStop } from './pure/stop-plan.js'
@@ -48,7 +48,10 @@ export async function takeStopNotice ({ clock, group, steward }: StopPorts, memb
       const mayWait = clock.now() < startedAt + timeoutMs * WAITING_PART
       if (mayWait && mayGainHeirs(view, steward.leadingFor >= CANDIDATES_MS)) continue
       const plan = planStop(view)
-      if (plan !== undefined && !await isMade(steward.make(plan, view.status))) continue
+      if (plan !== undefined) {
+        const limit = timeLimit(clock, Math.max(0, startedAt + timeoutMs - clock.now()))
+        if (!await isMade(steward.make(plan, view.status, limit), limit)) continue
+      }
     }
     health.announceStop(member, clock.now() + CLOSING_MS)
     return
@@ -56,13 +59,13 @@ export async function takeStopNotice ({ clock, group, steward }: StopPorts, memb
   throw new UnavailableError(`The leader could not prepare for the stop of ${member} within ${Math.round(timeoutMs)} ms`)
 }
 
-/** Returns false if another change came first. */
-async function isMade (change: Promise<unknown>): Promise<boolean> {
+/** Returns false if another change came first, or if this one has not committed within `limit`. */
+async function isMade (change: Promise<unknown>, limit: AbortSignal): Promise<boolean> {
   try {
     await change
     return true
   } catch (error) {
-    if (error instanceof MembershipError) return false
+    if (error instanceof MembershipError || limit.aborted) return false
     throw error
   }
 }

@@ -1,11 +1,15 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { UnavailableError } from '../../src/errors.js'
 import { emptyRecord } from '../../src/formation/pure/group-record.js'
 import { MemberHealth } from '../../src/formation/pure/member-health.js'
 import { mayGainHeirs, planStop } from '../../src/formation/pure/stop-plan.js'
 import { votersAfter } from '../../src/formation/pure/voters.js'
 import { stewardDefaults } from '../../src/formation/steward.js'
+import { takeStopNotice } from '../../src/formation/stop-notices.js'
+import { ManualClock } from '../support/manual-clock.js'
 import { statusOf } from './group.js'
 import type { StopView } from '../../src/formation/pure/stop-plan.js'
+import type { StopPorts } from '../../src/formation/stop-notices.js'
 
 /** Each letter is a member. */
 interface Scene { voters: string, learners?: string, stopping: string, silent?: string, behind?: string, candidates?: string, minVoters?: number }
@@ -54,6 +58,11 @@ describe('the plan for voters that stop', () => {
     ['makes no change that cannot commit', { voters: 'ABCDE', stopping: 'B', silent: 'CDE', minVoters: 1 }, undefined]
   ])('%s', (_, scene, voters) => { expect(plan(scene)).toBe(voters) })
 
+  it('does not count a member that has responded, and has gone silent since', () => {
+    const view = viewOf({ voters: 'ABCDE', stopping: 'ABC', silent: 'BCDE', minVoters: 1 })
+    expect(planStop({ ...view, liveMembers: new Set(members('ABC')) })).toBeUndefined()
+  })
+
   it('waits for a learner that catches up, or may not have asked a new leader for its vote', () => {
     const scene = { voters: 'ABC', learners: 'D', stopping: 'B' }
     const waits = (more: Partial<Scene>, knowsCandidates = true): boolean => mayGainHeirs(viewOf({ ...scene, ...more }), knowsCandidates)
@@ -64,6 +73,27 @@ describe('the plan for voters that stop', () => {
 
 describe('the notice of a stop', () => {
   const shape = { voters: members('ABC') }
+
+  it('fails in time if its change never commits', async () => {
+    const clock = new ManualClock()
+    const view = viewOf({ voters: 'ABC', learners: 'D', stopping: 'B' })
+    const steward: StopPorts['steward'] = {
+      leadingFor: 10_000,
+      changed: () => {},
+      view: () => ({ ...view, wall: 0, applicants: [] }),
+      make: async (_plan, _status, signal) => await new Promise((_resolve, reject) => {
+        signal?.addEventListener('abort', () => { reject(signal.reason as Error) })
+      })
+    }
+    const failed = vi.fn()
+    takeStopNotice({ clock, steward, group: { liveMembers: async () => view.liveMembers } }, 'B.1', 1_000).catch(failed)
+    for (let step = 0; step < 3; step++) {
+      await new Promise(setImmediate)
+      clock.advance(1_000)
+    }
+    await new Promise(setImmediate)
+    expect(failed).toHaveBeenCalledWith(expect.any(UnavailableError))
+  })
 
   it('ends after its time', () => {
     const { health } = viewOf({ voters: 'ABC', stopping: 'B' })

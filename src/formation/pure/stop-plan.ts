@@ -18,10 +18,12 @@ export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candi
  */
 export function planStop (view: StopView): Plan | undefined {
   const { status: { configuration: { voters } }, health, options, liveMembers } = view
-  const runs = (member: MemberId): boolean => liveMembers.has(member) && !health.isStopping(member)
+  // A member may have closed since its response. Its notice has ended then, but it does not run.
+  const answers = (member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member)
+  const runs = (member: MemberId): boolean => answers(member) && !health.isStopping(member)
   const heirs = heirsOf(view)
   // Those that stop come first. They give up their votes first, and keep them longest in a smaller group, because they have the most data.
-  const idle = voters.filter(voter => !runs(voter)).sort((a, b) => Number(liveMembers.has(b)) - Number(liveMembers.has(a)))
+  const idle = voters.filter(voter => !runs(voter)).sort((a, b) => Number(answers(b)) - Number(answers(a)))
   const running = [...voters.filter(runs), ...heirs.slice(0, idle.length)]
   const left = idle.slice(heirs.length)
   const keepsMajority = (members: readonly MemberId[]): boolean => faultTolerance(members, runs) >= 0
@@ -30,7 +32,7 @@ export function planStop (view: StopView): Plan | undefined {
   const after = shrinks ? smaller : [...running, ...left]
   const changes = changesToVoters(voters, after)
   if (changes.length === 0) return undefined
-  if (unsafeReason({ before: voters, after, answers: member => liveMembers.has(member), force: true }) !== undefined) return undefined
+  if (unsafeReason({ before: voters, after, answers, force: true }) !== undefined) return undefined
   return { changes, why: `a voter stops: ${shrinks ? `the group goes on with ${after.length} of its voters` : 'a learner takes over'}` }
 }
 
@@ -50,6 +52,6 @@ export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean
 function heirsOf (view: StopView): MemberId[] {
   const { health, liveMembers } = view
   return hopefulLearners(view)
-    .filter(learner => liveMembers.has(learner) && health.keepsUp(learner))
+    .filter(learner => liveMembers.has(learner) && !health.isSilent(learner) && health.keepsUp(learner))
     .sort((a, b) => health.steadyFor(b) - health.steadyFor(a) || (a < b ? -1 : 1))
 }
