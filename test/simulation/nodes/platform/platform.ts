@@ -74,6 +74,8 @@ class Platform {
     const { world: { people }, fleet, majority } = this
     const old = people.random.shuffle(fleet.nodes)
     const dispensable = old.length - fewestOf(this.deployment)
+    // If a restart of the last nodes overlaps earlier stops, the group cannot know which of them will return.
+    if (step.what === 'restart of all' || (step.what === 'rolling restart' && dispensable === 0)) await fleet.whenStopped()
     switch (step.what) {
       case 'scale': {
         const surplus = old.slice(step.to)
