@@ -1,4 +1,5 @@
 import { whyNotServing } from '../../../../src/gateway/health.js'
+import { allMembers } from '../../../../src/node/protocol/group-view.js'
 import { peerOf } from '../../../../src/wire/index.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'
 import type { SimNode } from '../sim-node.js'
@@ -27,6 +28,10 @@ export class Fleet {
   get configuration (): Configuration { return [...this.world.voters.groups.values()][0].configuration }
 
   nodeOf (member: MemberId): SimNode { return this.world.nodeOf(peerOf(member)) as SimNode }
+
+  membersIn (configuration: Configuration | undefined): SimNode[] {
+    return configuration === undefined ? [] : allMembers(configuration).map(member => this.nodeOf(member))
+  }
 
   /** Starts nodes. A node that is stopping ends first. */
   async start (nodes: readonly SimNode[]): Promise<void> {

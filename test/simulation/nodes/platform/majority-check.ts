@@ -34,8 +34,7 @@ export class MajorityCheck {
   }
 
   private runningMembers (): number {
-    const { voters, outgoing, learners } = this.fleet.configuration
-    const members = new Set([...voters, ...outgoing, ...learners].map(member => this.fleet.nodeOf(member)))
+    const members = new Set(this.fleet.membersIn(this.fleet.configuration))
     return this.fleet.running.filter(node => members.has(node)).length
   }
 

@@ -37,8 +37,8 @@ class Platform {
   private readonly faults: Faults | undefined
   /** Nodes that were stopped for good, and that an operator has started again because their votes were missing. */
   private readonly rescued: SimNode[] = []
-  /** Nodes that were stopped to scale down. */
-  private readonly spare: SimNode[] = []
+  /** Nodes that were stopped to scale down, each with the members that it knew. */
+  private readonly spare = new Map<SimNode, readonly SimNode[]>()
 
   constructor (private readonly world: EverydayWorld, private readonly deployment: Deployment) {
     const { faultMs } = deployment
@@ -80,8 +80,8 @@ class Platform {
       case 'scale': {
         const surplus = old.slice(step.to)
         const missing = Math.max(0, step.to - old.length)
-        const returning = step.reuses ? this.spare.splice(0, missing) : []
-        this.spare.push(...surplus)
+        const returning = step.reuses ? this.takeSpares(missing) : []
+        for (const node of surplus) this.spare.set(node, fleet.membersIn(statusOf(node)?.configuration))
         await this.signal(surplus)
         await this.launch(returning, missing - returning.length)
         break
@@ -121,6 +121,14 @@ class Platform {
         await this.whenReady(fleet.nodes)
         break
     }
+  }
+
+  /** Without a key, a node believes only the members that it knows. So it can return only while one of those runs. */
+  private takeSpares (count: number): SimNode[] {
+    const { wanted } = this.fleet
+    const able = [...this.spare].filter(([, known]) => known.some(node => wanted.has(node))).map(([node]) => node).slice(0, count)
+    for (const node of able) this.spare.delete(node)
+    return able
   }
 
   /** Restarts nodes with their disks. Three or five voters that restart one by one must keep their configuration. */
