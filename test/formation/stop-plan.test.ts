@@ -87,11 +87,7 @@ describe('the notice of a stop', () => {
     }
     const failed = vi.fn()
     takeStopNotice({ clock, steward, group: { liveMembers: async () => view.liveMembers } }, 'B.1', 1_000).catch(failed)
-    for (let step = 0; step < 3; step++) {
-      await new Promise(setImmediate)
-      clock.advance(1_000)
-    }
-    await new Promise(setImmediate)
+    await clock.advance(1_100)
     expect(failed).toHaveBeenCalledWith(expect.any(UnavailableError))
   })
 
