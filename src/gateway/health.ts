@@ -48,7 +48,8 @@ export function checkReady (raft: Raft, served: ServedNamespaces, pools: ServedP
   const own = check(served, look, 'this node has not joined it yet')
   const missing = Object.fromEntries(pools.missing().map(pool => [pool, 'this node has not opened the pool yet']))
   const disk: Health['reasons'] = raft.stats().diskStalled === true ? { node: 'its disk does not finish its writes' } : {}
-  const reasons = { ...disk, ...checkAlive(raft).reasons, ...own.reasons, ...missing }
+  const node = raft.failure === undefined ? checkAlive(raft).reasons : { node: raft.failure.message }
+  const reasons = { ...disk, ...node, ...own.reasons, ...missing }
   return { ok: Object.keys(reasons).length === 0, reasons }
 }
 

@@ -111,6 +111,8 @@ export class Copy {
   async #join ({ id, nodes, settings }: Placement, signal: AbortSignal): Promise<Cluster> {
     const { ports: { raft }, options, replicas } = this.init
     const isOther = id !== undefined && this.#cluster?.clusterId !== id
+    // No join can succeed, and a copy that stays open may still serve a backup.
+    if (raft.failure !== undefined) throw raft.failure
     if (isOther || this.#cluster?.state() === 'failed' || this.#cluster?.state() === 'closed') await this.close()
     if (this.#cluster !== undefined) return this.#cluster
     const own = options.optionsOf(this.name).join

@@ -14,7 +14,7 @@ export interface PoolMemory {
 
 /** Everything that a pool needs from its node. */
 export interface PoolPorts {
-  readonly raft: Pick<Raft, 'join' | 'client' | 'dropData'>
+  readonly raft: Pick<Raft, 'join' | 'client' | 'dropData'> & Partial<Pick<Raft, 'failure'>>
   /** Peer id and name of this node. */
   readonly self: string
   readonly nodeName?: string | undefined

@@ -37,6 +37,7 @@ import type { GroupEventQueue } from './group-events.js'
 import type { ShrinkOptions } from './group-handle.js'
 import type { SnapshotHost, Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
+import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
 /** The parts of the engine that its groups use. */
 export interface GroupHost extends SnapshotHost {
@@ -243,6 +244,8 @@ export class ActiveGroup {
   }
 
   async snapshot (signal?: AbortSignal): Promise<void> { await raceSignal(this.#host.builder.request(this.#snapshots), signal) }
+
+  async salvage (id: string): Promise<MemorySnapshot> { return await this.#snapshots.salvage(id) }
 
   async shrinkLog (options: ShrinkOptions): Promise<void> { await raceSignal(this.#snapshots.shrinkLog(options), options.signal) }
 

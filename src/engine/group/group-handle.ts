@@ -1,6 +1,7 @@
 import type { StoreCorruptError } from '../../errors.js'
 import type { MemberChange, MemberId, RaftStatus } from '../../raft/types.js'
 import type { GroupEvents, GroupStats } from '../loop/types.js'
+import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
 export interface WaitOptions { readonly signal?: AbortSignal }
 
@@ -76,6 +77,8 @@ export interface GroupHandle {
   liveMembers: (options?: WaitOptions & { readonly skipsSilent?: boolean }) => Promise<ReadonlySet<MemberId>>
   /** Takes a snapshot now, and removes the log entries that it makes unnecessary. */
   snapshot: (options?: WaitOptions) => Promise<void>
+  /** Copies the applied state into memory, as the snapshot `id`. Only for a group that has failed because its directory is lost. */
+  salvage: (id: string) => Promise<MemorySnapshot>
   /**
    * Removes the entries that all members have, whatever the snapshot policy says, and snapshots that are out of date. A leader keeps the
    * trailing entries for a member that is away. Resolves when the deletion is on disk.

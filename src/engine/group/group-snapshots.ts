@@ -1,5 +1,6 @@
 import { DiskFullError, StoreCorruptError, UnavailableError } from '../../errors.js'
 import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
+import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
@@ -267,6 +268,18 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       await view.close()
     }
     return view.meta
+  }
+
+  /** See `GroupHandle.salvage`. */
+  async salvage (id: string): Promise<MemorySnapshot> {
+    const { core, applies, init: { machine } } = this.#parts
+    await applies.applySettled()
+    const { index, source, close } = await machine.snapshot()
+    try {
+      return await MemorySnapshot.of(id, core.snapshotMeta(index), source)
+    } finally {
+      await close()
+    }
   }
 
   /** Ends a snapshot before it fills the disk. Its size is not known in advance. */

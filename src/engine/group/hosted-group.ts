@@ -18,6 +18,7 @@ import type { GroupHost } from './active-group.js'
 import type { ConfigurationOptions, GroupHandle, GroupUsage, ProposeOptions, ShrinkOptions, WaitOptions } from './group-handle.js'
 import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
+import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
 /**
  * One group on this node, from its opening to its end. The layers above the engine know it as a {@link GroupHandle}.
@@ -91,6 +92,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   }
 
   async snapshot ({ signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().snapshot(signal) }
+
+  async salvage (id: string): Promise<MemorySnapshot> { return await this.wake().salvage(id) }
 
   async shrinkLog (options: ShrinkOptions): Promise<void> { if (!this.#isOver) await this.wake().shrinkLog(options) }
 

@@ -33,6 +33,7 @@ import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
 import { FlushPlan } from './store/flush-plan.js'
 import { writeOverlay } from './store/write-overlay.js'
+import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
 import type { TableSnapshot } from './store/kv-tables.js'
 import type { HistoryPart } from './store/read-history.js'
@@ -788,7 +789,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Returns the present state. Close its snapshot. */
   #view (): StateView & { readonly snapshot: StoreSnapshot } {
-    this.#assertUsable()
+    // After the loss of the directory, the state can still be read for a backup.
+    if (!(this.#failure instanceof DirectoryLostError) || this.#incomplete !== undefined || this.#closing.aborted) this.#assertUsable()
     const layers = this.#layers
     return {
       tables: this.#tables,

@@ -204,8 +204,9 @@ export class Cluster extends KvHandle implements ClusterApi {
     warnOfIgnored(options, 'backup')
     const { namespace, host: { snapshots, options: { keys } } } = this
     const takeSnapshot = async (): Promise<SnapshotReader> => {
-      if (this.#isStarting) await this.#whenStarted(options)
-      return await snapshots.take({ ...this.#requestOptions(options), timeoutMs: SNAPSHOT_MS })
+      if (this.#isStarting && !this.#member.isDirectoryLost) await this.#whenStarted(options)
+      const limits = this.#member.isDirectoryLost ? { signal: options?.signal } : this.#requestOptions(options)
+      return await snapshots.take({ ...limits, timeoutMs: SNAPSHOT_MS })
     }
     return backupStream({ namespace, keys, takeSnapshot })
   }

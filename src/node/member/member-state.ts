@@ -10,6 +10,7 @@ import { isMember } from '../protocol/group-view.js'
 import { HandleClosedError } from '../protocol/retry.js'
 import { peerIdOf } from '../../wire/index.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
+import { DirectoryLostError } from '../../storage/index.js'
 import type { ClusterState } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../peers/node-context.js'
@@ -94,6 +95,9 @@ export class MemberState {
     setMaxListeners(0, signal)
     return signal
   }
+
+  /** Whether the group has failed with the loss of the data directory. It still serves backups then. */
+  get isDirectoryLost (): boolean { return this.group?.failure instanceof DirectoryLostError && !this.isStopping }
 
   /** Whether this member leads that very group, and can still do something for it. */
   leads (group: GroupHandle): boolean { return this.leading && this.group === group && group.failure === undefined && !this.isStopping }

@@ -20,6 +20,7 @@ import { whyUnserved } from './requests/missing-voters.js'
 import { MemberState } from './member-state.js'
 import { Membership } from './membership/membership.js'
 import { Repair } from './damage/repair.js'
+import { Salvage } from './requests/salvage.js'
 import { Scrubber } from './damage/scrubber.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
 import { readStoredClock, writeStoredClock } from './stored-clock.js'
@@ -142,7 +143,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       scheduler: () => this.kv.scheduler,
       publish: async (topic, data) => await this.queries.ask({ type: 'publish', topic, data }, { timeoutMs: options.requestMs })
     })
-    this.snapshots = new SnapshotReads({ member, clock, operations: this.operations, storage: () => this.#storage })
+    this.snapshots = new SnapshotReads({
+      member, clock, operations: this.operations, storage: () => this.#storage,
+      makeSalvage: group => new Salvage({ member, node, log, membership: this.membership }, group)
+    })
     this.cluster = new Cluster(this)
   }
 

@@ -12,6 +12,7 @@ const CODES = {
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
   stall: 'RAFTMESH_DISK_STALLED',
+  directory: 'RAFTMESH_DATA_DIRECTORY',
   space: 'RAFTMESH_DISK_SPACE',
   waiting: 'RAFTMESH_WAITING'
 } as const

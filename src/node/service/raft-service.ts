@@ -5,7 +5,7 @@ import { checkOptions } from '../../base/arguments.js'
 import { InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { Engine } from '../../engine/index.js'
 import { KvBudgets } from '../../machine/index.js'
-import { Deletions, openNodeStore } from '../../storage/index.js'
+import { Deletions, DirectoryLostError, openNodeStore } from '../../storage/index.js'
 import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames, peerIdOf } from '../../wire/index.js'
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
 import { AddressBook } from '../peers/address-book.js'
@@ -16,6 +16,7 @@ import { serve } from '../member/requests/command-handlers.js'
 import { closeNamespaces } from './close-namespaces.js'
 import { CommandStreams } from './command-port.js'
 import { ControlSocket } from './control-socket.js'
+import { watchDirectory } from './directory-watch.js'
 import { limitConnections } from './connection-limit.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
@@ -55,6 +56,7 @@ import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/requests/command-handlers.js'
+import type { Repeater } from '../../base/async/repeater.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { NamespaceKeys, Request } from '../../wire/index.js'
@@ -100,6 +102,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   running: Running | undefined
   /** Absent on a node without a data directory, and if the socket could not be opened. */
   #control: ControlSocket | undefined
+  #directoryWatch: Repeater | undefined
   readonly #openWarning = new OpenWarning()
   #started = false
   /** Metrics stay registered while the node is stopped. */
@@ -177,7 +180,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
           onFailure: failure => {
             // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
             links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
-            this.safeDispatchEvent('failed', { detail: failure })
+            // Programs end on the event, and this process may have the last copy of the data.
+            if (failure instanceof DirectoryLostError) logger.warn(failure.message, 'directory')
+            else this.safeDispatchEvent('failed', { detail: failure })
           }
         })
       const names = new NodeNames({
@@ -268,6 +273,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         await exchange.start()
         this.#control = await this.#openControl(store.dataDir, keys, handle)
         space?.start()
+        this.#directoryWatch = watchDirectory(store, clock, log, message => { logger.warn(message, 'directory') })
       }
     } catch (error) {
       this.running = undefined
@@ -310,6 +316,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.components.events.removeEventListener('peer:disconnect', this.#onDisconnect)
     this.running = undefined
     const { node, server, connections, links, store, ownStore, rendezvous } = running
+    await this.#directoryWatch?.stop()
     await this.#control?.close()
     this.#control = undefined
     rendezvous.stop()

@@ -51,8 +51,24 @@ export function damagedDirectory (path: string, what: string, cause?: unknown): 
     cause !== undefined ? { cause } : undefined)
 }
 
+/** Files of the data directory are gone. The store takes no more writes, but still reads from the files that it has open. */
+export class DirectoryLostError extends StorePoisonedError {
+  static override readonly name: string = 'StorePoisonedError'
+
+  /** @param what - what has happened to the directory, such as `was deleted` */
+  static of (path: string, what: string, cause?: Error): DirectoryLostError {
+    return new DirectoryLostError(
+      `The data directory ${path} ${what}, so this node acknowledges nothing more. It may have the last copy of the data: before you ` +
+      'stop it, save each namespace with "raftmesh backup --peer". If the groups go on without it, start it with an empty directory. ' +
+      'Otherwise use "raftmesh restore"', cause === undefined ? undefined : { cause })
+  }
+}
+
 /** Returns the error for a data directory after a failed write. */
 export function poisonedError (path: string, cause: Error): StorePoisonedError {
+  if (chainOf(cause).some(({ code, message }) => code === 'ENOENT' || /no such file or directory\W*$/i.test(message))) {
+    return DirectoryLostError.of(path, `was deleted or moved, or has lost a file (${describe(cause)})`, cause)
+  }
   const advice = cause instanceof StoreCorruptError || levelCode(cause) === 'LEVEL_CORRUPTION'
     ? 'restart the process, which then looks for the damage'
     : `${causeOf(cause).advice}, then restart the process`

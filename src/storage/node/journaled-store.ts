@@ -3,7 +3,7 @@ import { Arena } from '../../base/memory/arena.js'
 import { ClosedError } from '../../errors.js'
 import { concat, copyOf, equalBytes, isBefore, keyAfter } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
-import { damagedDirectory, poisonedError } from '../directory/disk-errors.js'
+import { damagedDirectory, DirectoryLostError, poisonedError } from '../directory/disk-errors.js'
 import { encodeOps, NO_CHANGE, readRecord, RECORD_HEADER, writeRecordHeader } from './journal/record.js'
 import { isLogOnly, isOfLog, mayHaveLog, nodeKey } from '../keys.js'
 import type { ByteRange } from '../../base/bytes.js'
@@ -84,6 +84,9 @@ export class JournaledStore implements OrderedStore {
 
   onFailure (listener: (error: Error) => void): void { this.#listeners.push(listener) }
 
+  /** Ends all writing, because files of the store are gone. */
+  lose (error: DirectoryLostError): void { this.level.fail(error) }
+
   batch (ops: readonly StoreOp[], options: { sync: boolean }): Promise<void> {
     try {
       this.#assertUsable()
@@ -120,13 +123,13 @@ export class JournaledStore implements OrderedStore {
   }
 
   getNow (key: Uint8Array): Uint8Array | undefined {
-    this.#assertUsable()
+    this.#assertOpen()
     return isOfLog(key) ? this.journal.get(key) : this.level.getNow(key)
   }
 
   /** Later writes to logs may be in a range that is being read, while other keys are as they were at its start. */
   async * range (options: RangeOptions): AsyncGenerator<Entry[]> {
-    this.#assertUsable()
+    this.#assertOpen()
     const { limit } = options
     const whole: RangeOptions = { ...options, reverse: false }
     delete whole.limit
@@ -139,7 +142,7 @@ export class JournaledStore implements OrderedStore {
 
   /** It does not cover logs. */
   snapshot (): StoreSnapshot {
-    this.#assertUsable()
+    this.#assertOpen()
     return this.level.snapshot()
   }
 
@@ -203,7 +206,7 @@ export class JournaledStore implements OrderedStore {
   async * #logs ({ gte, lt, keysOnly, signal }: RangeOptions): AsyncGenerator<Entry[]> {
     for (let from = gte; ;) {
       signal?.throwIfAborted()
-      this.#assertUsable()
+      this.#assertOpen()
       const keys = this.journal.keys(from, lt, PAGE_ENTRIES)
       if (keys.length === 0) return
       const page: Entry[] = []
@@ -347,6 +350,12 @@ export class JournaledStore implements OrderedStore {
 
   #assertUsable (): void {
     if (this.#failure !== undefined) throw this.#failure
+    this.#assertOpen()
+  }
+
+  /** The check for reads. They go on after the loss of the directory, so that a backup can save the data. */
+  #assertOpen (): void {
+    if (this.#failure !== undefined && !(this.#failure instanceof DirectoryLostError)) throw this.#failure
     if (this.#closed) throw new ClosedError(`The store in ${this.path} is closed: open the node again`)
   }
 }

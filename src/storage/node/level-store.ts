@@ -2,7 +2,7 @@ import { ClosedError } from '../../errors.js'
 import { isBefore, keyAfter } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
 import { corruptError } from '../damage.js'
-import { describe, diskError, levelCode, poisonedError } from '../directory/disk-errors.js'
+import { describe, DirectoryLostError, diskError, levelCode, poisonedError } from '../directory/disk-errors.js'
 import { directoryBytes } from '../directory/disk-usage.js'
 import { EMPTY_RANGE, erase } from './erase.js'
 import { findGarbage } from './garbage.js'
@@ -100,6 +100,12 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   get failure (): Error | undefined { return this.#failure }
+
+  /** Names of the table files that LevelDB uses now. */
+  get tableNames (): string[] {
+    const tables = parseTables((this.#level as unknown as CompactableLevel).getProperty('leveldb.sstables'))
+    return tables.map(({ number }) => `${String(number).padStart(6, '0')}.ldb`)
+  }
 
   onFailure (listener: (error: Error) => void): void {
     this.#listeners.push(listener)
@@ -206,7 +212,7 @@ export class LevelOrderedStore implements OrderedStore {
 
   async * #pages (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     const { gte, lt, reverse, limit, snapshot, keysOnly, signal } = options
-    this.#assertUsable()
+    this.#assertOpen()
     signal?.throwIfAborted()
     const known = this.#preloads.find(options)
     if (known !== undefined) {
@@ -234,7 +240,7 @@ export class LevelOrderedStore implements OrderedStore {
         if (page.length === 0) return
         yield page.map(([key, value]) => [asUint8Array(key), keysOnly === true ? EMPTY : asUint8Array(value)])
         signal?.throwIfAborted()
-        this.#assertUsable()
+        this.#assertOpen()
       }
     } finally {
       await iterator.close().finally(ended)
@@ -259,7 +265,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   snapshot (): StoreSnapshot {
-    this.#assertUsable()
+    this.#assertOpen()
     return new LevelStoreSnapshot(this.#level.snapshot(), this.#reads.begin())
   }
 
@@ -407,9 +413,12 @@ export class LevelOrderedStore implements OrderedStore {
    * Ends all writing. After a failed fsync the kernel may drop the dirty pages and report success the next time (fsyncgate), so a failed
    * write is never retried.
    */
-  #poison (cause: Error): void {
+  #poison (cause: Error): void { this.fail(poisonedError(this.#level.location, cause)) }
+
+  /** Ends all writing with this error. */
+  fail (error: StorePoisonedError): void {
     if (this.#failure !== undefined) return
-    this.#failure = poisonedError(this.#level.location, cause)
+    this.#failure = error
     const failed = this.#queue
     this.#queue = []
     this.#writing = false
@@ -439,7 +448,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   #assertReadable (key: Uint8Array): void {
-    this.#assertUsable()
+    this.#assertOpen()
     if (this.damage?.isEmpty === false) this.#assertIntact(rangeOf(key))
   }
 
@@ -450,6 +459,12 @@ export class LevelOrderedStore implements OrderedStore {
 
   #assertUsable (): void {
     if (this.#failure !== undefined) throw this.#failure
+    this.#assertOpen()
+  }
+
+  /** The check for reads. They go on after the loss of the directory, so that a backup can save the data. */
+  #assertOpen (): void {
+    if (this.#failure !== undefined && !(this.#failure instanceof DirectoryLostError)) throw this.#failure
     if (this.#closed) throw new ClosedError(`The store in ${this.#level.location} is closed: open the node again`)
   }
 }

@@ -8,17 +8,19 @@ import { encodeOps } from './journal/record.js'
 import { dataPath } from '../directory/data-path.js'
 import { firstKey } from '../delete-range.js'
 import { inUseError, lockDirectory } from '../directory/directory-lock.js'
-import { damagedDirectory, describe, diskError, levelCode } from '../directory/disk-errors.js'
+import { damagedDirectory, describe, DirectoryLostError, diskError, levelCode } from '../directory/disk-errors.js'
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
 import { GROUPS, isOfLog, nodeKey } from '../keys.js'
 import { DamagedRows } from './level-files/damaged-rows.js'
 import { writeStopMark } from './level-files/stop-mark.js'
 import { LevelOrderedStore } from './level-store.js'
+import { LossCheck } from './loss-check.js'
 import { isVolumeEntry, prepareStoreDirectory, PRIVATE_MODE } from '../directory/store-directory.js'
 import { syncDirectory } from '../directory/sync-directory.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
+import type { DirectoryState } from './loss-check.js'
 import type { RootLevel } from './level-store.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 
@@ -75,9 +77,11 @@ export class NodeStore implements AsyncDisposable {
   /** Store for raftmesh's own data. */
   readonly store: JournaledStore
   readonly #lock: DirectoryLock
+  readonly #lossCheck: LossCheck
   #closing: Promise<void> | undefined
 
-  private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock) {
+  private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck) {
+    this.#lossCheck = check
     this.store = store
     this.datastore = new OrderedDatastore(level, this.store)
     this.#lock = lock
@@ -102,7 +106,8 @@ export class NodeStore implements AsyncDisposable {
       journal = await Journal.open(path)
       if (!keepFormat) await raiseFormat(inLevel)
       await finishConversion(inLevel, journal)
-      const node = new NodeStore(path, level, await JournaledStore.open(inLevel, journal, path), lock)
+      const store = await JournaledStore.open(inLevel, journal, path)
+      const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel))
       await node.datastore.open()
       await node.#checkPrivate()
       if (options.peerId !== undefined) await node.bindPeerId(options.peerId)
@@ -138,6 +143,14 @@ export class NodeStore implements AsyncDisposable {
         `start with that peer's key, or choose another directory`)
     }
     await this.store.batch([{ type: 'put', key: PEER_KEY, value: new TextEncoder().encode(peerId) }], { sync: true })
+  }
+
+  /** Checks that the files of the store still exist. If they are `lost`, the store fails. A store that is closed counts as `whole`. */
+  async checkDirectory (): Promise<DirectoryState['is']> {
+    if (this.#closing !== undefined) return 'whole'
+    const state = await this.#lossCheck.run()
+    if (state.is === 'lost') this.store.lose(DirectoryLostError.of(this.dataDir, state.what))
+    return state.is
   }
 
   /** Waits for running writes, then releases the directory. Further calls do nothing. */

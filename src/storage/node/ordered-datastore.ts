@@ -1,7 +1,8 @@
 import { NotFoundError } from '@libp2p/interface'
 import { LevelDatastore } from 'datastore-level'
 import { Key } from 'interface-datastore'
-import { prefixRange } from '../../base/bytes.js'
+import { byteString, isWithin, prefixRange } from '../../base/bytes.js'
+import { DirectoryLostError } from '../directory/disk-errors.js'
 import type { RootLevel } from './level-store.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 import type { AbortOptions } from '@libp2p/interface'
@@ -23,6 +24,8 @@ const text = new TextDecoder()
 export class OrderedDatastore extends LevelDatastore {
   readonly #store: OrderedStore
   readonly #keyOf: (key: string) => Uint8Array
+  /** Changes since the directory was lost, by their keys. Without them libp2p would serve no peer, so nobody could fetch a backup. */
+  readonly #unstored = new Map<string, StoreOp>()
 
   constructor (level: RootLevel, store: OrderedStore) {
     const sublevel = level.sublevel<string, Uint8Array>(SUBLEVEL, { keyEncoding: 'utf8', valueEncoding: 'view' })
@@ -33,14 +36,14 @@ export class OrderedDatastore extends LevelDatastore {
 
   override async get (key: Key, options?: AbortOptions): Promise<Uint8Array> {
     options?.signal?.throwIfAborted()
-    const value = await this.#store.get(this.#keyOf(key.toString()))
+    const value = await this.#read(key)
     if (value === undefined) throw new NotFoundError()
     return value
   }
 
   override async has (key: Key, options?: AbortOptions): Promise<boolean> {
     options?.signal?.throwIfAborted()
-    return await this.#store.get(this.#keyOf(key.toString())) !== undefined
+    return await this.#read(key) !== undefined
   }
 
   override async put (key: Key, value: Uint8Array, options?: AbortOptions): Promise<Key> {
@@ -69,10 +72,27 @@ export class OrderedDatastore extends LevelDatastore {
   /** Returns the pairs that `query` and `queryKeys` filter and sort. */
   override async * _query ({ values, prefix = '' }: { values: boolean, prefix?: string }): AsyncGenerator<Pair> {
     const start = this.#keyOf('').length
-    for await (const page of this.#store.range({ ...prefixRange(this.#keyOf(prefix)), keysOnly: !values })) {
-      for (const [key, value] of page) yield { key: new Key(text.decode(key.subarray(start)), false), value }
+    const range = prefixRange(this.#keyOf(prefix))
+    const pairOf = (key: Uint8Array, value: Uint8Array): Pair => ({ key: new Key(text.decode(key.subarray(start)), false), value })
+    for await (const page of this.#store.range({ ...range, keysOnly: !values })) {
+      for (const [key, value] of page) if (!this.#unstored.has(byteString(key))) yield pairOf(key, value)
     }
+    const within = { from: range.gte, to: range.lt }
+    for (const op of [...this.#unstored.values()]) if (op.type === 'put' && isWithin(op.key, within)) yield pairOf(op.key, op.value)
   }
 
-  async #write (ops: readonly StoreOp[]): Promise<void> { await this.#store.batch(ops, { sync: false }) }
+  async #read (key: Key): Promise<Uint8Array | undefined> {
+    const stored = this.#keyOf(key.toString())
+    const op = this.#unstored.get(byteString(stored))
+    return op === undefined ? await this.#store.get(stored) : op.type === 'put' ? op.value : undefined
+  }
+
+  async #write (ops: readonly StoreOp[]): Promise<void> {
+    try {
+      await this.#store.batch(ops, { sync: false })
+    } catch (error) {
+      if (!(error instanceof DirectoryLostError)) throw error
+      for (const op of ops) this.#unstored.set(byteString(op.key), op)
+    }
+  }
 }

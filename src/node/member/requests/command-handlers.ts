@@ -141,6 +141,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
     return { stats: { json: JSON.stringify(host.cluster.stats()) } }
   }
   if (request.groupHealth !== undefined) return groupHealth(host, request.groupHealth, sender)
+  if (request.readSnapshot !== undefined && member.isDirectoryLost) return await readSnapshot(host, request.readSnapshot, options, sender)
   member.checkOpen()
   if (request.leave !== undefined) return await leave(host, request.leave, options, sender)
   if (request.ready?.group === false) return await ready(host, request.ready, options, sender)

@@ -2,16 +2,19 @@ import { hex } from '../../../base/bytes.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { BusyError, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
+import { describeSnapshot } from './describe-snapshot.js'
 import type { MemberOperations } from './member-operations.js'
-import type { MemberState } from '../member-state.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
-import type { BackupManifest } from '../../../backup/backup-file.js'
+import type { Salvage } from './salvage.js'
+import type { MemberState } from '../member-state.js'
+import type { GroupHandle } from '../../../engine/index.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 import type { GroupStorage, SnapshotManifest } from '../../../storage/index.js'
 
 export interface SnapshotReadsInit {
   readonly member: MemberState
+  readonly makeSalvage: (group: GroupHandle) => Salvage
   readonly operations: Pick<MemberOperations, 'barrier'>
   readonly clock: Clock
   readonly storage: () => GroupStorage | undefined
@@ -28,12 +31,16 @@ const MAX_HELD = 4
 /** Takes snapshots of this member's state for backups, and keeps each one until it is read. */
 export class SnapshotReads {
   readonly #held = new LazyMap<string, Held>()
+  #salvage: Salvage | undefined
 
   constructor (private readonly init: SnapshotReadsInit) {}
 
   /** Takes a snapshot that contains everything that was committed before the call. */
   async take (options: RequestOptions): Promise<SnapshotReader> {
     const { member, operations, clock } = this.init
+    if (member.isDirectoryLost && member.group !== undefined) {
+      return await (this.#salvage ??= this.init.makeSalvage(member.group)).take(options)
+    }
     if (this.#held.size >= MAX_HELD) {
       throw new BusyError(`${MAX_HELD} backups of ${member.namespace} are being read from this member: try again in a minute`)
     }
@@ -53,7 +60,7 @@ export class SnapshotReads {
     this.#keep(held)
     return {
       clusterId: hex(group.clusterId),
-      manifest: describe(manifest),
+      manifest: describeSnapshot(manifest),
       chunk: async position => await this.chunk(id, position),
       close: () => { if (--held.readers === 0 && this.#held.get(id) === held) this.#drop(id) }
     }
@@ -61,6 +68,8 @@ export class SnapshotReads {
 
   /** Returns a chunk of a snapshot that {@link take} has taken. */
   async chunk (id: string, position: number): Promise<Uint8Array> {
+    const salvaged = this.#salvage?.readerOf(id)
+    if (salvaged !== undefined) return await salvaged.chunk(position)
     const held = this.#held.get(id)
     if (held === undefined) throw new UnavailableError(`This member no longer keeps snapshot ${id}: begin the backup again`)
     this.#keep(held)
@@ -74,7 +83,10 @@ export class SnapshotReads {
     throw new UnavailableError(`Snapshot ${id} has no chunk ${position}`)
   }
 
-  close (): void { for (const id of [...this.#held.keys()]) this.#drop(id) }
+  close (): void {
+    this.#salvage = undefined
+    for (const id of [...this.#held.keys()]) this.#drop(id)
+  }
 
   #keep (held: Held): void {
     held.timer?.cancel()
@@ -87,9 +99,4 @@ export class SnapshotReads {
     held?.release()
     this.#held.delete(id)
   }
-}
-
-function describe ({ id, chunks, bytes, storedBytes, digest, meta }: SnapshotManifest): BackupManifest {
-  const { index, term, time, configuration: { policy, commandSet } } = meta
-  return { id, chunks, bytes, storedBytes, digest: hex(digest), index, term, time, policy, commandSet }
 }

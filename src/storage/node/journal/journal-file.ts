@@ -115,6 +115,9 @@ export class JournalFile {
     return bytes.subarray(0, readSync(this.handle.fd, bytes, 0, size, offset))
   }
 
+  /** Returns whether the file is open, but has no name any more. */
+  async isDeleted (): Promise<boolean> { return this.handle.fd !== -1 && (await this.handle.stat()).nlink === 0 }
+
   async sync (): Promise<void> { await this.handle.datasync() }
 
   async close (): Promise<void> { await this.handle.close() }

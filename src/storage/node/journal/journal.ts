@@ -31,6 +31,7 @@ const CLEARED_PART = 4
 const ERASED_AT_ONCE = 1024 * 1024
 
 const JOURNAL_FILE = /^journal-(\d+)$/
+const nameOf = (number: number): string => `journal-${number}`
 
 /**
  * Keeps the newest value of each key in files that are written from front to back. One write and sync makes a batch durable.
@@ -81,6 +82,15 @@ export class Journal {
   get usage (): JournalUsage {
     const fileBytes = this.#files.reduce((sum, { size }) => sum + size, 0)
     return { fileBytes, liveBytes: this.#liveBytes, writtenBytes: this.#written }
+  }
+
+  /** Names of the files that have records, or will get some. */
+  get fileNames (): string[] { return [...this.#used, ...this.#free].map(({ number }) => nameOf(number)) }
+
+  /** Describes a file that somebody else has deleted. Undefined if there is none. */
+  async deletedFile (): Promise<string | undefined> {
+    for (const file of [...this.#used, ...this.#free]) if (await file.isDeleted()) return `file ${nameOf(file.number)}`
+    return undefined
   }
 
   get (key: Uint8Array): Uint8Array | undefined {
@@ -147,7 +157,7 @@ export class Journal {
     }
   }
 
-  #pathOf (number: number): string { return join(this.directory, `journal-${number}`) }
+  #pathOf (number: number): string { return join(this.directory, nameOf(number)) }
 
   /** How many files are in use beyond twice what the current values need, and a few. */
   get #excess (): number { return this.#used.length - 2 * Math.ceil(this.#liveBytes / this.fileBytes) - SPARE_FILES }
