@@ -9,7 +9,7 @@ import type { NodeStats } from './stats.js'
 import type { EntryPoint } from '../formation/index.js'
 import type { NodeStore } from '../storage/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { Size } from '../base/values.js'
+import type { Duration, Size } from '../base/values.js'
 import type { Libp2p, PeerId, PrivateKey, ServiceMap, TypedEventTarget } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pOptions } from 'libp2p'
@@ -195,6 +195,26 @@ export interface RaftNodeEvents extends RaftEvents {
   'bootstrap': CustomEvent<BootstrapStatus>
 }
 
+/** Options of {@link Raft.drain}. */
+export interface DrainOptions {
+  /** Time in ms that running handlers and holders of locks get to end, before their signals abort. Default 10,000. */
+  grace?: Duration | undefined
+}
+
+/** Options of {@link RaftNode.shutdown}. */
+export interface ShutdownOptions extends DrainOptions {
+  /** Also leaves all groups for good: see {@link RaftNode.stop}. Default false. */
+  leave?: boolean | undefined
+}
+
+/** How the work of a node has ended. */
+export interface Drained {
+  /** Whether all handlers ended, and all locks and permits were released, within the grace time. */
+  readonly finished: boolean
+  /** Number of handlers that still run, because they ignore their signals. If there are any, locks are left to their ttl. */
+  readonly abandoned: number
+}
+
 /** A running node, from `createNode`: a libp2p node with the raft service. */
 export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
   /** The libp2p node, for everything else that it can do. Stop it only through `stop`. */
@@ -269,6 +289,17 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
    * @throws MembershipError if the node could not leave a group. It has stopped all the same. Keep the disk, because the group needs it
    */
   stop: (options?: { leave?: boolean | undefined }) => Promise<void>
+  /**
+   * Ends the node's consumers, cron workers, locks and leaderships with {@link Raft.drain}, and then stops it. Call it on SIGTERM.
+   *
+   * @throws InvalidArgumentError for a wrong option; the errors of {@link RaftNode.stop}
+   */
+  shutdown: (options?: ShutdownOptions) => Promise<Drained>
+  /**
+   * Returns whether the node serves all namespaces that it has joined, as `/ready` of the HTTP API does. It sends no request. It is false
+   * before the first `join` of a node with a `dataDir`, and from the beginning of a shutdown.
+   */
+  isReady: () => boolean
 }
 
 /** The raft service of a libp2p node: `node.services.raft`. */
@@ -287,6 +318,18 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
    * @throws UnavailableError if the libp2p node is not started; the errors of {@link RaftNode.client}
    */
   client: (namespace: string, options?: ClientOptions) => Client
+  /**
+   * Ends the work of this node for good, before a stop. Consumers and cron workers take nothing new, give back what they have not tried,
+   * and resolve. Running handlers and holders of locks and permits get `grace` to end. Then their signals abort, and those of leaderships,
+   * and they get two more seconds. At last everything that is held is released, unless a handler still runs.
+   *
+   * Reads and writes go on. Further calls return the result of the first.
+   *
+   * @throws InvalidArgumentError for a wrong option
+   */
+  drain: (options?: DrainOptions) => Promise<Drained>
+  /** Whether {@link drain} was called. */
+  readonly isDraining: boolean
   /**
    * Leaves all groups of this node for good: see {@link Cluster.leave}.
    *

@@ -1,5 +1,6 @@
 import { describeShortfall } from '../base/group-safety.js'
 import { nodeFailure } from '../node/service/node-failure.js'
+import { whyNodeNotReady, whyNotServing } from '../node/service/node-readiness.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { ServedPools } from './served-pools.js'
 import type { Cluster, ClusterStats, Raft } from '../api/api.js'
@@ -9,14 +10,6 @@ export interface Health { readonly ok: boolean, readonly reasons: Readonly<Recor
 
 /** `isServed`: whether HTTP clients may know the namespace and its members. */
 type Check = (cluster: Cluster, isServed?: boolean) => string | undefined
-
-/** Checks whether this node serves a namespace: it is a member, and has a leader. */
-export const whyNotServing: Check = cluster => {
-  const state = cluster.state()
-  if (state === 'failed') return 'it has failed on this node: see the log for the cause'
-  if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
-  return cluster.leader() === undefined ? 'there is no leader' : undefined
-}
 
 /** Checks whether the group keeps its majority if this node stops now. */
 const canSpareThisNode: Check = (cluster, isServed) => {
@@ -47,9 +40,8 @@ export function checkReady (raft: Raft, served: ServedNamespaces, pools: ServedP
   const look: Check = cluster => pools.contains(cluster.namespace) ? undefined : whyNotServing(cluster)
   const own = check(served, look, 'this node has not joined it yet')
   const missing = Object.fromEntries(pools.missing().map(pool => [pool, 'this node has not opened the pool yet']))
-  const disk: Health['reasons'] = raft.stats().diskStalled === true ? { node: 'its disk does not finish its writes' } : {}
-  const node = raft.failure === undefined ? checkAlive(raft).reasons : { node: raft.failure.message }
-  const reasons = { ...disk, ...node, ...own.reasons, ...missing }
+  const node = whyNodeNotReady(raft)
+  const reasons = { ...(node === undefined ? {} : { node }), ...own.reasons, ...missing }
   return { ok: Object.keys(reasons).length === 0, reasons }
 }
 

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, NotAuthorizedError } from '../errors.js'
-import { whyNotServing } from './health.js'
+import { whyNotServing } from '../node/service/node-readiness.js'
 import { HttpError, stillStarting, unknownNamespace } from './http-errors.js'
 import type { Caller } from './callers.js'
 import type { GatewayContext } from './gateway-context.js'

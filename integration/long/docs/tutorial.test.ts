@@ -74,7 +74,7 @@ describe('the tutorial', () => {
     expect((await raftmesh('keys')).split('\n')).toEqual(expect.arrayContaining(invoices))
 
     for (const { child, exit } of [restarted, ...others]) {
-      child.kill('SIGINT')
+      child.kill(child === restarted.child ? 'SIGINT' : 'SIGTERM')
       expect(await exit).toEqual([0, null])
     }
   }, 240_000)

@@ -25,6 +25,7 @@ import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 /** Finds peers that may serve a client's namespace, and adds them to the client's routing. */
 export interface PeerFinder {
@@ -51,6 +52,8 @@ export interface ClientInit {
   readonly random: () => number
   /** Returns 16 random hex digits, which nobody can guess. */
   readonly newId: () => string
+  /** The work that a shutdown of the node ends. */
+  readonly work?: RunningWork | undefined
   readonly finder: (routing: ClientRouting, group: ClientGroup) => PeerFinder
   /** Cluster id of the group that this client belongs to. Default: that of the first group that it meets. */
   readonly clusterId?: Uint8Array

@@ -70,12 +70,12 @@ export class Client extends KvHandle implements ClientApi {
 
   constructor (private readonly init: ClientInit) {
     super()
-    const { clock, random, newId, log, self } = init
+    const { clock, random, newId, log, self, work } = init
     this.namespace = init.namespace
     this.#requests = new ClientRequests(init)
     const { signal, routing } = this.#requests
     this.context = {
-      self, clock, random, newId, log, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report()
+      self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report()
     }
     const { namespace } = this
     this.#writes = new GatheredWrites({

@@ -51,11 +51,14 @@ import type { Clock } from '../../base/async/clock.js'
 import type { TxnCommand } from '../../machine/kv/commands/kv-types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
+import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 /** The parts of the node that a handle uses. */
 export interface HandleContext {
   /** Peer id of this node, if it is known. */
   readonly self?: string
+  /** The work that a shutdown of the node ends. */
+  readonly work?: RunningWork | undefined
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number

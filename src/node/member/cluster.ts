@@ -96,9 +96,9 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   protected get context (): HandleContext {
-    const { member: { signal }, node: { clock, random, newId, self }, log, options } = this.host
+    const { member: { signal }, node: { clock, random, newId, self, work }, log, options } = this.host
     const whyUnserved = (): string => this.#member.leader === undefined ? this.#member.leaderless().message : ''
-    return { self: self.toString(), clock, random, newId, log, signal, maxOperations: options.limits.batch, whyUnserved }
+    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations: options.limits.batch, whyUnserved }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }

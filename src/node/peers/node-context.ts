@@ -25,6 +25,7 @@ import type { KvBudgets } from '../../machine/index.js'
 import type { Deletions, OrderedStore } from '../../storage/index.js'
 import type { GroupKeyRings, LeaderLoad } from '../../wire/index.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
+import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 interface GuestOptions { readonly signal?: AbortSignal, readonly timeoutMs?: number, readonly attemptMs?: number }
 
@@ -61,6 +62,8 @@ export interface NodeContext {
   readonly self: PeerId
   readonly components: RaftComponents
   readonly logger: ComponentLogger
+  /** The work that a shutdown of the node ends. */
+  readonly work?: RunningWork | undefined
   readonly clock: Clock
   readonly random: () => number
   readonly deadlines: Deadlines

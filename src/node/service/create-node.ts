@@ -20,6 +20,7 @@ import { resolveNodeLimits } from '../../api/node-limits.js'
 import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { isUnlisted } from '../peers/unknown-node.js'
+import { whyNodeNotReady, whyNotServing } from './node-readiness.js'
 import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
 import { raftService } from './raft-service.js'
@@ -29,6 +30,7 @@ import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, Raft,
   RaftNode as RaftNodeApi, RaftNodeEvents
 } from '../../api/api.js'
+import type { Drained, ShutdownOptions } from '../../api/node.js'
 import type { EntryPoint } from '../../formation/index.js'
 import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
@@ -247,6 +249,25 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     const { leave = false } = options
     this.#stopped ??= this.#stopOnce(leave)
     await this.#stopped
+  }
+
+  async shutdown (options: ShutdownOptions = {}): Promise<Drained> {
+    checkOptions(options, ['grace', 'leave'], 'the options of shutdown')
+    const leave = checkBoolean(options.leave, false, 'leave')
+    const drained = await this.raft.drain({ grace: options.grace })
+    await this.stop({ leave })
+    return drained
+  }
+
+  isReady (): boolean {
+    const { raft } = this
+    if (this.#stopped !== undefined || whyNodeNotReady(raft) !== undefined) return false
+    const pools = [...this.#pools].filter(([, pool]) => pool?.isClosed !== true)
+    if (pools.some(([, pool]) => pool === undefined)) return false
+    if (this.store !== undefined && pools.length + raft.namespaces().length === 0) return false
+    // The copies of a pool come and go all the time, and the node also answers without them.
+    const own = raft.namespaces().filter(namespace => !pools.some(([pool]) => namespace === pool || namespace.startsWith(`${pool}/`)))
+    return own.every(namespace => whyNotServing(raft.joined(namespace) as Cluster) === undefined)
   }
 
   async #stopOnce (leave: boolean): Promise<void> {

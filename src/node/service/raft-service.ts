@@ -17,6 +17,8 @@ import { closeNamespaces } from './close-namespaces.js'
 import { CommandStreams } from './command-port.js'
 import { ControlSocket } from './control-socket.js'
 import { watchDirectory } from './directory-watch.js'
+import { checkGrace, drain } from './drain.js'
+import { RunningWork } from '../../recipes/shared/running-work.js'
 import { limitConnections } from './connection-limit.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
@@ -51,6 +53,7 @@ import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../../api/api.js'
 import type { Compacted, CompactOptions } from '../../api/disk.js'
+import type { Drained, DrainOptions } from '../../api/node.js'
 import type { GuestPeers, NodeContext } from '../peers/node-context.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
@@ -103,6 +106,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   /** Absent on a node without a data directory, and if the socket could not be opened. */
   #control: ControlSocket | undefined
   #directoryWatch: Repeater | undefined
+  #work = new RunningWork()
+  #drained: Promise<Drained> | undefined
   readonly #openWarning = new OpenWarning()
   #started = false
   /** Metrics stay registered while the node is stopped. */
@@ -134,6 +139,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
 
   async start (): Promise<void> {
     if (this.running !== undefined) return
+    this.#work = new RunningWork()
+    this.#drained = undefined
     const { components } = this
     const clock = systemClock
     const random = Math.random
@@ -235,6 +242,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         entryPoints: this.#init.entryPoints,
         isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
         formingNotice: new FormingNotice(deadlines, message => { node.warn?.(message, 'waiting') }),
+        work: this.#work,
         kvBudgets: new KvBudgets(),
         openings,
         forming: new FormingSlots(clock),
@@ -386,6 +394,14 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     return host.cluster
   }
 
+  async drain (options: DrainOptions = {}): Promise<Drained> {
+    checkOptions(options, ['grace'], 'the options of drain')
+    const graceMs = checkGrace(options)
+    return await (this.#drained ??= drain(this.#work, graceMs))
+  }
+
+  get isDraining (): boolean { return this.#drained !== undefined }
+
   async leaveAll (options?: LeaveOptions): Promise<void> {
     const limits = checkLeave(options)
     const hosts = [...this.#hosts.values()]
@@ -429,6 +445,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       clock: node.clock,
       random: node.random,
       newId: node.newId,
+      work: this.#work,
       log: node.logger.forComponent(`raft:client:${namespace}`),
       finder: (routing, group) => {
         const keys = (): KeyRing | undefined => resolved.keys ?? this.#hosts.get(namespace)?.options.keys

@@ -104,6 +104,7 @@ export class Attempt {
     }
     try {
       limited.signal.throwIfAborted()
+      using _counted = context.work?.count('handlers')
       await handler({
         job,
         tick: new Date(tick),

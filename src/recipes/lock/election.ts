@@ -65,6 +65,8 @@ class HeldLeadership extends HeldTicket implements Leadership {
 
   constructor (private readonly own: RecipeContext, name: string, ticket: Ticket) {
     super(own, name, ticket)
+    // A leader never ends by itself, so a shutdown does not wait for it.
+    ticket.isSection = false
     this.#written = ticket.token
   }
 

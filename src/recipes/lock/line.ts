@@ -4,7 +4,7 @@ import { numberedKey } from '../shared/names.js'
 import { enterLine } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
-import { LinkedSignal } from '../../base/async/signals.js'
+import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
 import type { LineView } from './ticket.js'
 import type { KeyRange, LeaseOptions, Page, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -44,6 +44,7 @@ export class Line {
 
   /** Takes a ticket at the end of the line, with one log entry if the group can. `withValues`: those ahead are needed with their values. */
   async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<Place> {
+    if (this.context.work?.isClosed === true) await this.#waitForStop(options.signal)
     const entry = await enterLine(this.context, { prefix: this.prefix, value, withValues }, options)
     if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
     const { lease, own, ahead } = entry
@@ -52,6 +53,7 @@ export class Line {
 
   /** Takes a ticket with a grant and a transaction, which every group knows. If that fails, revokes the lease again. */
   async join (value: Uint8Array, options: LeaseOptions): Promise<Ticket> {
+    if (this.context.work?.isClosed === true) await this.#waitForStop(options.signal)
     const lease = await this.context.kv.lease(options).catch((error: unknown) => {
       options.signal?.throwIfAborted()
       throw error
@@ -64,6 +66,12 @@ export class Line {
       await revokeSoon(this.context, lease)
       throw failureReason(error, options.signal, lease.signal, this.what)
     }
+  }
+
+  /** Rejects when the handle closes. A ticket that is taken at the end of a shutdown would block the line until its ttl is over. */
+  async #waitForStop (signal: AbortSignal | undefined): Promise<void> {
+    using ended = new LinkedSignal([signal, this.context.signal])
+    await new Promise((_resolve, reject) => { whenAborted(ended.signal, () => { reject(ended.signal.reason) }) })
   }
 
   /**

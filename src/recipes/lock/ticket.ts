@@ -4,6 +4,7 @@ import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
+import type { HeldPlace } from '../shared/running-work.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** How long to wait for the response when a lease is revoked. Without a response, the lease ends after its ttl. */
@@ -32,7 +33,8 @@ export interface Held extends AsyncDisposable {
 export interface LineView { readonly tickets: readonly Row[], readonly revision: number }
 
 /** A participant's position in a line: a key and the lease that it is deleted with. */
-export class Ticket {
+export class Ticket implements HeldPlace {
+  isSection = false
   /** Lazy, because most locks are released before anybody looks at their signal. */
   readonly #ended = new LazyAbortController()
   #leaving: Promise<void> | undefined
@@ -40,7 +42,14 @@ export class Ticket {
 
   constructor (
     private readonly context: RecipeContext, readonly what: string, readonly lease: Lease, readonly key: Uint8Array, readonly token: number
-  ) {}
+  ) {
+    context.work?.add(this)
+  }
+
+  /** A release whose response is still on its way has not ended the ticket yet. */
+  get isOver (): boolean { return this.#leaving === undefined && this.lease.remaining() <= 0 }
+
+  warn (): void { this.#ended.abort(() => new LockLostError(`${this.what} ends, because its node shuts down`)) }
 
   get signal (): AbortSignal {
     this.#check()
@@ -68,6 +77,7 @@ export class Ticket {
       throw error
     })
     await this.#leaving
+    this.context.work?.delete(this)
   }
 
   /** Like `leave`, but waits for a second at most and never rejects. */
@@ -127,7 +137,9 @@ export async function endSoon ({ clock, log }: Pick<RecipeContext, 'clock' | 'lo
 
 /** A ticket whose turn has come. */
 export class HeldTicket implements Held {
-  constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {}
+  constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {
+    ticket.isSection = true
+  }
 
   get key (): Uint8Array { return copyOf(this.ticket.key) }
   get token (): number { return this.ticket.token }

@@ -75,7 +75,8 @@ export async function consume (queue: Source, context: RecipeContext, handler: H
   if (typeof handler !== 'function') throw new InvalidArgumentError(`The handler of consume must be a function, got ${typeof handler}`)
   const { concurrency, ...checked } = checkConsumeOptions(options)
   const ending = new AbortController()
-  using linked = new LinkedSignal([options.signal, context.signal, ending.signal])
+  using _counted = context.work?.count('workers')
+  using linked = new LinkedSignal([options.signal, context.signal, context.work?.stopping, ending.signal])
   const { signal } = linked
   // Each item that waits for its next attempt adds a listener.
   setMaxListeners(0, signal)
@@ -106,7 +107,7 @@ export async function consume (queue: Source, context: RecipeContext, handler: H
     ending.abort()
     await Promise.all([work.untilIdle(), taker.untilGivenBack(GIVE_BACK_MS)])
   }
-  if (options.signal?.aborted !== true) throw context.signal.reason
+  if (options.signal?.aborted !== true && context.work?.stopping.aborted !== true) throw context.signal.reason
 }
 
 /**

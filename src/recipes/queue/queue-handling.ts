@@ -81,9 +81,11 @@ export class Handling {
 
   /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
   async #call (item: TakenItem): Promise<Outcome> {
-    const { context: { clock }, handler, timeout } = this.init
-    const run = async (): Promise<Outcome> =>
-      await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
+    const { context: { clock, work }, handler, timeout } = this.init
+    const run = async (): Promise<Outcome> => {
+      using _counted = work?.count('handlers')
+      return await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
+    }
     if (timeout === undefined) return await run()
     using own = TakenItem.separateSignal(item)
     let late: Outcome

@@ -5,7 +5,7 @@ import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { attemptMsAfter } from './queue-requests.js'
 import { isTransient } from '../shared/waiting.js'
-import { LinkedSignal, pause } from '../../base/async/signals.js'
+import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
@@ -43,7 +43,7 @@ export interface QueueItem extends QueueEntry {
   readonly token: number
   /**
    * Aborts with LockLostError when the visibility has ended or may have ended, so that another consumer may have the item, and when the
-   * handle is closed or its node stops. It also aborts when the `timeout` of `consume` is over.
+   * handle is closed or its node stops. It also aborts when the `timeout` of `consume` or the `grace` of a shutdown is over.
    */
   readonly signal: AbortSignal
   /**
@@ -82,6 +82,9 @@ type End = 'acked' | 'released' | 'lost'
  */
 export class VisibilityLease {
   readonly #lost = new AbortController()
+  /** Also aborts when a shutdown has no more time, although the items are still held. */
+  readonly #unwanted = new AbortController()
+  readonly #ignoreShutdown: (() => void) | undefined
   readonly #open = new Set<number>()
   readonly #ends = new Map<number, End>()
   #deadline: number
@@ -95,8 +98,10 @@ export class VisibilityLease {
     for (const { sequence } of items) this.#open.add(sequence)
     this.#deadline = sent + ttl
     // Each item adds at least one listener.
-    setMaxListeners(0, this.#lost.signal)
-    leasesBySignal.set(this.#lost.signal, this)
+    setMaxListeners(0, this.#lost.signal, this.#unwanted.signal)
+    leasesBySignal.set(this.#unwanted.signal, this)
+    const overdue = context.work?.overdue
+    this.#ignoreShutdown = overdue === undefined ? undefined : whenAborted(overdue, () => { this.#unwanted.abort(overdue.reason) })
     this.#arm()
     if (context.signal.aborted) this.#onClosed()
     else context.signal.addEventListener('abort', this.#onClosed, { once: true })
@@ -106,6 +111,12 @@ export class VisibilityLease {
   get signal (): AbortSignal {
     if (this.#open.size > 0 && this.context.clock.now() >= this.#deadline) this.lose()
     return this.#lost.signal
+  }
+
+  /** The signal that the items show. */
+  get itemSignal (): AbortSignal {
+    void this.signal
+    return this.#unwanted.signal
   }
 
   /** Whether the items are certainly still held, by this process's clock. */
@@ -131,12 +142,14 @@ export class VisibilityLease {
   lose (cause?: unknown, why = 'their visibility has ended'): void {
     this.#stopWatching()
     this.#lost.abort(new LockLostError(`The items taken from queue ${this.queue} may be lost: ${why}`, { cause }))
+    this.#unwanted.abort(this.#lost.signal.reason)
   }
 
   readonly #onClosed = (): void => { this.lose(this.context.signal.reason, 'the handle is closed, so they cannot be acknowledged') }
 
   #stopWatching (): void {
     this.#timer?.cancel()
+    this.#ignoreShutdown?.()
     this.context.signal.removeEventListener('abort', this.#onClosed)
   }
 
@@ -185,7 +198,7 @@ export class TakenItem implements QueueItem {
 
   get signal (): AbortSignal {
     // Read in any case, because that checks the clock.
-    const shared = this.#visibility.signal
+    const shared = this.#visibility.itemSignal
     return this.#ownSignal ?? shared
   }
 

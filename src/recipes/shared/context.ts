@@ -3,6 +3,7 @@ import type { KeyValue, Lease, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, LineCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
+import type { RunningWork } from './running-work.js'
 
 export interface CommandOptions extends WriteOptions {
   /** For a command that the caller repeats: how long it waits for the peer that it was sent to, in ms. Default: until the timeout. */
@@ -27,6 +28,8 @@ export interface RecipeContext {
   readonly newId: () => string
   /** Peer id of this node, if known. */
   readonly self?: string
+  /** The work that a shutdown of the node ends. */
+  readonly work?: RunningWork | undefined
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number

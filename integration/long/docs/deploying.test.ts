@@ -1,0 +1,74 @@
+import { randomBytes } from 'node:crypto'
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterEach, expect, it, vi } from 'vitest'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { firstProgram, killPrograms, start } from '../../api/readme-programs.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+
+const root = fileURLToPath(new URL('../../..', import.meta.url))
+const WAIT = { timeout: 90_000, interval: 100 }
+/** The reader's own work. It ends a moment after the process has got SIGTERM. */
+const SHIP = `
+async function ship (sequence, signal) {
+  console.log('shipping', sequence)
+  await new Promise(resolve => process.once('SIGTERM', () => setTimeout(resolve, 300)))
+  signal.throwIfAborted()
+  console.log('shipped', sequence)
+}
+`
+
+afterEach(async () => {
+  await killPrograms()
+  vi.unstubAllEnvs()
+})
+
+it('replaces the processes of the page on deploying by probes and SIGTERM alone, and finishes each item once', async () => {
+  await using nodes = await LocalNodes.start([])
+  const { directory } = nodes
+  await mkdir(join(directory, 'node_modules'))
+  await symlink(root, join(directory, 'node_modules/raftmesh'), 'junction')
+  const page = await readFile(join(root, 'docs/guide/deploying.md'), 'utf8')
+  await writeFile(join(directory, 'app.mjs'), firstProgram(page).replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))") + SHIP)
+  const first = await findFreePorts()
+  const peers = [1, 2, 3].map(i => `127.0.0.1:${first + i}`)
+  const encryptionKey = randomBytes(32).toString('base64')
+  let disks = 0
+  const run = async (listen: string): Promise<ReturnType<typeof start> & { probe: (path: string) => Promise<number> }> => {
+    const env = { DATA_DIR: `data-${disks++}`, LISTEN: listen, PEERS: peers.join(','), KEY: encryptionKey }
+    for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+    const program = start(directory, 'node app.mjs')
+    const [, port] = await program.until(/probes (\d+)/)
+    return { ...program, probe: async path => (await fetch(`http://127.0.0.1:${port}${path}`)).status }
+  }
+  type App = Awaited<ReturnType<typeof run>>
+  const untilReady = async (app: App): Promise<void> => await vi.waitFor(async () => { expect(await app.probe('/ready')).toBe(200) }, WAIT)
+  const terminate = async (app: App): Promise<void> => {
+    app.child.kill('SIGTERM')
+    expect(await app.exit).toEqual([0, null])
+  }
+
+  const alone = await run(peers[0])
+  await alone.until(/RAFTMESH_WAITING/)
+  expect([await alone.probe('/ready'), await alone.probe('/health')]).toEqual([503, 200])
+  await terminate(alone)
+
+  const apps = [await run(peers[0]), await run(peers[1]), await run(peers[2])]
+  await Promise.all(apps.map(untilReady))
+  const client = (await nodes.add('client', { dataDir: undefined, bootstrap: peers })).client('/raft/shop', { encryptionKey })
+  const queue = client.queue('orders')
+  for (const order of ['a', 'b', 'c', 'd']) await queue.push(order)
+  const taken = await Promise.all(apps.map(async ({ until }) => (await until(/shipping (\d+)/))[1]))
+
+  await terminate(apps[0])
+  await apps[0].until(new RegExp(`shipped ${taken[0]}`))
+  const fresh = await run(peers[0])
+  await untilReady(fresh)
+  const [, last] = await fresh.until(/shipping (\d+)/)
+  expect(new Set([...taken, last]).size).toBe(4)
+  await client.ready()
+  await terminate(apps[1])
+  await vi.waitFor(async () => { expect(await queue.length()).toMatchObject({ ready: 0, taken: 2 }) }, WAIT)
+  await Promise.all([fresh, apps[2]].map(terminate))
+}, 240_000)

@@ -1,0 +1,16 @@
+import { nodeFailure } from './node-failure.js'
+import type { Cluster, Raft } from '../../api/api.js'
+
+/** Checks whether this node serves a namespace: it is a member, and has a leader. */
+export function whyNotServing (cluster: Cluster): string | undefined {
+  const state = cluster.state()
+  if (state === 'failed') return 'it has failed on this node: see the log for the cause'
+  if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
+  return cluster.leader() === undefined ? 'there is no leader' : undefined
+}
+
+/** Returns why a node should get no requests, whatever the state of its namespaces. */
+export function whyNodeNotReady (raft: Raft): string | undefined {
+  if (raft.isDraining) return 'it is shutting down'
+  return raft.failure?.message ?? nodeFailure(raft)
+}

@@ -1,0 +1,54 @@
+import { setMaxListeners } from 'node:events'
+
+/** A place in the line of a lock, a semaphore, an election or a barrier. */
+export interface HeldPlace {
+  /** Whether the program works under it, and is expected to release it soon. */
+  readonly isSection: boolean
+  readonly isOver: boolean
+  /** Aborts the holder's signal, but keeps the place. */
+  warn: () => void
+  giveUp: () => Promise<void>
+}
+
+const MIN_PRUNED = 64
+
+/** The consumers, cron workers and locks of one node, so that a shutdown can end them in order. */
+export class RunningWork {
+  readonly #stopping = new AbortController()
+  readonly #overdue = new AbortController()
+  readonly #places = new Set<HeldPlace>()
+  #pruneAt = MIN_PRUNED
+  /** Number of consumers and cron workers that have not ended. */
+  workers = 0
+  /** Number of handlers that run, including those that a consumer has abandoned. */
+  handlers = 0
+  /** Whether no more places may be taken. */
+  isClosed = false
+
+  constructor () { setMaxListeners(0, this.#stopping.signal, this.#overdue.signal) }
+
+  /** Aborts when no more items and ticks are to be taken. */
+  get stopping (): AbortSignal { return this.#stopping.signal }
+  /** Aborts when running handlers are to give up. */
+  get overdue (): AbortSignal { return this.#overdue.signal }
+  get places (): HeldPlace[] { return [...this.#places].filter(({ isOver }) => !isOver) }
+
+  stopTaking (): void { this.#stopping.abort() }
+  abortHandlers (reason: Error): void { this.#overdue.abort(reason) }
+
+  /** Counts a worker or a handler until the result is disposed. */
+  count (what: 'workers' | 'handlers'): Disposable {
+    this[what]++
+    return { [Symbol.dispose]: () => { this[what]-- } }
+  }
+
+  add (place: HeldPlace): void {
+    this.#places.add(place)
+    if (this.#places.size < this.#pruneAt) return
+    // Nobody reports the loss of a place whose holder never looks at it.
+    for (const old of this.#places) if (old.isOver) this.#places.delete(old)
+    this.#pruneAt = Math.max(MIN_PRUNED, 2 * this.#places.size)
+  }
+
+  delete (place: HeldPlace): void { this.#places.delete(place) }
+}
