@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
+import { fitAdvice } from '../api/advice.js'
 import { escapeLine } from '../base/escape-line.js'
 import { UsageError } from './usage-error.js'
 
@@ -63,10 +64,11 @@ export function errorText (error: unknown): string {
   const { cause } = error
   const more = cause instanceof Error && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
   // The message of a JSON error quotes the text, which may have several lines.
-  return `${error.message}${more}`.replaceAll('\n', ' ')
+  return fitAdvice(`${error.message}${more}`, 'cli').replaceAll('\n', ' ')
 }
 
 /** Returns a warning about the input of a command, as a line for standard error. */
 export function warningLine (message: string, json: boolean): string {
-  return json ? toJson({ level: 'warn', message }) : `raftmesh: warning: ${message}`
+  const fitted = fitAdvice(message, 'cli')
+  return json ? toJson({ level: 'warn', message: fitted }) : `raftmesh: warning: ${fitted}`
 }

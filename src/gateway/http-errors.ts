@@ -4,6 +4,7 @@ import {
   MembershipError, messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, QuotaExceededError, RaftMeshError,
   StorePermissionError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
+import { fitAdvice } from '../api/advice.js'
 import { json } from './reply.js'
 import type { Reply } from './reply.js'
 
@@ -52,7 +53,8 @@ const statusOf = (error: unknown): number | undefined => {
 
 /** Returns name and message of an error after which the same request may succeed a moment later. Undefined for other errors. */
 export function describeTemporary (error: unknown): { name: string, message: string } | undefined {
-  return PASSING.includes(statusOf(error) ?? 0) ? { name: (error as Error).name, message: messageOf(error) } : undefined
+  if (!PASSING.includes(statusOf(error) ?? 0)) return undefined
+  return { name: (error as Error).name, message: fitAdvice(messageOf(error), 'http') }
 }
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
@@ -73,7 +75,7 @@ function respond (
   status: number, name: string, message: string, outcome?: string, headers?: Readonly<Record<string, string>>
 ): Reply {
   const own = Object.fromEntries(Object.entries(headers ?? {}).map(([header, value]) => [header.toLowerCase(), value]))
-  return json({ error: { name, message, ...(outcome === undefined ? {} : { outcome }) } }, status, own)
+  return json({ error: { name, message: fitAdvice(message, 'http'), ...(outcome === undefined ? {} : { outcome }) } }, status, own)
 }
 
 /** Says which fields of a request are wrong. */

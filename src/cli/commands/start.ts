@@ -13,6 +13,7 @@ import { errorText, toJson, warningLine } from '../output.js'
 import { readToken } from '../token.js'
 import { tuneHeap } from '../tune-heap.js'
 import { keyFile } from '../shared-options.js'
+import { fitAdvice } from '../../api/advice.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
@@ -174,8 +175,9 @@ type Tell = (event: string, fields: Record<string, unknown>, text: () => string[
 
 function teller (output: Output, json: boolean): Tell {
   return (event, fields, text) => {
-    if (json) output.out(toJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...fields }))
-    else for (const line of text()) output.out(line)
+    const fitted = Object.entries(fields).map(([name, value]) => [name, typeof value === 'string' ? fitAdvice(value, 'cli') : value])
+    if (json) output.out(toJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...Object.fromEntries(fitted) }))
+    else for (const line of text()) output.out(fitAdvice(line, 'cli'))
   }
 }
 

@@ -14,7 +14,8 @@ export class OpenWarning {
     if (this.#warned || keys !== undefined || admission !== 'open' || reachable === undefined) return
     this.#warned = true
     this.warn(`Everybody who can connect to ${reachable.toString()} may join, read and write ${namespace}. Outside a closed network, ` +
-      'give all of its members and clients an encryptionKey ("raftmesh keygen" makes one), or set admission to "allow-list"')
+      'give all of its members and clients an encryptionKey or a --key-file ("raftmesh keygen" makes one), ' +
+      'or set admission or --admission to "allow-list"')
   }
 }
 

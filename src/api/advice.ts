@@ -1,0 +1,65 @@
+/** Where a message is shown to somebody who writes no program. */
+export type Audience = 'cli' | 'http'
+
+/** A phrase for programs, and what replaces it. `$1` is the first group. Without `http`, the command line's text is shown there, too. */
+type Rewording = readonly [phrase: RegExp, cli: string, http?: string]
+
+const OPERATOR = 'ask the operator of this node to'
+
+/**
+ * Messages are written for programs, and peers of any version send them as text. So keep a row for as long as a supported version sends its
+ * phrase. An earlier row comes first.
+ */
+export const REWORDINGS: readonly Rewording[] = [
+  [/give join\(\) or client\(\) the namespace's encryptionKey/g,
+    "pass the namespace's key with --key-file FILE, or set RAFTMESH_KEY_FILE", `${OPERATOR} give it the namespace's key`],
+  [/give join\(\) on that node the namespace's encryptionKey/g, "start that node with the namespace's key (--key-file FILE)"],
+  [/give join\(\) the namespace's encryptionKey/g, "start it with the namespace's key (--key-file FILE)"],
+  [/give that node the namespace's encryptionKey, or give none to this one/g,
+    "leave out --key-file and RAFTMESH_KEY_FILE, or give that node the namespace's key", `${OPERATOR} give all nodes the same key`],
+  [/join with that key as encryptionKey, and with encryptAtRest/g, 'pass that key with --key-file FILE'],
+  [/add that key to encryptionKey again/g, 'add that key to the file of --key-file again'],
+  [/, or as encryptionKey/g, ''],
+  [/admission "key" needs an encryptionKey/g, '--admission key needs --key-file'],
+  [/admission "allow-list" needs bootstrap\.mode "founders" or an encryptionKey/g, '--admission allow-list needs --founder or --key-file'],
+  [/the same bootstrap\.mode, and the same expect or founders/g, 'the same --bootstrap-mode, and the same --expect or --founder'],
+  [/bootstrap\.mode "(\w+)"/g, '--bootstrap-mode $1'],
+  [/\bbootstrap\.expect\b/g, '--expect'],
+  [/\bbootstrap\.founders\b/g, '--founder'],
+  [/\bbootstrap\.timeout\b/g, '--bootstrap-timeout'],
+  [/raise limits\.connections/g, 'raise --max-connections'],
+  [/ \(limits\.\w+\)/g, ''],
+  [/A member must call cluster\.authorize\('([^']*)'\)/g, 'An administrator must run "raftmesh authorize NS $1"'],
+  [/Call cluster\.authorize\('([^']*)'\) first/g, 'Run "raftmesh authorize NS $1" first'],
+  [/call dropData\('([^']*)'\) on each of its nodes and join it again/g, 'run "raftmesh drop-data $1" on each of its nodes and start them'],
+  [/join it with bootstrap\.mode 'force' on one node, and with the new clusterId on the others/g,
+    'start one node with --bootstrap-mode force, and the others with --cluster and the new id'],
+  [/A member must call cluster\.setRole\('([^']*)', '(\w+)'\)/g, 'An administrator must run "raftmesh role NS $1 $2"'],
+  [/with \{ prefix \} for some keys only/g, 'with --prefix for some keys only'],
+  [/members\(\) lists those that are/g, '"raftmesh members" lists those that are', 'GET /v1/members lists those that are'],
+  [/see "member ls" or members\(\)/g, 'see "raftmesh members"', 'see GET /v1/members'],
+  [/"raftmesh member add" or addVoter\(\), or call joinVoter\(\) on the node itself/g, '"raftmesh member add"', 'PUT /v1/members/{peer}'],
+  [/"raftmesh member add", or call joinVoter\(\) here/g, '"raftmesh member add"', 'PUT /v1/members/{peer} on a member'],
+  [/"raftmesh status" and stats\(\)\.pendingMerges list /g, '"raftmesh status" lists '],
+  [/"raftmesh ready" or ready\(\)/g, '"raftmesh ready"'],
+  [/ or migrationReport\(\)/g, ''],
+  [/, or with the option clusterId/g, ''],
+  [/ \(option (?:encoding|ignoreFields|format)\)/g, ''],
+  [/\b(leave with|delete it with|or use) force\b/g, '$1 --force', '$1 force=true'],
+  [/pass ifExists, update it, or remove it first/g, 'change it with "raftmesh cron update", or remove it first', 'change or remove it'],
+  [/set the option replicas to (\w+)/g, 'use --replicas $1'],
+  [/make a pool with replicas: 1/g, 'make a pool with --replicas 1'],
+  [/the peers in its option peers/g, 'the peers of --peer', 'the peers that it was given'],
+  [/too old for the option accessToken/g, 'too old for access tokens'],
+  [/, or scan without the option ttls/g, ''],
+  [/: create another one with node\.services\.raft\.client\(\)/g, ': try again'],
+  [/: call node\.pool\(\) again/g, ': try again, or use another node'],
+  [/: call join\('[^']*'\) first/g, ': use a node that has'],
+  [/close the handle and join again to come back/g, 'add it again with "raftmesh member add"', 'use another node'],
+  [/is closed on this node: join it again/g, 'is closed on this node: try again when it has started, or use another node']
+]
+
+/** Replaces the options and calls that a message recommends by the flags, commands or routes that its reader has. */
+export function fitAdvice (message: string, audience: Audience): string {
+  return REWORDINGS.reduce((text, [phrase, cli, http = cli]) => text.replace(phrase, audience === 'cli' ? cli : http), message)
+}

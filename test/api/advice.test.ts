@@ -1,0 +1,59 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { fitAdvice, REWORDINGS } from '../../src/api/advice.js'
+import { errorLines } from '../../src/cli/output.js'
+import { EncryptionKeyError, MembershipError } from '../../src/errors.js'
+import { HandleClosedError } from '../../src/node/protocol/retry.js'
+import { describeTemporary, errorResponse } from '../../src/gateway/http-errors.js'
+
+const root = new URL('../../', import.meta.url)
+const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
+const filesIn = (folder: string): string[] => readdirSync(new URL(folder, root), { recursive: true, encoding: 'utf8' })
+  .filter(name => name.endsWith('.ts') && !name.endsWith('advice.ts')).map(name => folder + name.replaceAll('\\', '/'))
+
+/** Returns the sentences in a source file, with X for each value. */
+function textsOf (path: string): string[] {
+  const code = read(path).replace(/^\s*(\/\/|\/?\*).*$/mg, '').replace(/\$\{[^{}]*\}/g, 'X')
+  const literal = /'(?:[^'\\\n]|\\.)*'|`[^`\n]*`|"[^"\n]*"/g
+  return (code.match(new RegExp(`(?:${literal.source})(?:\\s*\\+\\s*(?:${literal.source}))*`, 'g')) ?? [])
+    .map(sum => (sum.match(literal) ?? []).map(part => part.slice(1, -1).replaceAll("\\'", "'")).join('')).filter(text => text.includes(' '))
+}
+
+describe('advice', () => {
+  const sealed = '/raft/a is sealed with key 1 on peer P, but the request was not sealed: give join() or client() the namespace\'s encryptionKey'
+
+  it('names a flag on the command line, also as JSON and in a cause', () => {
+    const error = new EncryptionKeyError(sealed)
+    for (const [line] of [errorLines(error, false), errorLines(error, true), errorLines(new Error('No peer', { cause: error }), false)]) {
+      expect(line).toContain('--key-file FILE')
+      expect(line).not.toContain('join()')
+    }
+  })
+
+  it('names a route over HTTP, also in an event stream', () => {
+    const { body } = errorResponse(new MembershipError('Peer P is no member of /raft/a: members() lists those that are'), () => {})
+    expect(Buffer.from(body as string).toString()).toContain('GET /v1/members lists')
+    expect(describeTemporary(new HandleClosedError('/raft/a is closed on this node: join it again'))?.message).toContain('another node')
+  })
+
+  it('has no phrase that the sources lack', () => {
+    const texts = filesIn('src/').flatMap(textsOf).join('\n')
+    expect(REWORDINGS.filter(([phrase]) => texts.search(phrase) === -1)).toEqual([])
+  })
+
+  it('recommends only flags and commands that exist', () => {
+    const reference = read('docs/reference/command-line.md')
+    const commands = filesIn('src/cli/').map(read).join('\n')
+    const isFlag = (name: string): boolean => new RegExp(`\\b${name.slice(2)}'?: \\{`).test(commands)
+    const named = REWORDINGS.flatMap(([, cli]) => cli.match(/--[a-z-]+|(?<="raftmesh )[a-z]+( [a-z]+)?/g) ?? [])
+    expect(named.filter(name => !reference.includes(name) && !isFlag(name))).toEqual([])
+  })
+
+  it('leaves no call or key option in the messages that peers send', () => {
+    const folders = ['wire', 'formation', 'pool', 'storage/at-rest', 'node/access', 'node/protocol', 'node/member/requests']
+    const texts = folders.flatMap(folder => filesIn(`src/${folder}/`)).flatMap(textsOf)
+    for (const audience of ['cli', 'http'] as const) {
+      expect(texts.map(text => fitAdvice(text, audience)).filter(text => /(?<!\)\.\w*)\w\((\)|')|encryptionKey/.test(text))).toEqual([])
+    }
+  })
+})
