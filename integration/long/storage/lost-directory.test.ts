@@ -14,6 +14,7 @@ import type { Cluster, Logger } from '../../../src/index.js'
 
 const NS = '/raft/shop'
 const CLI = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.url))
+const TOKEN = 'a-token-of-at-least-32-characters'
 const WAIT = { timeout: 30_000 }
 
 afterEach(killPrograms)
@@ -29,7 +30,7 @@ async function removeFiles (directory: string, pattern: RegExp): Promise<void> {
 }
 
 async function group (nodes: LocalNodes, names: readonly string[], warnings: string[] = []): Promise<Cluster[]> {
-  for (const name of names) await nodes.add(name, { logger: loggerFor(warnings) })
+  for (const name of names) await nodes.add(name, { logger: loggerFor(warnings), operatorToken: TOKEN })
   const bootstrap = { mode: 'expect', expect: names.length } as const
   const clusters = await Promise.all(nodes.all.map(async node => await node.join(NS, { bootstrap })))
   await clusters[0].set('first', '1')
@@ -72,7 +73,7 @@ describe('a running node', () => {
     await using web = await serveHttp(nodes.all[0])
     await losses[name](join(nodes.directory, 'a'))
     await untilFailed(cluster)
-    expect(warnings.join('\n')).toContain('this node acknowledges nothing more')
+    await vi.waitFor(() => { expect(warnings.join('\n')).toContain('this node acknowledges nothing more') }, WAIT)
     await expect(cluster.set('late', '3')).rejects.toThrow(StorePoisonedError)
     expect([(await fetch(`${web.url}/ready`)).status, (await fetch(`${web.url}/health`)).status]).toEqual([503, 200])
     expect(await keysOfBackup(nodes, cluster)).toEqual(['first', 'last'])
@@ -113,7 +114,11 @@ describe('a running node', () => {
     await Promise.all(clusters.map(untilFailed))
     expect(await writing).toBeInstanceOf(Error)
     const file = join(nodes.directory, 'backup')
-    await raftmesh('backup', NS, file, '--peer', nodes.all[2].addresses()[0].toString())
+    const token = join(nodes.directory, 'token')
+    await writeFile(token, TOKEN, { mode: 0o600 })
+    const command = ['backup', NS, file, '--peer', nodes.all[2].addresses()[0].toString()]
+    await expect(raftmesh(...command)).rejects.toThrow('this needs the role admin')
+    await raftmesh(...command, '--token-file', token)
     expect(await keysIn(file)).toEqual(expect.arrayContaining(acknowledged))
   }, 120_000)
 })
@@ -122,13 +127,13 @@ it('keeps "raftmesh start" running for a backup after its directory is deleted',
   await using nodes = await LocalNodes.start([])
   const [data, file] = [join(nodes.directory, 'a'), join(nodes.directory, 'backup')]
   const program = start(nodes.directory, `node ${CLI} start --data ${data} --namespace ${NS} --bootstrap-mode force --listen 127.0.0.1:0`)
-  const [, address] = await program.until(/listening on (\S+)/)
   await program.until(/leader/)
   await raftmesh('set', NS, 'first', '1', '--data', data)
   await rm(data, { recursive: true })
-  await program.until(/was deleted|has lost/)
-  await raftmesh('backup', NS, file, '--peer', address)
+  const [, rescue] = await program.until(/reach this node with --data (\S+)/)
+  await raftmesh('backup', NS, file, '--data', rescue)
   expect(await keysIn(file)).toEqual(['first'])
   program.child.kill('SIGTERM')
   expect(await program.exit).toEqual([1, null])
+  await expect(readdir(rescue)).rejects.toThrow('ENOENT')
 }, 90_000)

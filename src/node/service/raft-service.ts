@@ -19,6 +19,7 @@ import { ControlSocket } from './control-socket.js'
 import { watchDirectory } from './directory-watch.js'
 import { checkGrace, drain } from './drain.js'
 import { RunningWork } from '../../recipes/shared/running-work.js'
+import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from './connection-limit.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
@@ -57,6 +58,7 @@ import type { Drained, DrainOptions } from '../../api/node.js'
 import type { GuestPeers, NodeContext } from '../peers/node-context.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
+import type { RescueSocket } from './rescue-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/requests/command-handlers.js'
 import type { Repeater } from '../../base/async/repeater.js'
@@ -105,6 +107,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   running: Running | undefined
   /** Absent on a node without a data directory, and if the socket could not be opened. */
   #control: ControlSocket | undefined
+  #rescue: Promise<RescueSocket | undefined> | undefined
   #directoryWatch: Repeater | undefined
   #work = new RunningWork()
   #drained: Promise<Drained> | undefined
@@ -188,7 +191,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
             // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
             links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
             // Programs end on the event, and this process may have the last copy of the data.
-            if (failure instanceof DirectoryLostError) logger.warn(failure.message, 'directory')
+            if (failure instanceof DirectoryLostError) this.#rescue = this.#offerRescue(failure, keys, handle)
             else this.safeDispatchEvent('failed', { detail: failure })
           }
         })
@@ -325,6 +328,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.running = undefined
     const { node, server, connections, links, store, ownStore, rendezvous } = running
     await this.#directoryWatch?.stop()
+    await (await this.#rescue)?.close()
     await this.#control?.close()
     this.#control = undefined
     rendezvous.stop()
@@ -356,6 +360,17 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       this.#log.error('the command line cannot reach this node by its data directory, use --peer: %s', (error as Error).message)
       return undefined
     }
+  }
+
+  /** Warns of the loss of the data directory, and says how the command line still reaches this node. */
+  async #offerRescue (loss: Error, keys: NamespaceKeys, handle: ControlSocketInit['handle']): Promise<RescueSocket | undefined> {
+    const open = async (directory: string): Promise<ControlSocket | undefined> => await this.#openControl(directory, keys, handle)
+    const rescue = this.running === undefined
+      ? undefined
+      : await openRescueSocket(open).catch((error: Error) => void this.#log.error('no other control socket was opened: %s', error.message))
+    const way = rescue === undefined ? '--peer and --token-file' : `--data ${rescue.directory}`
+    this.components.logger.warn(`${loss.message}. Commands reach this node with ${way}`, 'directory')
+    return rescue
   }
 
   async join (namespace: string, options?: JoinOptions): Promise<Cluster> {

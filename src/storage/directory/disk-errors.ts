@@ -59,7 +59,7 @@ export class DirectoryLostError extends StorePoisonedError {
   static of (path: string, what: string, cause?: Error): DirectoryLostError {
     return new DirectoryLostError(
       `The data directory ${path} ${what}, so this node acknowledges nothing more. It may have the last copy of the data: before you ` +
-      'stop it, save each namespace with "raftmesh backup --peer". If the groups go on without it, start it with an empty directory. ' +
+      'stop it, save each namespace with "raftmesh backup". If the groups go on without it, start it with an empty directory. ' +
       'Otherwise use "raftmesh restore"', cause === undefined ? undefined : { cause })
   }
 }
