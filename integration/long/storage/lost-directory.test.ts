@@ -79,6 +79,12 @@ describe('a running node', () => {
     expect(await keysOfBackup(nodes, cluster)).toEqual(['first', 'last'])
   }, 60_000)
 
+  it('does not lock new directories after its own is deleted, although file systems reuse inode numbers', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    await rm(join(nodes.directory, 'a'), { recursive: true })
+    for (const name of ['b', 'c', 'a']) await expect(nodes.add(name)).resolves.toBeDefined()
+  }, 60_000)
+
   it('only warns if a parent of its directory is renamed', async () => {
     await using nodes = await LocalNodes.start([])
     const warnings: string[] = []

@@ -12,5 +12,6 @@ export function whyNotServing (cluster: Cluster): string | undefined {
 /** Returns why a node should get no requests, whatever the state of its namespaces. */
 export function whyNodeNotReady (raft: Raft): string | undefined {
   if (raft.isDraining) return 'it is shutting down'
-  return raft.failure?.message ?? nodeFailure(raft)
+  const failure = raft.failure?.message ?? nodeFailure(raft)
+  return failure ?? (raft.stats().diskStalled === true ? 'its disk does not finish its writes' : undefined)
 }
