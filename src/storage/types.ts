@@ -57,7 +57,7 @@ export interface StoreSnapshot { close: () => Promise<void> }
 
 /**
  * An ordered store: LevelDB on a node, a simulated one in tests. Batches are atomic, and land in the order of the calls. If a write or sync
- * fails, `failure` is set for ever, and every later call throws StorePoisonedError.
+ * fails, `failure` is set for ever, and every later call throws StorePoisonedError. Only after the loss of the directory do reads go on.
  */
 export interface OrderedStore {
   /** The store may free values that are marked with `markFreeable`. */

@@ -82,7 +82,8 @@ describe('a running node', () => {
   it('does not lock new directories after its own is deleted, although file systems reuse inode numbers', async () => {
     await using nodes = await LocalNodes.start(['a'])
     await rm(join(nodes.directory, 'a'), { recursive: true })
-    for (const name of ['b', 'c', 'a']) await expect(nodes.add(name)).resolves.toBeDefined()
+    for (const name of ['b', 'c']) await expect(nodes.add(name)).resolves.toBeDefined()
+    await vi.waitFor(() => { expect(nodes.all[0].raft.failure).toBeInstanceOf(StorePoisonedError) }, WAIT)
   }, 60_000)
 
   it('only warns if a parent of its directory is renamed', async () => {

@@ -6,6 +6,7 @@ import { retryTransient } from '../shared/waiting.js'
 import { fromBase64 } from './job.js'
 import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { counted } from '../shared/running-work.js'
 import type { Definition } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { RunHandler } from './types.js'
@@ -104,15 +105,14 @@ export class Attempt {
     }
     try {
       limited.signal.throwIfAborted()
-      using _counted = context.work?.count('handlers')
-      await handler({
+      await counted(context.work, 'handlers', () => handler({
         job,
         tick: new Date(tick),
         attempt: attemptsOf(run.record),
         token: claim.revision,
         data: fromBase64(data),
         signal: limited.signal
-      })
+      }))
       if (late !== undefined) this.#logFailure(run, late)
       return late
     } catch (error) {

@@ -6,6 +6,7 @@ import { followRows } from './follow-rows.js'
 import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
+import { counted } from '../shared/running-work.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -42,12 +43,10 @@ export class Worker implements Subscription {
     this.#lease = lease
     const { work } = init.context
     this.#aborting = new LinkedSignal([init.signal, init.context.signal, work?.overdue])
-    const counted = work?.count('workers')
     const ignoreShutdown = work === undefined ? undefined : whenAborted(work.stopping, () => { this.#closing.abort() })
-    this.closed = this.#serve().finally(() => {
+    this.closed = counted(work, 'workers', async () => { await this.#serve() }).finally(() => {
       this.#aborting[Symbol.dispose]()
       ignoreShutdown?.()
-      counted?.[Symbol.dispose]()
     })
     this.closed.catch((error: unknown) => {
       init.context.log('cron: the subscription to "%s" has ended: %s', init.job, (error as Error).message)

@@ -9,6 +9,7 @@ import { checkDelay } from './queue-operations.js'
 import { GIVE_BACK_MS, Taker } from './queue-taker.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { counted } from '../shared/running-work.js'
 import type { HandlingInit } from './queue-handling.js'
 import type { QueueItem, TakenItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -71,11 +72,14 @@ interface Source {
 }
 
 export async function consume (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
+  await counted(context.work, 'workers', async () => { await takeAndHandle(queue, context, handler, options) })
+}
+
+async function takeAndHandle (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
   // Without a handler, every item would be acknowledged unread.
   if (typeof handler !== 'function') throw new InvalidArgumentError(`The handler of consume must be a function, got ${typeof handler}`)
   const { concurrency, ...checked } = checkConsumeOptions(options)
   const ending = new AbortController()
-  using _counted = context.work?.count('workers')
   using linked = new LinkedSignal([options.signal, context.signal, context.work?.stopping, ending.signal])
   const { signal } = linked
   // Each item that waits for its next attempt adds a listener.

@@ -7,6 +7,7 @@ import { Rounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
+import { counted } from '../shared/running-work.js'
 import type { QueueItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
 
@@ -82,10 +83,8 @@ export class Handling {
   /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
   async #call (item: TakenItem): Promise<Outcome> {
     const { context: { clock, work }, handler, timeout } = this.init
-    const run = async (): Promise<Outcome> => {
-      using _counted = work?.count('handlers')
-      return await Promise.resolve(item).then(handler).then(() => undefined, (error: unknown) => ({ error }))
-    }
+    const run = async (): Promise<Outcome> =>
+      await counted(work, 'handlers', () => Promise.resolve(item).then(handler)).then(() => undefined, (error: unknown) => ({ error }))
     if (timeout === undefined) return await run()
     using own = TakenItem.separateSignal(item)
     let late: Outcome

@@ -36,12 +36,6 @@ export class RunningWork {
   stopTaking (): void { this.#stopping.abort() }
   abortHandlers (reason: Error): void { this.#overdue.abort(reason) }
 
-  /** Counts a worker or a handler until the result is disposed. */
-  count (what: 'workers' | 'handlers'): Disposable {
-    this[what]++
-    return { [Symbol.dispose]: () => { this[what]-- } }
-  }
-
   add (place: HeldPlace): void {
     this.#places.add(place)
     if (this.#places.size < this.#pruneAt) return
@@ -51,4 +45,15 @@ export class RunningWork {
   }
 
   delete (place: HeldPlace): void { this.#places.delete(place) }
+}
+
+/** Counts a worker or a handler while it runs. */
+export async function counted<T> (work: RunningWork | undefined, what: 'workers' | 'handlers', run: () => T | Promise<T>): Promise<T> {
+  if (work === undefined) return await run()
+  work[what]++
+  try {
+    return await run()
+  } finally {
+    work[what]--
+  }
 }

@@ -6,14 +6,19 @@ import { Level } from 'level'
 import { StoreInUseError } from '../../errors.js'
 import { directoryName } from './directory-name.js'
 import { diskError, levelCode } from './disk-errors.js'
+import type { FileHandle } from 'node:fs/promises'
 
 /** The exclusive right to use a data directory. The operating system ends it with its process or thread, also after `kill -9`. */
 export interface DirectoryLock extends AsyncDisposable {
   /** Further calls do nothing. */
   release: () => Promise<void>
+  /** Returns whether the directory was deleted since. False where the operating system does not tell. */
+  isDeleted: () => Promise<boolean>
 }
 
 type Release = () => Promise<void>
+/** `directory` is absent on Windows, which deletes no directory with open files. */
+interface Locked { readonly unlock: Release, readonly directory?: FileHandle }
 
 /** Flag of `open` on macOS and the BSDs that takes a `flock`. Node has no constant for it. */
 const O_EXLOCK = 0x20
@@ -31,16 +36,18 @@ const SOCKET_NAME_LENGTH = 107
  * @throws StoreInUseError if another node or command has the lock; the errors of {@link diskError}
  */
 export async function lockDirectory (path: string): Promise<DirectoryLock> {
-  let unlock: Release
+  let locked: Locked
   try {
-    unlock = await lock(path)
+    locked = await lock(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     throw code === 'EADDRINUSE' || code === 'EAGAIN' ? inUseError(path, error) : diskError(path, error)
   }
+  const { unlock, directory } = locked
   let released: Promise<void> | undefined
   const release = async (): Promise<void> => { await (released ??= unlock()) }
-  return { release, [Symbol.asyncDispose]: release }
+  const isDeleted = async (): Promise<boolean> => (await directory?.stat())?.nlink === 0
+  return { release, isDeleted, [Symbol.asyncDispose]: release }
 }
 
 /**
@@ -63,17 +70,18 @@ export function inUseError (path: string, cause: unknown): StoreInUseError {
     { cause })
 }
 
-async function lock (path: string): Promise<Release> {
-  if (process.platform === 'win32') return await bindName(`\\\\.\\pipe\\${await directoryName(path)}`)
+async function lock (path: string): Promise<Locked> {
+  if (process.platform === 'win32') return { unlock: await bindName(`\\\\.\\pipe\\${await directoryName(path)}`) }
   const hasAbstractSockets = process.platform === 'linux' || process.platform === 'android'
   // While the directory is open, no new directory gets its inode number, even if this one is deleted.
   const directory = await open(path, hasAbstractSockets ? constants.O_RDONLY : constants.O_RDONLY | constants.O_NONBLOCK | O_EXLOCK)
   try {
     const unbind = hasAbstractSockets ? await bindName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
-    return async () => {
+    const unlock = async (): Promise<void> => {
       await unbind?.()
       await directory.close()
     }
+    return { unlock, directory }
   } catch (error) {
     await directory.close()
     throw error

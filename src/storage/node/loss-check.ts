@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises'
 import { DirectoryPlace } from '../directory/directory-place.js'
+import type { DirectoryLock } from '../directory/directory-lock.js'
 import type { Journal } from './journal/journal.js'
 import type { LevelOrderedStore } from './level-store.js'
 
@@ -13,19 +14,20 @@ const LEVEL_FILES = { 'file CURRENT': /^CURRENT$/, 'file MANIFEST': /^MANIFEST-\
 export class LossCheck {
   private constructor (
     private readonly path: string, private readonly place: DirectoryPlace, private readonly journal: Journal,
-    private readonly level: LevelOrderedStore
+    private readonly level: LevelOrderedStore, private readonly lock: DirectoryLock
   ) {}
 
-  static async begin (path: string, journal: Journal, level: LevelOrderedStore): Promise<LossCheck> {
-    return new LossCheck(path, await DirectoryPlace.of(path), journal, level)
+  static async begin (path: string, journal: Journal, level: LevelOrderedStore, lock: DirectoryLock): Promise<LossCheck> {
+    return new LossCheck(path, await DirectoryPlace.of(path), journal, level, lock)
   }
 
   async run (): Promise<DirectoryState> {
     const where = await this.place.look()
+    if (await this.lock.isDeleted()) return { is: 'lost', what: 'was deleted' }
     if (where === 'replaced') return { is: 'lost', what: 'was replaced by another directory' }
     if (where === 'unmounted') return { is: 'lost', what: 'is on another file system now, as after an unmount' }
     const deleted = await this.journal.deletedFile()
-    if (deleted !== undefined) return { is: 'lost', what: where === 'gone' ? 'was deleted' : `has lost its ${deleted}` }
+    if (deleted !== undefined) return { is: 'lost', what: `has lost its ${deleted}` }
     if (where === 'gone') return { is: 'moved' }
     const missing = await this.#missing()
     // A listing may miss a file that is being replaced, so only the same finding twice counts.

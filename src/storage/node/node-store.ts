@@ -107,7 +107,7 @@ export class NodeStore implements AsyncDisposable {
       if (!keepFormat) await raiseFormat(inLevel)
       await finishConversion(inLevel, journal)
       const store = await JournaledStore.open(inLevel, journal, path)
-      const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel))
+      const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel, lock))
       await node.datastore.open()
       await node.#checkPrivate()
       if (options.peerId !== undefined) await node.bindPeerId(options.peerId)

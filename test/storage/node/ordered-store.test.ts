@@ -100,6 +100,14 @@ describe('LevelOrderedStore', () => {
     expect(failures[0].message).toContain(path)
     expect(heard).toEqual([store.failure])
     await expect(store.batch([], { sync: false })).rejects.toBe(store.failure)
+    // Reads go on for a backup, but only if the cause is a lost directory.
+    expect(await store.get(bytes('a'))).toEqual(bytes('1'))
+  })
+
+  it('reads nothing after a write has failed for another reason', async () => {
+    const store = new LevelOrderedStore(await openLevel(await temporaryDirectory(), {}))
+    closeAfterTest(async () => { await store.close() })
+    store.fail(new StorePoisonedError('The disk has failed'))
     await expect(store.get(bytes('a'))).rejects.toBe(store.failure)
     expect(() => store.snapshot()).toThrow(StorePoisonedError)
   })
