@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { execute, parseCommand } from '../../src/cli/args.js'
 import { runStart } from '../../src/cli/commands/start.js'
 import { EncryptionKeyError, generateEncryptionKey } from '../../src/index.js'
+import { errorText } from '../../src/cli/output.js'
 import type { Parsed } from '../../src/cli/command.js'
 
 const NS = '/raft/demo'
@@ -44,5 +45,6 @@ describe('the command line', () => {
     expect(await run('get', NS, 'colour', '--key-file', key)).toBe('green')
     await expect(run('get', NS, 'colour')).rejects.toThrow(EncryptionKeyError)
     await expect(run('members', NS, '--key-file', wrong)).rejects.toThrow(`${NS} is sealed with key`)
+    expect(await run('get', NS, 'colour').catch(errorText)).toContain("pass the namespace's key with --key-file")
   })
 })
