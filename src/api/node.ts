@@ -182,7 +182,7 @@ export interface RaftEvents {
    * A write to the data directory has failed, with a StorePoisonedError. All namespaces of the node have stopped, and it can join no other.
    * Stop the node and end the process, so that a supervisor restarts it. If a listener throws or rejects, the process ends.
    *
-   * A deleted data directory causes a warning in place of this event, because the node still serves backups.
+   * If the error has the `code` `RAFTMESH_DATA_DIRECTORY`, the directory is gone. Take backups first: this may be the last copy.
    */
   'failed': CustomEvent<Error>
   /** This node has learned the name of a node that shares a group with it, or that name has changed. `members()` has it from now on. */
@@ -304,7 +304,7 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
 
 /** The raft service of a libp2p node: `node.services.raft`. */
 export interface Raft extends TypedEventTarget<RaftEvents> {
-  /** The error of the event `failed`, or of a deleted data directory. Undefined while the directory works. */
+  /** The error of the event `failed`. Undefined while the data directory works. */
   readonly failure: Error | undefined
   /**
    * Makes this node a member of a namespace such as `/raft/orders`, and returns the handle: see {@link RaftNode.join}.

@@ -14,6 +14,7 @@ import { diskFaultsMissing, leaveRoom } from '../../faults/disk.js'
 import type { ChildProcess } from 'node:child_process'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Engine } from '../../../src/engine/index.js'
+import type { LevelOrderedStore, NodeStore } from '../../../src/storage/index.js'
 
 const wait = { timeout: 60_000, interval: 100 }
 const alone = { preset: 'local', bootstrap: { mode: 'force' } } as const
@@ -73,7 +74,7 @@ it('a leader and a follower of quiet groups report the lost majority when the tw
   }
 })
 
-it('an embedded node emits "failed" and fails its health check when a write of libp2p fails', async () => {
+it('an embedded node emits "failed" and fails its health check when its store fails', async () => {
   const node = await createNode({ dataDir })
   // It reports the failure again.
   onTestFinished(async () => { await expect(node.stop()).rejects.toThrow(StorePoisonedError) })
@@ -82,14 +83,23 @@ it('an embedded node emits "failed" and fails its health check when a write of l
   node.addEventListener('failed', ({ detail }) => { failures.push(detail) })
   node.raft.addEventListener('failed', ({ detail }) => { failures.push(detail) })
   expect(await statusOf(web.url, '/health', '/ready')).toEqual([200, 200])
-  // Without its directory, LevelDB fails as soon as its log file is full and it needs another.
-  await rm(dataDir, { recursive: true })
-  await expect(async () => {
-    for (let i = 0; i < 100; i++) await node.libp2p.peerStore.merge(node.peerId, { metadata: { filler: new Uint8Array(1 << 20).fill(i) } })
-  }).rejects.toThrow(StorePoisonedError)
+  const { store } = (node.raft as unknown as { running: { store: NodeStore } }).running.store
+  const { level } = store as unknown as { level: LevelOrderedStore }
+  level.fail(new StorePoisonedError('The disk has failed'))
+  await expect(node.libp2p.peerStore.merge(node.peerId, { metadata: { filler: Uint8Array.of(1) } })).rejects.toThrow(StorePoisonedError)
   expect(node.raft.failure).toBeInstanceOf(StorePoisonedError)
   expect(failures).toEqual([node.raft.failure, node.raft.failure])
   expect(await statusOf(web.url, '/health', '/ready')).toEqual([503, 503])
+})
+
+it('an embedded node emits "failed" with a code, and passes its health check, when its directory is deleted', async () => {
+  await using node = await createNode({ dataDir })
+  await using web = await serveHttp(node)
+  const failures: Error[] = []
+  node.addEventListener('failed', ({ detail }) => { failures.push(detail) })
+  await rm(dataDir, { recursive: true })
+  await vi.waitFor(() => { expect(failures).toMatchObject([{ name: 'StorePoisonedError', code: 'RAFTMESH_DATA_DIRECTORY' }]) }, wait)
+  expect(await statusOf(web.url, '/health', '/ready')).toEqual([200, 503])
 })
 
 describe('raftmesh start', () => {

@@ -190,9 +190,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
           onFailure: failure => {
             // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
             links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
-            // Programs end on the event, and this process may have the last copy of the data.
             if (failure instanceof DirectoryLostError) this.#rescue = this.#offerRescue(failure, keys, handle)
-            else this.safeDispatchEvent('failed', { detail: failure })
+            this.safeDispatchEvent('failed', { detail: failure })
           }
         })
       const names = new NodeNames({

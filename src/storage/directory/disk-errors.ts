@@ -54,6 +54,7 @@ export function damagedDirectory (path: string, what: string, cause?: unknown): 
 /** Files of the data directory are gone. The store takes no more writes, but still reads from the files that it has open. */
 export class DirectoryLostError extends StorePoisonedError {
   static override readonly name: string = 'StorePoisonedError'
+  readonly code = 'RAFTMESH_DATA_DIRECTORY'
 
   /** @param what - what has happened to the directory, such as `was deleted` */
   static of (path: string, what: string, cause?: Error): DirectoryLostError {
