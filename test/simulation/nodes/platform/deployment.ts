@@ -57,19 +57,20 @@ export const fewestOf = ({ minVoters }: Pick<Deployment, 'minVoters'>): number =
 export function drawDeployment (seed: number): Deployment {
   const random = new Random(seed)
   const minVoters = random.chance(0.25) ? 1 : undefined
-  const size = (): number => random.chance(0.4) ? random.pick([3, 3, 5]) : random.int(fewestOf({ minVoters }), MAX_NODES)
+  // The cost of a seed grows with the square of its nodes.
+  const size = (): number => random.chance(0.6) ? random.pick([2, 3, 3, 3, 5]) : random.int(fewestOf({ minVoters }), MAX_NODES)
   return {
     nodes: size(),
     minVoters,
-    thinkMs: random.pick([300, 2_000, IDLE_MS]),
+    thinkMs: random.pick([500, 3_000, IDLE_MS, IDLE_MS]),
     faultMs: random.chance(0.3) ? random.pick([500, 2_000, 5_000]) : undefined,
     pace: {
       probeMs: random.pick([5, 100, 1_000]),
       gapMs: random.pick([0, 0, 3, 50, 1_000]),
       downMs: random.pick([0, 300, 3_000]),
-      restMs: random.pick([0, 0, 1_000, 6_000, 15_000])
+      restMs: random.pick([0, 0, 0, 1_000, 4_000, 12_000])
     },
-    steps: Array.from({ length: random.int(2, 4) }, () => drawStep(random, size()))
+    steps: Array.from({ length: random.pick([1, 2, 2, 3]) }, () => drawStep(random, size()))
   }
 }
 
