@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { listsMembersOf, requestMembers } from './request-members.js'
@@ -32,7 +33,7 @@ const MIN_MS = 100
 const MAX_MS = 10_000
 /** Shortest pause between two rounds of requests, for all unknown senders together. */
 const SPACING_MS = 50
-/** Maximum number of peers that are sent a request in one round. */
+/** Maximum number of peers that are sent a request at the same time. */
 const MAX_ASKED = 16
 /** Maximum number of unknown senders remembered. Bounded, because an attacker can generate any number of peer ids. */
 const MAX_SENDERS = 16
@@ -109,7 +110,11 @@ export class UnknownSenders {
     const { clock, others } = this.ports
     this.#askedAt = clock.now()
     const known = this.#known()
-    const answered = await this.#askEach(known)
+    let answered = 0
+    // After many deploys, most known members are gone, and any of the rest may be the only one that runs.
+    for (let from = 0; from < known.length && answered === 0 && !this.#closing.aborted; from += MAX_ASKED) {
+      answered = await this.#askEach(known.slice(from))
+    }
     if (answered > 0 || known.length === 0 || this.#closing.aborted) return
     const rest = others().filter(peer => !known.includes(peer))
     if (await this.#askEach(rest) > 0) {
@@ -119,6 +124,7 @@ export class UnknownSenders {
 
   /** Resolves with the number of peers that responded. */
   async #askEach (peers: readonly string[]): Promise<number> {
+    setMaxListeners(0, this.#closing.signal)
     const answers = await Promise.all(peers.slice(0, MAX_ASKED).map(async peer => await this.#askOne(peer)))
     return answers.filter(answered => answered).length
   }

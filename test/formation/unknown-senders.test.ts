@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { UnavailableError } from '../../src/errors.js'
 import { UnknownSenders } from '../../src/formation/unknown-senders.js'
 import { ManualClock, quiet } from './clock.js'
@@ -50,6 +50,16 @@ describe('an unknown peer', () => {
     await quiet()
     expect(asked).toEqual(['A', 'B'])
     expect([...vouched]).toEqual([['A.1', 7], ['B.1', 7], ['D.1', 7]])
+  })
+
+  it('is accepted without a warning if only the last of many known members still runs', async () => {
+    const warn = vi.spyOn(process, 'emitWarning')
+    voters = [...Array.from({ length: 20 }, (_, i) => `G${i}.1`), 'B.1', 'X.1']
+    answers = { B: report(7, 'B.1', 'D.1', 'X.1') }
+    senders.met('D.1')
+    await quiet()
+    expect([vouched.get('D.1'), warn.mock.calls]).toEqual([7, []])
+    warn.mockRestore()
   })
 
   it('is not accepted by its own word or that of other peers while a known member responds', async () => {

@@ -69,9 +69,16 @@ export class HealthTrial {
       case 'crash':
         void people.kill(node)
         return () => {}
-      case 'pause':
+      case 'pause': {
+        // Real peers close their links to a process that is silent for so long.
+        const others = awake.slice(1)
         people.pause(node)
-        return () => { people.resume(node) }
+        for (const other of others) people.cut(node, other)
+        return () => {
+          people.resume(node)
+          for (const other of others) people.heal(node, other)
+        }
+      }
     }
   }
 
