@@ -16,6 +16,7 @@ declare module 'raftmesh' {
   import type { ServiceMap } from '@libp2p/interface';
   import type { TypedEventTarget } from '@libp2p/interface';
   import type { Upgrader } from '@libp2p/interface';
+  type DirectoryState = any;
   type JournaledStore = any;
   type OrderedDatastore = any;
   type RootLevel = any;
@@ -217,6 +218,8 @@ declare module 'raftmesh' {
     readonly otherGroups: readonly OtherGroup[];
     readonly pendingMerges?: readonly string[] | undefined;
     readonly faultTolerance?: number | undefined;
+    readonly faults?: readonly string[] | undefined;
+    readonly diskStalled?: boolean | undefined;
     readonly unreachable?: readonly string[] | undefined;
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;
@@ -481,6 +484,13 @@ declare module 'raftmesh' {
     enter: (options?: LeaseOptions) => Promise<AbortSignal>;
     leave: (options?: AbortOptions) => Promise<void>;
   }
+  export interface DrainOptions {
+    grace?: Duration | undefined;
+  }
+  export interface Drained {
+    readonly finished: boolean;
+    readonly abandoned: number;
+  }
   export type Duration = number | string;
   export interface Election {
     readonly name: string;
@@ -654,6 +664,7 @@ declare module 'raftmesh' {
     machine?: StateMachine | undefined;
     role?: 'voter' | 'learner' | undefined;
     maxVoters?: number | undefined;
+    minVoters?: number | undefined;
     replaceAfter?: Duration | undefined;
     removeAfter?: Duration | undefined;
     leaseReads?: boolean | undefined;
@@ -1064,6 +1075,7 @@ declare module 'raftmesh' {
     readonly commands: CommandServerStats;
     readonly links: LinkStats;
     readonly disk?: DiskStats | undefined;
+    readonly diskStalled?: boolean | undefined;
     readonly used: {
       readonly partialBytes: number;
       readonly partialEvicted: number;
@@ -1087,6 +1099,7 @@ declare module 'raftmesh' {
     }): Promise<NodeStore>;
     peerId(): Promise<string | undefined>;
     bindPeerId(peerId: string): Promise<void>;
+    checkDirectory(): Promise<DirectoryState['is']>;
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
   }
@@ -1361,6 +1374,8 @@ declare module 'raftmesh' {
     readonly failure: Error | undefined;
     join: (namespace: string, options?: JoinOptions) => Promise<Cluster>;
     client: (namespace: string, options?: ClientOptions) => Client;
+    drain: (options?: DrainOptions) => Promise<Drained>;
+    readonly isDraining: boolean;
     leaveAll: (options?: LeaveOptions) => Promise<void>;
     dropData: (namespace: string) => Promise<void>;
     isDeleted: (namespace: string) => boolean;
@@ -1426,6 +1441,8 @@ declare module 'raftmesh' {
     stop: (options?: {
       leave?: boolean | undefined;
     }) => Promise<void>;
+    shutdown: (options?: ShutdownOptions) => Promise<Drained>;
+    isReady: () => boolean;
   }
   export interface RaftNodeEvents extends RaftEvents {
     'bootstrap': CustomEvent<BootstrapStatus>;
@@ -1600,6 +1617,9 @@ declare module 'raftmesh' {
     version?: number | undefined;
     lease?: number | undefined;
     ttl?: Duration | undefined;
+  }
+  export interface ShutdownOptions extends DrainOptions {
+    leave?: boolean | undefined;
   }
   export type Size = number | string;
   export interface Skip {
