@@ -16,7 +16,6 @@ declare module 'raftmesh' {
   import type { ServiceMap } from '@libp2p/interface';
   import type { TypedEventTarget } from '@libp2p/interface';
   import type { Upgrader } from '@libp2p/interface';
-  type DirectoryState = any;
   type JournaledStore = any;
   type OrderedDatastore = any;
   type RootLevel = any;
@@ -1099,7 +1098,7 @@ declare module 'raftmesh' {
     }): Promise<NodeStore>;
     peerId(): Promise<string | undefined>;
     bindPeerId(peerId: string): Promise<void>;
-    checkDirectory(): Promise<DirectoryState['is']>;
+    checkDirectory(): Promise<'whole' | 'moved' | 'lost'>;
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
   }

@@ -30,7 +30,7 @@ export interface SafetyView {
 export interface GroupSafety {
   /** Number of nodes that may fail now. If negative, at least that many voters are missing for a majority. */
   readonly faultTolerance: number
-  /** What lowers that number, for people: which node, and why. */
+  /** The causes that lower that number, for people: which node, and why. */
   readonly faults: readonly string[]
 }
 

@@ -19,7 +19,7 @@ const CLOSING_MS = 3_000
 export interface StopPorts {
   readonly clock: Clock
   readonly group: Pick<StewardGroup, 'liveMembers'>
-  readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'view'>
+  readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'storing' | 'view'>
 }
 
 /**
@@ -40,7 +40,7 @@ export async function takeStopNotice ({ clock, group, steward }: StopPorts, memb
     const { status } = steward.view()
     if (!mayChange(status)) continue
     if (status.configuration.voters.includes(member)) {
-      const liveMembers = await group.liveMembers({ skipsSilent: true })
+      const liveMembers = steward.storing(await group.liveMembers({ skipsSilent: true }))
       const view = { ...steward.view(), liveMembers }
       // A moment of silence would have ended the notice.
       announce()

@@ -193,8 +193,8 @@ export const storage = [
     {
       name: 'bundle-written-in-part',
       bug: 'Rows are written while only some commands of a bundle are applied, so a restart runs these twice',
-      find: ' || this.#incomplete !== undefined || ',
-      replace: ' || ',
+      find: 'this.#isHeld || this.#incomplete !== undefined || ',
+      replace: 'this.#isHeld || ',
       caughtBy: 'test/machine/kv/commands/bundle.test.ts'
     },
     {

@@ -25,7 +25,7 @@ const RETRY = { minMs: 250, maxMs: 10 * 60_000 }
 /** After this number of failures, a neighbour that has never reported is tried only while this node has other work. */
 const FIRST_TRIES = 6
 
-/** What this node knows of a neighbour since their link came up. */
+/** The state of a neighbour since their link came up. */
 interface Neighbour {
   report?: HealthReport | undefined
   /** Whether it has the present report of this node, or is about to get it. */

@@ -20,7 +20,6 @@ import { isVolumeEntry, prepareStoreDirectory, PRIVATE_MODE } from '../directory
 import { syncDirectory } from '../directory/sync-directory.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
-import type { DirectoryState } from './loss-check.js'
 import type { RootLevel } from './level-store.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 
@@ -146,7 +145,7 @@ export class NodeStore implements AsyncDisposable {
   }
 
   /** Checks that the files of the store still exist. If they are `lost`, the store fails. A store that is closed counts as `whole`. */
-  async checkDirectory (): Promise<DirectoryState['is']> {
+  async checkDirectory (): Promise<'whole' | 'moved' | 'lost'> {
     if (this.#closing !== undefined) return 'whole'
     const state = await this.#lossCheck.run()
     if (state.is === 'lost') this.store.lose(DirectoryLostError.of(this.dataDir, state.what))

@@ -176,7 +176,7 @@ export interface TakeClaim {
   readonly claim: Uint8Array
   /** An earlier copy of the take was sent, and its outcome is unknown. */
   readonly repeated: boolean
-  /** What the consumer calls itself, or empty. */
+  /** The name that the consumer has given itself, or empty. */
   readonly worker: string
 }
 
