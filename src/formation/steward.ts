@@ -126,7 +126,11 @@ export class Steward implements AsyncDisposable {
   get leadingFor (): number { return this.ports.clock.now() - this.#checkLeading().since }
 
   /** Call it when a member may have died or returned, or when the group has ended its quiet. */
-  changed (): void { this.#term?.repeater.kick() }
+  changed (): void {
+    // A change that cannot commit holds up the next check, and the members must still learn how many voters may fail.
+    if (this.#term !== undefined && this.ports.group.status().configurationPending) this.#look()
+    this.#term?.repeater.kick()
+  }
 
   /**
    * Handles a verified join request (see `verifyJoin`). Resolves once a committed configuration contains the node, as a voter or a learner.

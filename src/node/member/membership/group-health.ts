@@ -81,13 +81,24 @@ export class GroupHealth {
     const missing = members.filter(peer => !isDeepStrictEqual(this.#sent.get(peer), safety))
     const results = await Promise.all(missing.map(async peer => {
       this.#sent.set(peer, safety)
-      return await this.ports.tell(peer, safety).then(() => true, () => {
+      return await this.ports.tell(peer, safety).then(() => {
+        this.#tellAgainIfOld(peer, safety)
+        return true
+      }, () => {
         this.#sent.delete(peer)
         return false
       })
     }))
     if (results.every(Boolean) || this.#leader !== undefined || !isDeepStrictEqual(this.#safety, safety)) return
     this.#plan(this.#backoff.next(), async () => { await this.#tell(safety, members) })
+  }
+
+  /** Requests can overtake each other, so an old number may have reached the member after the present one. */
+  #tellAgainIfOld (peer: string, told: GroupSafety): void {
+    const safety = this.#safety
+    if (!this.#isLeading || this.#isClosed || safety === undefined || isDeepStrictEqual(safety, told)) return
+    this.#sent.delete(peer)
+    void this.#tell(safety, [peer])
   }
 
   async #ask (leader: string): Promise<void> {

@@ -32,6 +32,18 @@ describe('a member with a frozen disk', () => {
   })
 })
 
+describe('the number of voters that may fail', () => {
+  it('is right on all members although two reports of the leader overtake each other', async () => {
+    const steps: Step[] = [{ what: 'scale', to: 3, reuses: true }, { what: 'scale', to: 5, reuses: true }]
+    await deploy(5, steps, { thinkMs: 3_000, pace: { ...pace, probeMs: 5 } }, 6_098)
+  })
+
+  it('is right on all members while a change of the voters cannot commit', async () => {
+    const steps: Step[] = [{ what: 'scale', to: 4, reuses: true }, { what: 'trial', causes: ['cut pair', 'pause', 'frozen disk'], kills: true }]
+    await deploy(6, steps, { thinkMs: 3_000, pace: { ...pace, gapMs: 1_000, restMs: 4_000 } }, 6_138)
+  })
+})
+
 describe('the checks of a platform', () => {
   afterEach(() => { vi.restoreAllMocks() })
 
