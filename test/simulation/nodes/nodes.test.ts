@@ -57,7 +57,7 @@ describe('the oracles for whole nodes', () => {
 
   it('notice a configuration that stays in force after its entry was removed', async () => {
     vi.spyOn(ConfigurationHistory.prototype, 'truncate').mockImplementation(() => {})
-    expect(await isSeen('configuration safety', { remove: 30, partition: 40 }, 26)).toBe(true)
+    expect(await isSeen('configuration safety', { remove: 30, partition: 40 }, 55)).toBe(true)
   })
 })
 

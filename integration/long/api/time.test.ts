@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { RestartableGroup } from '../support/restartable-group.js'
+import { RestartableGroup } from '../../support/restartable-group.js'
 
 const NS = '/raft/time'
 const HOUR = 3_600_000
