@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { multiaddr } from '@multiformats/multiaddr'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Child } from '../../test/support/child.js'
 import { Mesh } from '../../test/support/mesh.js'
@@ -320,7 +321,11 @@ it(`a rolling upgrade from ${SET_5_RELEASE} loses no item, and ends no delay or 
   await using writer = new Writer(mesh, KV)
   await using work = new TimedWork()
   for (const [version, client] of Object.entries(clients)) await work.add(version, client)
-  const progress = async (): Promise<void> => { await work.progress() }
+  const progress = async (): Promise<void> => {
+    // Members return on new ports, and a client of 13e678f learns those only by chance.
+    for (const { address } of mesh.nodes) await oldNode.libp2p.dial(multiaddr(address))
+    await work.progress()
+  }
 
   /** Lets each member lead, and checks that all have the same state and this command set. */
   async function expectEachLeads (commandSet: number): Promise<void> {
