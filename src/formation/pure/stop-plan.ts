@@ -1,5 +1,5 @@
 import { peerOf } from '../../wire/link/member-id.js'
-import { changesToVoters, hopefulLearners } from './steward-plan.js'
+import { changesToVoters, hopefulLearners, readyLearners } from './steward-plan.js'
 import { faultTolerance, unsafeReason } from './voters.js'
 import type { Plan, StewardView } from './steward-plan.js'
 import type { MemberId } from '../../raft/types.js'
@@ -50,8 +50,7 @@ export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean
 
 /** Returns the learners that can take a vote now, the steadiest first. They need not have kept up for long, because a stop cannot wait. */
 function heirsOf (view: StopView): MemberId[] {
-  const { health, liveMembers } = view
-  return hopefulLearners(view)
+  const { health, liveMembers, options } = view
+  return readyLearners({ ...view, options: { ...options, stableMs: 0 } })
     .filter(learner => liveMembers.has(learner) && !health.isSilent(learner) && health.keepsUp(learner))
-    .sort((a, b) => health.steadyFor(b) - health.steadyFor(a) || (a < b ? -1 : 1))
 }
