@@ -39,7 +39,7 @@ export class RunningWork {
   add (place: HeldPlace): void {
     this.#places.add(place)
     if (this.#places.size < this.#pruneAt) return
-    // Nobody reports the loss of a place whose holder never looks at it.
+    // A lost place is reported only when its holder checks it, so the set is pruned here.
     for (const old of this.#places) if (old.isOver) this.#places.delete(old)
     this.#pruneAt = Math.max(MIN_PRUNED, 2 * this.#places.size)
   }

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { BigIntStats } from 'node:fs'
 
-/** What the path of a directory leads to now. With `gone`, it leads nowhere: the directory was deleted, or it or a parent was renamed. */
+/** The present target of a directory's path. `gone`: the directory was deleted, or it or a parent was renamed. */
 export type Whereabouts = 'same' | 'gone' | 'replaced' | 'unmounted'
 
 /** Remembers which directory a path has led to. That directory must stay open, or a new one could get its inode number. */
