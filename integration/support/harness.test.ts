@@ -1,8 +1,7 @@
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
-import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { canSyncAlways } from '../../bench/systems/peers.js'
 import { measure } from '../../bench/support/measure.js'
@@ -129,18 +128,5 @@ describe('the benchmark', () => {
   it('aligns the columns of tables, and computes nearest-rank percentiles', () => {
     expect(table(['', 'n'], [['a', '1'], ['long', '1,000']])).toBe('          n\n────  ─────\na         1\nlong  1,000')
     expect([percentile([1, 2, 3, 4], 0.5), percentile([1, 2, 3, 4], 0.99), percentile([], 0.5)]).toEqual([2, 4, NaN])
-  })
-
-  it('measures writes, reads and a failover, and prints tables and JSON', async () => {
-    const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1', '--failovers', '1', '--peers', 'none'], { timeout: 90_000 })
-    const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
-    const { loads, failovers } = JSON.parse(await readFile(path, 'utf8')) as { loads: Array<{ operations: number, errors: object, usage: object }>, failovers: Array<{ outages: number[] }> }
-    await rm(path)
-    expect(loads).toHaveLength(2)
-    for (const load of loads) {
-      expect(load.operations).toBeGreaterThan(0)
-      expect(load.errors).toEqual({})
-    }
-    expect(failovers[0]?.outages).toHaveLength(1)
   })
 })

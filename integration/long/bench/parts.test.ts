@@ -63,3 +63,16 @@ it('the part groups measures writes to many namespaces and buckets', async () =>
     expect(operations, name).toBeGreaterThan(0)
   }
 })
+
+it('the benchmark measures writes, reads and a failover, and prints tables and JSON', async () => {
+  const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1', '--failovers', '1', '--peers', 'none'], { timeout: 90_000 })
+  const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
+  const { loads, failovers } = JSON.parse(await readFile(path, 'utf8')) as { loads: Array<{ operations: number, errors: object, usage: object }>, failovers: Array<{ outages: number[] }> }
+  await rm(path)
+  expect(loads).toHaveLength(2)
+  for (const load of loads) {
+    expect(load.operations).toBeGreaterThan(0)
+    expect(load.errors).toEqual({})
+  }
+  expect(failovers[0]?.outages).toHaveLength(1)
+})

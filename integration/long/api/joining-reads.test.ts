@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { RaftMeshError } from '../../src/index.js'
-import { LocalNodes } from '../support/local-nodes.js'
-import type { Client, Cluster, Command, JoinOptions, StateMachine } from '../../src/index.js'
+import { RaftMeshError } from '../../../src/index.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+import type { Client, Cluster, Command, JoinOptions, StateMachine } from '../../../src/index.js'
 
 // A busy machine can delay heartbeats for longer than the preset's election timeout.
 const OPTIONS = { preset: 'local', timeouts: { election: 2_000, request: 30_000 }, bootstrap: { mode: 'expect', expect: 3 } } as const

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runExample } from '../../test/support/run-example.js'
+import { runExample } from '../../../test/support/run-example.js'
 
 it('tenants: a namespace for each customer, on three of five nodes, usable from all of them', async () => {
   const output = await runExample('tenants', '5')

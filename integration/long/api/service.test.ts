@@ -9,9 +9,9 @@ import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   createNode, ClosedError, InvalidArgumentError, InvalidNamespaceError, MembershipError, NotAuthorizedError, openNodeStore, NotLeaderError, raft, StoreIdentityError, StoreInUseError, TooLargeError, UnavailableError
-} from '../../src/index.js'
-import { openGroupStorage } from '../../src/storage/index.js'
-import type { Cluster, Command, JoinOptions, Member, RaftNode, StateMachine } from '../../src/index.js'
+} from '../../../src/index.js'
+import { openGroupStorage } from '../../../src/storage/index.js'
+import type { Cluster, Command, JoinOptions, Member, RaftNode, StateMachine } from '../../../src/index.js'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 const NS = '/raft/demo'

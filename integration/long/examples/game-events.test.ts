@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Child } from '../../test/support/child.js'
-import { findFreePorts } from '../../examples/shared/free-ports.js'
-import { programPath } from '../../test/support/program.js'
-import { get, post } from '../../examples/shared/request.js'
-import { RunningExample } from '../../test/support/running-example.js'
+import { Child } from '../../../test/support/child.js'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { programPath } from '../../../test/support/program.js'
+import { get, post } from '../../../examples/shared/request.js'
+import { RunningExample } from '../../../test/support/running-example.js'
 
 interface Status { node_id: number, is_leader: boolean, current_leader: number | null, current_term: number, event_count: number }
 interface Stored { events: Array<{ Critical: { GameStateChange?: { state: string } } }> }

@@ -4,17 +4,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { InvalidArgumentError, InvalidNamespaceError, MembershipError, NotLeaderError } from '../../src/index.js'
-import { LocalNodes } from '../support/local-nodes.js'
-import type { Cluster, JoinOptions } from '../../src/index.js'
+import { InvalidArgumentError, InvalidNamespaceError, MembershipError, NotLeaderError } from '../../../src/index.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+import type { Cluster, JoinOptions } from '../../../src/index.js'
 
 const NS = '/raft/service/my-api'
 const patience = { timeout: 20_000, interval: 20 }
 
 describe('the page for users of Taubyte', () => {
   it('has a quick start that runs', async () => {
-    const page = await readFile(new URL('../../docs/guide/from-taubyte.md', import.meta.url), 'utf8')
-    const entry = new URL('../../dist/src/index.js', import.meta.url).href
+    const page = await readFile(new URL('../../../docs/guide/from-taubyte.md', import.meta.url), 'utf8')
+    const entry = new URL('../../../dist/src/index.js', import.meta.url).href
     const program = /^```ts\n([^]*?)^```$/m.exec(page)?.[1].replace("'raftmesh'", JSON.stringify(entry)) ?? ''
     const cwd = await mkdtemp(join(tmpdir(), 'raftmesh-from-taubyte-'))
     onTestFinished(async () => { await rm(cwd, { recursive: true, force: true }) })

@@ -1,5 +1,5 @@
 /** raftmesh skips queues of libp2p and frees its buffers early. These tests check that this also works with a user's own libp2p modules. */
-import { createNode } from '../../src/index.js'
+import { createNode } from '../../../src/index.js'
 import { randomBytes } from 'node:crypto'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
@@ -10,8 +10,8 @@ import { tls } from '@libp2p/tls'
 import { webSockets } from '@libp2p/websockets'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
-import { closeAfterTest, temporaryDirectory } from '../../test/storage/support.js'
-import type { CreateNodeOptions, RaftNode } from '../../src/index.js'
+import { closeAfterTest, temporaryDirectory } from '../../../test/storage/support.js'
+import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
 
 const NAMESPACE = '/raft/transports'
 /** Sizes around those at which buffers are freed, frames are not copied, and noise and yamux split a frame. */

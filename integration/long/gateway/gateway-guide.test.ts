@@ -2,13 +2,13 @@ import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { CLI, directory, node, run, SECRET, start, useGatewayProcesses, wait } from './gateway-processes.js'
+import { CLI, directory, node, run, SECRET, start, useGatewayProcesses, wait } from '../../gateway/gateway-processes.js'
 
 useGatewayProcesses()
 
 describe('raftmesh start --http', () => {
   it('serves the commands of the guide as they are written there', async () => {
-    const guide = await readFile(new URL('../../docs/guide/http.md', import.meta.url), 'utf8')
+    const guide = await readFile(new URL('../../../docs/guide/http.md', import.meta.url), 'utf8')
     const blocks = [...guide.matchAll(/^```sh\n([^]*?)^```$/mg)].map(([, block = '']) => block).filter(block => block.includes('http://127.0.0.1:8080'))
     expect(blocks.length).toBeGreaterThan(3)
     const { found: open } = await start([...node, '--http', '127.0.0.1:0'], /"url":"(http:[^"]+)"/)

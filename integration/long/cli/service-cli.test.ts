@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { DeadPorts } from '../support/dead-ports.js'
+import { programPath } from '../../../test/support/program.js'
+import { DeadPorts } from '../../support/dead-ports.js'
 import type { ChildProcess } from 'node:child_process'
 
 const CLI = programPath('src/cli/main.js')

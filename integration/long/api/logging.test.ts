@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createNode, InvalidArgumentError } from '../../src/index.js'
-import { serveHttp } from '../../src/gateway/index.js'
-import type { Cluster, CreateNodeOptions, JoinOptions, Logger, RaftNode } from '../../src/index.js'
+import { createNode, InvalidArgumentError } from '../../../src/index.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import type { Cluster, CreateNodeOptions, JoinOptions, Logger, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/logged'
 const wait = { timeout: 30_000 }

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { get, post } from '../../examples/shared/request.js'
-import { RunningExample } from '../../test/support/running-example.js'
+import { get, post } from '../../../examples/shared/request.js'
+import { RunningExample } from '../../../test/support/running-example.js'
 
 let example: RunningExample
 beforeAll(async () => {
