@@ -14,7 +14,7 @@ import { GroupMembers } from './group-members.js'
 import { GroupSnapshots, noRoomError } from './group-snapshots.js'
 import { Inbox } from './inbox.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
-import { LivenessChecks } from './liveness-checks.js'
+import { LivenessChecks, waitsForSlow } from './liveness-checks.js'
 import { MessageBatcher } from './message-batcher.js'
 import { endedError, Proposals } from './proposals.js'
 import { Reads } from './reads.js'
@@ -36,6 +36,7 @@ import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
 import type { GroupEventQueue } from './group-events.js'
 import type { ShrinkOptions } from './group-handle.js'
 import type { SnapshotHost, Trimmable } from './group-snapshots.js'
+import type { Patience } from './liveness-checks.js'
 import type { ProposalResult } from './proposals.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
@@ -235,9 +236,9 @@ export class ActiveGroup {
     const check = this.run(core => {
       // The members of a quiet group send nothing, so wake them up to get responses.
       core.wake()
-      return this.#livenessChecks.start(core, this.#host.clock.now() + this.#init.timings.electionMs, ({ member, recentlyActive }) => {
-        return !skipsSilent || (recentlyActive && this.#isLinked(member))
-      })
+      const { electionMs } = this.#init.timings
+      const waitsBriefly: Patience = ({ member, recentlyActive }, ms) => ms < electionMs && recentlyActive && this.#isLinked(member)
+      return this.#livenessChecks.start(core, this.#host.clock.now(), skipsSilent ? waitsBriefly : waitsForSlow(electionMs))
     })
     if (check === undefined) throw endedError(this.#init.namespace, this.#failure)
     return await raceSignal(check, signal)

@@ -71,8 +71,9 @@ export interface GroupHandle {
   /** Hands leadership to `to`, or to the most up-to-date voter. Resolves once another member leads. Leader only. */
   transfer: (to?: MemberId, options?: WaitOptions) => Promise<void>
   /**
-   * Returns the members that are alive now, including this one. Sends a heartbeat and waits until all members have answered it, but no
-   * longer than an election timeout. Empty if this member does not lead. `skipsSilent`: does not wait for members that seem to be down.
+   * Returns the members that are alive now, including this one. Sends a heartbeat and waits until all members have answered it, for an
+   * election timeout, or for a few if a member is slow but not silent. Empty if this member does not lead. `skipsSilent`: does not wait for
+   * members that seem to be down, and at most one election timeout for the others.
    */
   liveMembers: (options?: WaitOptions & { readonly skipsSilent?: boolean }) => Promise<ReadonlySet<MemberId>>
   /** Takes a snapshot now, and removes the log entries that it makes unnecessary. */

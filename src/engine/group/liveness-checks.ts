@@ -1,11 +1,25 @@
 import { defer } from '../../base/async/deferred.js'
 import type { Deferred } from '../../base/async/deferred.js'
-import type { Core, MemberId, ProgressView, RaftStatus } from '../../raft/types.js'
+import type { Core, MemberId, ProgressView } from '../../raft/types.js'
+
+/** Election timeouts for which a check waits for a member that is slow. A request must not time out before its check ends. */
+const SLOW_TIMEOUTS = 4
+
+/** Returns whether a check still waits for a member that has not responded to it. */
+export type Patience = (progress: ProgressView, waitedMs: number) => boolean
+
+/**
+ * Waits an election timeout for every member, and longer while Raft still hears from it. Under load, the responses of a live member arrive
+ * steadily but late, so each check could end before its own response.
+ */
+export function waitsForSlow (electionMs: number): Patience {
+  return ({ recentlyActive }, waitedMs) => waitedMs < electionMs * (recentlyActive ? SLOW_TIMEOUTS : 1)
+}
 
 interface Check {
   readonly round: number
-  readonly deadline: number
-  readonly isAwaited: (progress: ProgressView) => boolean
+  readonly startedAt: number
+  readonly isAwaited: Patience
   readonly deferred: Deferred<ReadonlySet<MemberId>>
 }
 
@@ -19,12 +33,12 @@ export class LivenessChecks {
   get pending (): boolean { return this.#questions.length > 0 }
 
   /**
-   * Resolves with the members that responded, including this leader, when all that are awaited have responded or at `deadline`.
-   * Empty if this member stops leading.
+   * Resolves with the members that responded, including this leader, when no other member is awaited any more. Empty if this member stops
+   * leading.
    */
-  async start (core: Core, deadline: number, isAwaited: Check['isAwaited'] = () => true): Promise<ReadonlySet<MemberId>> {
+  async start (core: Core, now: number, isAwaited: Patience): Promise<ReadonlySet<MemberId>> {
     const deferred = defer<ReadonlySet<MemberId>>()
-    this.#questions.push({ round: core.status().round, deadline, isAwaited, deferred })
+    this.#questions.push({ round: core.status().round, startedAt: now, isAwaited, deferred })
     return await deferred.promise
   }
 
@@ -32,11 +46,13 @@ export class LivenessChecks {
   tick (core: Core, now: number): void {
     if (this.#questions.length === 0) return
     const status = core.status()
-    this.#questions = this.#questions.filter(({ round, deadline, isAwaited, deferred }) => {
-      const answered = respondedSince(status, round)
-      const isOpen = status.progress.some(progress => !answered.has(progress.member) && isAwaited(progress))
-      if (status.role === 'leader' && isOpen && now < deadline) return true
-      deferred.resolve(answered)
+    this.#questions = this.#questions.filter(({ round, startedAt, isAwaited, deferred }) => {
+      const progress = status.role === 'leader' ? status.progress : []
+      const isLeader = ({ member }: ProgressView): boolean => member === status.id
+      if (progress.some(each => !isLeader(each) && each.answered <= round && isAwaited(each, now - startedAt))) return true
+      // A member may have responded, and died while the check waited for another one.
+      const live = progress.filter(each => isLeader(each) || (each.answered > round && each.recentlyActive))
+      deferred.resolve(new Set(live.map(({ member }) => member)))
       return false
     })
   }
@@ -44,9 +60,4 @@ export class LivenessChecks {
   end (error: Error): void {
     for (const { deferred } of this.#questions.splice(0)) deferred.reject(error)
   }
-}
-
-function respondedSince (status: RaftStatus, round: number): Set<MemberId> {
-  if (status.role !== 'leader') return new Set()
-  return new Set(status.progress.filter(({ member, answered }) => member === status.id || answered > round).map(({ member }) => member))
 }
