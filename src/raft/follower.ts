@@ -3,7 +3,7 @@ import { decodeConfiguration } from './configuration.js'
 import { becomeFollower } from './roles.js'
 import type { ConfigurationAt } from './configuration-history.js'
 import type { RaftState } from './state.js'
-import type { Append, AppendReply, Commit, Entry, Heartbeat, InstallSnapshot, MemberId } from './types.js'
+import type { Append, AppendReply, Commit, Entry, Heartbeat, InstallSnapshot, MemberId, SnapshotMeta } from './types.js'
 
 /** Handles the messages of the leader (Raft §5.3, §7). */
 
@@ -87,8 +87,24 @@ export function onCommit (s: RaftState, m: Commit): void {
 
 export function onInstallSnapshot (s: RaftState, m: InstallSnapshot): void {
   hearLeader(s, m.from)
+  restore(s, m.meta)
+  acknowledge(s, m.from, s.log.commit)
+}
+
+/**
+ * Installs the snapshot of an earlier leader. It holds only committed entries, which every later leader has too. A large one takes minutes,
+ * so a member that dropped it after each election might never catch up.
+ */
+export function onEarlierSnapshot (s: RaftState, { meta }: InstallSnapshot): void {
+  if (s.isLeader || meta.index <= s.log.commit) return
+  // A campaign ends, because the snapshot may have other voters.
+  becomeFollower(s, s.term, s.leader)
+  restore(s, meta)
+  if (s.leader !== undefined) acknowledge(s, s.leader, s.log.commit)
+}
+
+function restore (s: RaftState, meta: SnapshotMeta): void {
   const { log } = s
-  const { meta } = m
   if (meta.index > log.commit) {
     if (log.matches(meta.index, meta.term)) {
       log.commitTo(meta.index)
@@ -98,7 +114,6 @@ export function onInstallSnapshot (s: RaftState, m: InstallSnapshot): void {
       s.installing = meta
     }
   }
-  acknowledge(s, m.from, log.commit)
 }
 
 /**

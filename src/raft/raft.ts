@@ -1,7 +1,7 @@
 import { assert, assertIndex } from './assert.js'
 import { membersOf } from './configuration.js'
 import { callLeader, campaign, onPreVote, onPreVoteReply, onVote, onVoteReply, refuseVote, tally, tickElection } from './election.js'
-import { answerStaleLeader, onAppend, onCommit, onHeartbeat, onInstallSnapshot } from './follower.js'
+import { answerStaleLeader, onAppend, onCommit, onEarlierSnapshot, onHeartbeat, onInstallSnapshot } from './follower.js'
 import { MARK } from './mark.js'
 import { afterCommit, changeMembers } from './membership.js'
 import { canQuiesce, greet, hearMember, isFarewell, loseMember, onQuiesce, quiesce, wake, wakeFor, wakeToWork } from './quiesce.js'
@@ -84,6 +84,7 @@ export class Raft implements Core {
       if (!this.#enterTermOf(m)) return
     } else if (m.term < s.term) {
       this.#answerStale(m)
+      if (m.type === 'install-snapshot') onEarlierSnapshot(s, m)
       return
     }
     this.#dispatch(m)

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
 import { encodeKvCommand, KvMachine, MachineAdapter } from '../../src/machine/index.js'
 import { Journal } from './support/machine.js'
 import { command, noSnapshots, timings, World } from './support/world.js'
@@ -276,6 +277,34 @@ describe('a member that is too far behind', () => {
     await world.until(() => again.handle.stats().snapshotsInstalled === 1)
     expect(sent).toEqual(sent.map((_, i) => i))
     expect(again.journal.commands).toEqual(leader.journal.commands)
+  })
+
+  it.each(['transfer', 'installation'])('keeps its snapshot if the leader changes during the %s', async phase => {
+    const world = await World.group(three, { snapshots: tight })
+    const { leader, away } = await lagging(world, 300_000)
+    const next = world.followers().find(member => member !== away) as Member
+    await world.settle(next.handle.snapshot())
+    const { handler } = away.node.network
+    if (handler === undefined) throw new Error('no handler')
+    const [reached, elected] = [defer(), defer()]
+    const wait = async (): Promise<void> => {
+      reached.resolve()
+      await elected.promise
+    }
+    const { onSnapshotOffer: offered, onSnapshotReceived: received } = handler
+    // A new leader may need minutes to build a snapshot of its own.
+    handler.onSnapshotOffer = async offer => offer.from === leader.handle.status().id ? await offered(offer) : undefined
+    if (phase === 'transfer') world.wire.onChunk = async ({ seq }) => { if (seq === 1) await wait() }
+    else handler.onSnapshotReceived = async offer => { await wait().then(async () => { await received(offer) }) }
+    world.wire.rejoin(away.node.peer)
+    await world.settle(reached.promise)
+    await world.settle(leader.handle.transfer(next.handle.status().id))
+    await world.until(() => away.handle.status().leader === next.handle.status().id)
+    elected.resolve()
+    await world.propose('after')
+    await world.until(() => away.journal.commands.at(-1) === 'after')
+    expect(away.journal.commands).toEqual(next.journal.commands)
+    expect(away.handle.stats().snapshotsInstalled).toBe(1)
   })
 
   it('installs no snapshot during an apply', async () => {

@@ -201,6 +201,24 @@ describe('installing a snapshot', () => {
     expect(n.status).toMatchObject({ applied: 10, storedIndex: 10 })
   })
 
+  it('is installed after the term of its sender, and acknowledged to the present leader', () => {
+    const n = follower()
+    n.step({ type: 'heartbeat', from: 'b', to: 'c', term: 4, commit: 0, read: 1 })
+    n.take()
+    n.step(install('c', 3, snapshot))
+    expect(n.status).toMatchObject({ term: 4, leader: 'b', commit: 10, storedIndex: 10 })
+    expect(ofType(n.take(), 'append-reply').map(m => [m.to, m.term, m.index, m.rejected])).toEqual([['a', 4, 0, true], ['b', 4, 10, false]])
+  })
+
+  it('is installed during an election, and does not make its sender the leader', () => {
+    const n = follower()
+    n.step({ type: 'vote', from: 'b', to: 'c', term: 4, lastIndex: 12, lastTerm: 3, transfer: true })
+    n.take()
+    n.step(install('c', 3, snapshot))
+    expect(n.status).toMatchObject({ term: 4, leader: undefined, commit: 10, storedIndex: 10 })
+    expect(acks(n)).toEqual([[0, true]])
+  })
+
   it('removes the earlier configurations', () => {
     const n = new Node(options('c'), founded(ABC, [configEntry(2, 1, makeConfiguration(['a', 'b']))], [], { hardState: { term: 3, commit: 1 } }))
     n.step(install('c', 3, snapshot))
@@ -287,13 +305,6 @@ describe('installing a snapshot', () => {
     n.drain()
     n.step(install('c', 4, meta(10, 3, abc)))
     expect(n.status).toMatchObject({ role: 'follower', leader: 'a', term: 4, commit: 10 })
-  })
-
-  it('is refused if the leader has an earlier term', () => {
-    const n = follower()
-    n.step(install('c', 2, meta(10, 2, abc)))
-    expect(n.status).toMatchObject({ commit: 2, lastIndex: 3 })
-    expect(acks(n)).toEqual([[0, true]])
   })
 
   it('makes a new node a member', () => {

@@ -87,7 +87,8 @@ describe('calls during a deploy', { timeout: 600_000 }, () => {
     expect(await fresh.call('get', { namespace, key: 'k', consistency: 'stale' })).toBe('v')
     await fresh.call('lock', { namespace, name: 'l' })
     expect((await fresh.call('stats', { namespace })).appliedIndex).toBeLessThan(commitIndex)
-    await fresh.call('ready', { namespace, timeoutMs: 120_000 })
+    // On a busy machine, the leader alone may need two minutes to build the snapshot.
+    await fresh.call('ready', { namespace, timeoutMs: 420_000 })
     expect(await fresh.call('get', { namespace, key: 'own', consistency: 'stale' })).toBe('write')
   })
 

@@ -495,7 +495,6 @@ export class ActiveGroup {
     this.#softState = soft
     if (soft.role === 'candidate' && before.role !== 'candidate') this.#counters.elections++
     if (soft.leader !== undefined && soft.leader !== before.leader) this.#counters.leaderChanges++
-    if (soft.role !== 'leader') this.#host.sender.cancel(this.#snapshots)
     if (this.#proposals.queued > 0) this.requestTurn()
     if (soft.leader !== undefined) this.#reads.retry()
     this.#transfers.onSoftState(soft)

@@ -29,6 +29,8 @@ interface Job<G> { readonly group: G, readonly member: MemberId, readonly term: 
 /**
  * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
  * node. Nothing else waits for them. (In openraft, one unreachable peer blocked all replication.)
+ *
+ * A transfer that has begun goes on after the end of the leadership, because the next leader would have to build a snapshot and start over.
  */
 export class SnapshotSendQueue<G extends SendingGroup> {
   readonly #network: Network
@@ -60,9 +62,9 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 
   has (group: G): boolean { return this.#jobs.has(group) }
 
-  /** Cancels all transfers of `group`, because it no longer leads on this node or is closing. */
+  /** Cancels all transfers of `group`, because it has ended on this node. */
   cancel (group: G): void {
-    for (const job of this.#jobs.get(group)?.values() ?? []) job.abort.abort(new Error(`${group.namespace} no longer leads on this node`))
+    for (const job of this.#jobs.get(group)?.values() ?? []) job.abort.abort(new Error(`${group.namespace} has ended on this node`))
     this.#jobs.delete(group)
   }
 
@@ -71,6 +73,10 @@ export class SnapshotSendQueue<G extends SendingGroup> {
       const job = this.#queue.shift()
       if (job === undefined) return
       if (job.abort.signal.aborted) continue
+      if (!job.group.leadsIn(job.term)) {
+        this.#end(job.group, job.member, job.term, () => {})
+        continue
+      }
       this.#running++
       void this.#run(job).finally(() => {
         this.#running--
@@ -83,6 +89,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     try {
       const manifest = await group.snapshotToSend()
       signal.throwIfAborted()
+      if (!group.leadsIn(term)) return this.#end(group, member, term, () => {})
       const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
       await this.#network.sendSnapshot(offer, from => storedChunks(group, manifest, from), { signal })
       this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
