@@ -7,10 +7,12 @@ import { NodeOracle, Violation } from './oracle.js'
 import { drawPlan } from './plan.js'
 import { runNodes, traceDigest } from './run.js'
 import { SimDisk } from './sim-disk.js'
+import { hostOf, Triangle } from './triangle.js'
 import { World } from './world.js'
 import { Random } from '../random.js'
 import type { FaultKind } from './plan.js'
 import type { SimNode } from './sim-node.js'
+import type { GroupHandle } from '../../../src/engine/index.js'
 import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 
 /** Fails when a member has applied more than three entries. */
@@ -56,10 +58,27 @@ describe('the oracles for whole nodes', () => {
   })
 
   it('notice a configuration that stays in force after its entry was removed', async () => {
+    await inMacrotask(loseConfiguration)
     vi.spyOn(ConfigurationHistory.prototype, 'truncate').mockImplementation(() => {})
-    expect(await isSeen('configuration safety', { remove: 30, partition: 40 }, 55)).toBe(true)
+    await expect(inMacrotask(loseConfiguration)).rejects.toMatchObject({ oracle: 'configuration safety' })
   })
 })
+
+/** A leader that is cut off stores a change of the members. The next leader overwrites that entry. */
+function loseConfiguration (): void {
+  const triangle = new Triangle()
+  const { leader, between, cutOff, world } = triangle
+  const group = hostOf(leader).group as GroupHandle
+  triangle.await('the leader commits in its term', async () => await hostOf(leader).cluster.set('k', 'old'))
+  for (const other of [between, cutOff]) triangle.cut(leader, other, true)
+  const change = group.changeMembers([{ op: 'add-learner', member: (hostOf(cutOff).group as GroupHandle).self }]).catch((error: Error) => error)
+  triangle.until('the others have a new leader', () => hostOf(between).leading || hostOf(cutOff).leading)
+  triangle.await('they write', async () => await triangle.cluster.set('k', 'new'))
+  world.mesh.healAll()
+  triangle.until('the old leader follows', () => hostOf(leader).state === 'follower' && hostOf(leader).leader !== undefined)
+  triangle.await('it catches up', async () => await hostOf(leader).cluster.barrier())
+  expect(triangle.await('the change fails', async () => await change)).toBeInstanceOf(Error)
+}
 
 /**
  * Returns whether one of a few seeds breaks this promise, with the given rates of faults. Other promises may break first. `first`: a seed that
