@@ -1,4 +1,4 @@
-import { majority } from '../raft/quorum.js'
+import { faultTolerance } from '../raft/quorum.js'
 
 /** Two nodes without a direct path. With `relay`, that node carries their traffic. Without it, they do not reach each other. */
 export interface WeakPath { readonly ends: readonly [string, string], readonly relay?: string | undefined }
@@ -51,28 +51,23 @@ export function safetyOf (view: SafetyView): GroupSafety {
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }
-  const spare = spareVotes(halves, working)
+  const spare = Math.min(...halves.map(half => faultTolerance(half, voter => working.includes(voter))))
   const peers = working.map(nodeOf)
   const paths = nodes.paths.filter(({ ends }) => ends.every(end => peers.includes(end)))
   if (paths.length === 0) return { faultTolerance: spare, faults }
 
   const mortal = [...new Set([...peers, ...paths.flatMap(({ relay }) => relay ?? [])])]
   const survives = (dead: readonly string[]): boolean => commits(view, halves, working, paths, dead)
-  let faultTolerance = Math.min(spare, -1)
-  while (faultTolerance < spare && everyChoice(mortal, faultTolerance + 1, survives)) faultTolerance++
-  if (faultTolerance < spare) faults.push(...paths.map(path => describePath(path, nodes)))
-  return { faultTolerance, faults }
+  let mayFail = Math.min(spare, -1)
+  while (mayFail < spare && everyChoice(mortal, mayFail + 1, survives)) mayFail++
+  if (mayFail < spare) faults.push(...paths.map(path => describePath(path, nodes)))
+  return { faultTolerance: mayFail, faults }
 }
 
 /** Says why no voter may fail, for a group whose fault tolerance is below 1. */
-export function describeShortfall ({ faultTolerance, faults }: GroupSafety): string {
-  const state = faultTolerance < 0 ? 'the majority of the voters is lost' : 'no voter may fail now'
+export function describeShortfall ({ faultTolerance: mayFail, faults }: GroupSafety): string {
+  const state = mayFail < 0 ? 'the majority of the voters is lost' : 'no voter may fail now'
   return faults.length === 0 ? state : `${state}: ${faults.join(', and ')}`
-}
-
-/** Returns by how many votes `present` exceeds the majority of the weaker half. */
-function spareVotes (halves: ReadonlyArray<readonly string[]>, present: readonly string[]): number {
-  return Math.min(...halves.map(half => half.filter(voter => present.includes(voter)).length - majority(half.length)))
 }
 
 /** Returns whether the group is sure to commit after the death of the nodes in `dead`. */
@@ -83,7 +78,8 @@ function commits (
   const broken = paths.filter(({ relay }) => relay === undefined || dead.includes(relay))
   const reaches = (a: string, b: string): boolean => a === b || !broken.some(({ ends }) => ends.includes(a) && ends.includes(b))
   let left = working.filter(voter => !dead.includes(nodeOf(voter)))
-  const hasMajority = (voter: string): boolean => spareVotes(halves, left.filter(other => reaches(nodeOf(voter), nodeOf(other)))) >= 0
+  const hasMajority = (voter: string): boolean =>
+    halves.every(half => faultTolerance(half, other => left.includes(other) && reaches(nodeOf(voter), nodeOf(other))) >= 0)
   if (leader !== undefined && left.includes(leader) && hasMajority(leader)) return true
   // A voter that reaches no majority may have the longest log, and then votes for nobody. So it does not count for the others either.
   for (;;) {

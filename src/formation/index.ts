@@ -26,7 +26,7 @@ export { emptyRecord, isRemoved, MAX_REMOVED, recordRemoval, recordReturn } from
 export type { GroupRecord } from './pure/group-record.js'
 export type { ManualChange } from './pure/manual-plan.js'
 export type { Readiness } from './pure/readiness.js'
-export { faultTolerance, MAX_VOTERS, unsafeReason, voterCount, votersAfter } from './pure/voters.js'
+export { MAX_VOTERS, unsafeReason, voterCount, votersAfter } from './pure/voters.js'
 export type { StewardOptions } from './pure/steward-plan.js'
 export { isDeletionProven } from './pure/deletion-proof.js'
 export { takeStopNotice } from './stop-notices.js'

@@ -193,7 +193,7 @@ export class Steward implements AsyncDisposable {
     const { clock, group, records } = this.ports
     const now = clock.now()
     const status = group.status()
-    health.observe(now, status, plannedMs)
+    health.observe(now, status, plannedMs, this.ports.nodes?.()?.stalled)
     return {
       wall: clock.wall(),
       status,

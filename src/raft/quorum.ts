@@ -5,6 +5,14 @@ import type { MemberId } from './types.js'
 export const majority = (members: number): number => Math.floor(members / 2) + 1
 
 /**
+ * Returns the number of voters that may fail before writes stop. If writes have stopped already, returns the number of missing voters as a
+ * negative number.
+ */
+export function faultTolerance (voters: readonly MemberId[], answers: (member: MemberId) => boolean): number {
+  return voters.filter(answers).length - majority(voters.length)
+}
+
+/**
  * Returns the highest value that a majority has reached. For match indexes, this is the commit index. For read rounds, it is the last
  * confirmed round. For times of contact, it is the last time at which a majority was connected.
  */

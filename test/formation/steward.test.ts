@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { NO_NODE_FACTS } from '../../src/base/group-safety.js'
 import { ClosedError, MembershipError, NotAuthorizedError, NotLeaderError, RemovedError } from '../../src/errors.js'
 import { emptyRecord } from '../../src/formation/pure/group-record.js'
 import { Steward } from '../../src/formation/steward.js'
+import { takeStopNotice } from '../../src/formation/stop-notices.js'
 import { ManualClock, quiet } from './clock.js'
 import { FakeGroup, records } from './group.js'
 import type { JoinClaim } from '../../src/formation/types.js'
@@ -13,6 +15,7 @@ let told: string[]
 let admit: (claim: JoinClaim) => Promise<void>
 
 let tolerance: number
+let stalled: Set<string>
 
 function claim (peer: string, incarnation: string, voter = true, byHand = false): JoinClaim {
   return { namespace: '/raft/test', clusterId: new Uint8Array(32), peer, incarnation, voter, addresses: [], nonce: new Uint8Array(16), configurationIndex: group.status().configurationIndex, byHand }
@@ -22,8 +25,9 @@ beforeEach(() => {
   clock = new ManualClock()
   group = new FakeGroup({ voters: ['A.1', 'B.1'] })
   told = []
+  stalled = new Set()
   admit = async () => {}
-  steward = new Steward({ clock, random: () => 0, group, records, admit: async claim => { await admit(claim) }, onFaultTolerance: now => { tolerance = now }, onProgress: detail => { told.push(detail) } })
+  steward = new Steward({ clock, random: () => 0, group, records, nodes: () => ({ ...NO_NODE_FACTS, stalled }), admit: async claim => { await admit(claim) }, onFaultTolerance: now => { tolerance = now }, onProgress: detail => { told.push(detail) } })
 })
 afterEach(async () => { await steward.close() })
 
@@ -372,5 +376,47 @@ describe('Steward', () => {
       group.liveMembers = async () => new Set(['A.1'])
       expect(await readiness()).toBe(false)
     })
+  })
+})
+
+describe('a member with a stalled disk', () => {
+  async function lead (voters: string[], learners: string[], stalledPeer: string): Promise<void> {
+    group.shape = { voters, learners }
+    stalled.add(stalledPeer)
+    steward.setLeading(true)
+    for (const learner of learners) await steward.join(claim(learner[0], '1'))
+  }
+
+  const five = ['A.1', 'B.1', 'C.1', 'D.1', 'E.1']
+
+  it('loses its vote to a learner after replaceMs', async () => {
+    await lead(five, ['F.1'], 'C')
+    await clock.advance(9_000)
+    expect(group.changes).toEqual([])
+    await clock.advance(3_000)
+    expect(group.changes).toEqual([['add-learner C.1', 'add-voter F.1']])
+    expect(told.join()).toContain('a voter has been silent or stalled for 10 s')
+  })
+
+  it('keeps its vote if the disk recovers in time', async () => {
+    await lead(five, ['F.1'], 'C')
+    await clock.advance(8_000)
+    stalled.clear()
+    await clock.advance(60_000)
+    expect(group.changes).toEqual([])
+  })
+
+  it('gets no vote as a learner, and does not keep it from another learner', async () => {
+    await lead(['A.1', 'B.1'], ['C.1', 'D.1'], 'C')
+    await clock.advance(5_000)
+    expect(group.changes).toEqual([['add-voter D.1']])
+  })
+
+  it('does not count as running when other voters stop', async () => {
+    group.shape = { voters: five, silent: ['E.1'] }
+    stalled.add('B')
+    steward.setLeading(true)
+    await takeStopNotice({ clock, group, steward }, 'D.1', 1_000)
+    expect(group.status().configuration.voters).toEqual(['A.1', 'C.1', 'D.1'])
   })
 })

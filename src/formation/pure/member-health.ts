@@ -1,3 +1,4 @@
+import { peerOf } from '../../wire/link/member-id.js'
 import type { MemberId, ProgressView, RaftStatus } from '../../raft/types.js'
 
 export interface HealthOptions {
@@ -12,7 +13,10 @@ export interface HealthOptions {
   readonly maxStepMs: number
 }
 
-/** Tracks how long each member has kept up or been silent, as observed by this leader. A new leader starts from zero. */
+/**
+ * Tracks how long each member has kept up or been silent, as observed by this leader. A new leader starts from zero. A member with a
+ * stalled disk counts as silent, because it helps no more to commit than one that is down.
+ */
 export class MemberHealth {
   /** Silence of each member that did not respond at the last observation, in ms. Counted from the first observation that it missed. */
   readonly #silent = new Map<MemberId, number>()
@@ -24,8 +28,11 @@ export class MemberHealth {
 
   constructor (private readonly options: HealthOptions) {}
 
-  /** `plannedMs`: the pause that was planned after the last observation. What exceeds it was a delay of this process. */
-  observe (now: number, status: RaftStatus, plannedMs = 0): void {
+  /**
+   * @param plannedMs - the pause that was planned after the last observation. Any more time was a delay of this process
+   * @param stalled - peer ids of the nodes whose disk is stalled
+   */
+  observe (now: number, status: RaftStatus, plannedMs = 0, stalled?: ReadonlySet<string>): void {
     const passed = Math.min(now - (this.#lookedAt ?? now), Math.max(this.options.maxStepMs, plannedMs))
     this.#lookedAt = now
     const present = new Set(status.progress.map(({ member }) => member))
@@ -34,7 +41,7 @@ export class MemberHealth {
     }
     for (const progress of status.progress) {
       const { member } = progress
-      const active = member === status.id || progress.recentlyActive
+      const active = member === status.id || (progress.recentlyActive && stalled?.has(peerOf(member)) !== true)
       if (active && progress.answered > 0) this.#heard.add(member)
       if (active) this.#silent.delete(member)
       // Silence before the first observation of it doesn't count, because this leader itself may have been suspended.

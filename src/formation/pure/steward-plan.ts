@@ -1,7 +1,8 @@
 import { commandSetOf } from '../../base/command-set.js'
+import { faultTolerance } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { isAppointed, recordAbsent, recordReturn } from './group-record.js'
-import { faultTolerance, MAX_VOTERS, voterCount, votersAfter } from './voters.js'
+import { MAX_VOTERS, voterCount, votersAfter } from './voters.js'
 import type { GroupRecord } from './group-record.js'
 import type { HealthOptions, MemberHealth } from './member-health.js'
 import type { MemberChange, MemberId, RaftStatus } from '../../raft/types.js'
@@ -222,7 +223,7 @@ function revote (view: StewardView): Plan | undefined {
   const lost = dead.filter(voter => !after.includes(voter))
   if (lost.length > 0) {
     const seconds = Math.round(health.silentFor(lost[0]) / 1_000)
-    const silence = `${lost.length === 1 ? 'a voter has' : `${lost.length} voters have`} been silent for ${seconds} s`
+    const silence = `${lost.length === 1 ? 'a voter has' : `${lost.length} voters have`} been silent or stalled for ${seconds} s`
     return { changes, why: `${silence}: ${gain > 0 ? 'others take over' : 'the rest is safer without'}` }
   }
   if (gain === 0) return { changes, why: `${voters.length} voters survive no more failures than ${after.length}` }

@@ -1,6 +1,7 @@
+import { faultTolerance } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { changesToVoters, hopefulLearners, readyLearners } from './steward-plan.js'
-import { faultTolerance, unsafeReason } from './voters.js'
+import { unsafeReason } from './voters.js'
 import type { Plan, StewardView } from './steward-plan.js'
 import type { MemberId } from '../../raft/types.js'
 

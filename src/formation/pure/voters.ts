@@ -1,3 +1,4 @@
+import { faultTolerance } from '../../raft/quorum.js'
 import type { Configuration, MemberChange, MemberId } from '../../raft/types.js'
 
 /**
@@ -11,14 +12,6 @@ export const MAX_VOTERS = 9
 /** Returns how many of `members` nodes should vote: the largest of 1, 2, 3, 5, 7 and 9 that exceeds neither `members` nor `maxVoters`. */
 export function voterCount (members: number, maxVoters = MAX_VOTERS): number {
   return VOTER_COUNTS.findLast(count => count <= Math.min(members, maxVoters)) ?? 1
-}
-
-/**
- * Returns the number of voters that may fail before writes stop. If writes have stopped already, returns the number of missing voters as a
- * negative number.
- */
-export function faultTolerance (voters: readonly MemberId[], answers: (member: MemberId) => boolean): number {
-  return voters.filter(answers).length - Math.floor(voters.length / 2) - 1
 }
 
 /** Returns the voters after `changes`. */

@@ -1,6 +1,6 @@
 import { pause, timeLimit } from '../../../base/async/signals.js'
 import { InvalidArgumentError, messageOf, NotAuthorizedError } from '../../../errors.js'
-import { faultTolerance } from '../../../formation/index.js'
+import { faultTolerance } from '../../../raft/quorum.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
