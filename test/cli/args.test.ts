@@ -106,7 +106,10 @@ describe('start', () => {
 
   it.each([
     [[], /needs at least one --namespace/], [['-n', 'demo'], /\/raft\/<segment>/], [['-n', '/raft/a', '--preset', 'lunar'], /local, regional, global/],
-    [['-n', '/raft/a', '--bootstrap-mode', 'expect'], /bootstrap\.expect/], [['-n', '/raft/a', '--join', '/ip4/10.0.0.1/tcp/1'], /add --listen/]
+    [['-n', '/raft/a', '--bootstrap-mode', 'expect'], /bootstrap\.expect/], [['-n', '/raft/a', '--join', '/ip4/10.0.0.1/tcp/1'], /add --listen/],
+    [['-n', '/raft/a', '--min-voters', '6'], /^--min-voters must be an integer from 1 to 5/],
+    [['-n', '/raft/a', '--heartbeat', '100', '--election', '200'], /^--election \(200 ms\) must be at least 3 × --heartbeat/],
+    [['--pool', '/raft/a', '--repair-after', '0'], /^--repair-after must/]
   ])('refuses %j, and creates no files', async (argv, message) => {
     const dataDir = join(tmpdir(), `raftmesh-args-${process.pid}`)
     const context = { signal: new AbortController().signal, output: { out: () => {}, err: () => {} } }

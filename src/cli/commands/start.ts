@@ -1,6 +1,6 @@
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
-import { NamespaceDeletedError } from '../../errors.js'
+import { InvalidArgumentError, NamespaceDeletedError } from '../../errors.js'
 import { FORMS, parseSize } from '../../base/values.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
@@ -34,8 +34,8 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
   // Check all options before the node starts.
   for (const namespace of namespaces) checkNamespace(namespace)
-  resolveJoinOptions(options)
-  const poolOptions = await poolOptionsOf(parsed, options)
+  await namingFlags(() => resolveJoinOptions(options))
+  const poolOptions = await namingFlags(async () => await poolOptionsOf(parsed, options))
   const http = await httpServerOptions(parsed, namespaces)
 
   const dataDir = await dataDirOf(parsed)
@@ -168,6 +168,35 @@ export function joinOptions (parsed: Parsed): JoinOptions {
       expect,
       founders: founders.length > 0 ? founders : undefined
     }
+  }
+}
+
+/** The flags whose values only the library checks, by the names of their options. */
+const FLAGS: Readonly<Record<string, string>> = {
+  'maxVoters': '--max-voters',
+  'minVoters': '--min-voters',
+  'replaceAfter': '--replace-after',
+  'removeAfter': '--remove-after',
+  'repairAfter': '--repair-after',
+  'timeouts.heartbeat': '--heartbeat',
+  'timeouts.election': '--election',
+  'timeouts.request': '--request-timeout',
+  'snapshots.interval': '--snapshot-interval',
+  'snapshots.threshold': '--snapshot-threshold',
+  'snapshots.trailing': '--snapshot-trailing',
+  'snapshots.retain': '--snapshot-retain',
+  'bootstrap.threshold': '--bootstrap-threshold'
+}
+
+/** Runs a check of options. Its error names the flags that they came from. */
+async function namingFlags<T> (check: () => T | Promise<T>): Promise<T> {
+  try {
+    return await check()
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) {
+      error.message = Object.entries(FLAGS).reduce((text, [option, flag]) => text.replaceAll(option, flag), error.message)
+    }
+    throw error
   }
 }
 

@@ -1,4 +1,4 @@
-import { majority } from '../../../raft/quorum.js'
+import { faultTolerance } from '../../../raft/quorum.js'
 import { describeNode } from '../../peers/describe-node.js'
 import { peerPart } from '../../protocol/group-view.js'
 import { availabilityOf } from './availability.js'
@@ -15,28 +15,38 @@ export interface VoterFacts {
   readonly self: string
   /** This member has had no leader since its restart, so its configuration may be out of date. */
   readonly isResuming: boolean
+  /** A lower `minVoters` would have let orderly stops shrink the group further. */
+  readonly mayShrinkFurther: boolean
+  /** Set if peers say that the group goes on without this member, and a person must decide: the text for that person. */
+  readonly stranded: string | undefined
   /** Returns a peer's name and address. Undefined if the caller may not know the members. */
   readonly describe: ((peer: string) => string) | undefined
 }
 
-const REMEDIES = 'Start the missing voters. To run fewer nodes, set minVoters: 1 (--min-voters 1) before you scale down. ' +
-  'If the voters are gone for good, use "raftmesh recover"'
+const SHRINK = 'To run fewer nodes, set minVoters: 1 (--min-voters 1) before you scale down. '
+const RECOVER = 'If the voters are gone for good, use "raftmesh recover"'
+/** A recovery from this node's old data would found a second group beside the one that runs. */
+const REJOIN_OR_RECOVER = 'If the group runs on other nodes now, run "raftmesh leave --force" on this node and restart it, ' +
+  'so that it joins as a new member. Use "raftmesh recover" only if the group runs nowhere, and its voters are gone for good'
 
 /** Says why a group does not serve a call, and what to do. It blames the majority only if that is missing. */
-export function explainVoters ({ configuration, unreachable, leader, self, isResuming, describe }: VoterFacts): string {
+export function explainVoters (facts: VoterFacts): string {
+  const { configuration, unreachable, leader, self, isResuming, mayShrinkFurther, stranded, describe } = facts
   // Links between followers say nothing about the majority of a leader.
   if (leader !== undefined && leader !== self) return `the leader, ${describe?.(leader) ?? leader}, has not responded in time. Try again`
+  if (stranded !== undefined) return stranded
   const halves = [configuration.voters, configuration.outgoing].filter(half => half.length > 0).map(half => half.map(peerPart))
   const voters = [...new Set(halves.flat())]
   const missing = voters.filter(peer => unreachable.includes(peer))
-  const isLost = halves.some(half => half.filter(peer => !missing.includes(peer)).length < majority(half.length))
+  const isLost = halves.some(half => faultTolerance(half, peer => !missing.includes(peer)) < 0)
   if (!isLost && leader === self) return 'this member leads, but its voters have not confirmed the request in time. Try again'
   const others = voters.filter(peer => peer !== self)
   if (describe === undefined || others.length === 0) return 'a majority of its voters may be out of reach'
   const outdated = isResuming ? ' These are the voters that this node knew when it stopped, and the group may have others by now.' : ''
   if (isLost) {
     return `a majority of its voters is out of reach. Missing are ${missing.length} of ${voters.length}: ` +
-      `${missing.map(describe).join(', ')}.${outdated} ${REMEDIES}`
+      `${missing.map(describe).join(', ')}.${outdated} Start the missing voters. ` +
+      `${mayShrinkFurther ? SHRINK : ''}${isResuming ? REJOIN_OR_RECOVER : RECOVER}`
   }
   // A link does not prove that the group runs on that node.
   return `no majority of its voters has elected a leader. The other voters are ${others.map(describe).join(', ')}.${outdated} ` +
@@ -45,7 +55,7 @@ export function explainVoters ({ configuration, unreachable, leader, self, isRes
 
 /** Calls {@link explainVoters} with what a member knows now. `origin`: the peer that gets the text. Default: this node's own program. */
 export function whyUnserved (parts: MemberParts, origin?: string): string {
-  const { member, membership, node } = parts
+  const { member, membership, node, options } = parts
   const describe = (peer: string): string => {
     const name = node.names?.nameOf(peer) ?? node.addressBook?.nameOf(peer)
     return describeNode({ peer, name, addresses: membership.addressesOf(peer) })
@@ -56,6 +66,8 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     leader: member.leader?.toString(),
     self: node.self.toString(),
     isResuming: member.isResuming,
+    mayShrinkFurther: options.minVoters > 1 && options.keepsVotes !== true,
+    stranded: membership.stranded,
     describe: origin === undefined || membership.access.mayRead(origin) ? describe : undefined
   })
 }

@@ -4,7 +4,7 @@ import type { VoterFacts } from '../../../../src/node/member/requests/missing-vo
 
 const explain = (facts: Partial<VoterFacts>): string => explainVoters({
   configuration: { voters: ['a', 'b', 'c'], outgoing: [] }, unreachable: ['b', 'c', 'learner'], leader: undefined, self: 'a', isResuming: false,
-  describe: peer => `web-${peer}`, ...facts
+  mayShrinkFurther: true, stranded: undefined, describe: peer => `web-${peer}`, ...facts
 })
 
 describe('the reason why a group serves no call', () => {
@@ -19,6 +19,15 @@ describe('the reason why a group serves no call', () => {
   it('says after a restart that the voters may have changed', () => {
     expect(explain({ isResuming: true })).toContain('knew when it stopped')
     expect(explain({})).not.toContain('knew when it stopped')
+  })
+
+  it('does not recommend minVoters where it would change nothing', () => {
+    expect(explain({ mayShrinkFurther: false })).toMatch(/Start the missing voters\. If the voters are gone for good/)
+  })
+
+  it('tells a node that returns how to join a group that has replaced all its voters', () => {
+    expect(explain({ isResuming: true })).toMatch(/"raftmesh leave --force" on this node.*"raftmesh recover" only if the group runs nowhere/)
+    expect(explain({ isResuming: true, stranded: 'A person must decide' })).toBe('A person must decide')
   })
 
   it('names the other voters if their nodes are connected', () => {
