@@ -563,10 +563,14 @@ export class NamespaceHost implements ClusterHost, RequestHost {
 
   #emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
 
-  /** Closes, because the node stops. The leader first gets the time until `noticeUntil` (monotonic) to move this member's vote. */
+  /**
+   * Closes, because the node stops. Until `noticeUntil` (monotonic), it waits for the leader to move this member's vote, and to answer the
+   * writes that this member has forwarded. Their outcome would be unknown once the connections close.
+   */
   async stop (noticeUntil: number): Promise<void> {
     await announceStop(this, noticeUntil)
     await this.close()
+    await this.route.whenWritesAnswered(Math.min(this.options.timings.electionMs, noticeUntil - this.node.clock.now()))
   }
 
   async close (options: AbortOptions = {}): Promise<void> {

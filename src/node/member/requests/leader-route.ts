@@ -56,6 +56,9 @@ export class LeaderRoute {
   /** Number of requests that the leader should answer soon. */
   #unanswered = 0
   #overdue: Deadline | undefined
+  /** Number of forwarded writes that wait for their response. */
+  #writes = 0
+  #onWritesAnswered: (() => void) | undefined
 
   constructor (private readonly init: LeaderRouteInit) {}
 
@@ -86,6 +89,7 @@ export class LeaderRoute {
     }, { timeoutMs, signal, connectMs: timings.electionMs })
     // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
     if (!relayed && action.listen === undefined && action.verify === undefined) this.#expect(sent)
+    if (write) this.#writes++
     try {
       // A write must not be sent twice, so it waits for its response to the end.
       const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
@@ -101,7 +105,16 @@ export class LeaderRoute {
       if (signal?.aborted !== true) this.refused(peer, error)
       if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
       throw error
+    } finally {
+      if (write && --this.#writes === 0) this.#onWritesAnswered?.()
     }
+  }
+
+  /** Resolves once all forwarded writes have their responses, or after `ms`. Call it only once, when the member is closed. */
+  async whenWritesAnswered (ms: number): Promise<void> {
+    if (this.#writes === 0 || ms <= 0) return
+    const answered = new Promise<void>(resolve => { this.#onWritesAnswered = resolve })
+    await resolvesWithin(answered, { deadlines: this.init.node.deadlines, ms })
   }
 
   /** Raft follows this leader now, or none. */

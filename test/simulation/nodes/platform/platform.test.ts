@@ -32,6 +32,35 @@ describe('a member with a frozen disk', () => {
   })
 })
 
+describe('an orderly stop', () => {
+  async function stop (nodes: number, run: (people: People, leader: SimNode, others: SimNode[]) => Promise<void>, seed = 1): Promise<void> {
+    const setting = { nodes, founded: [Array.from({ length: nodes }, (_, i) => i)], thinkMs: IDLE_MS }
+    await inMacrotask(() => runStory({
+      name: 'a node stops',
+      setting,
+      needs: [],
+      run: async people => {
+        await people.start(people.all)
+        await people.ready(...people.all)
+        const leader = people.leader() as SimNode
+        await run(people, leader, people.all.filter(node => node !== leader))
+      }
+    }, seed))
+  }
+
+  it('waits for the response to a write that the member has forwarded', async () => {
+    let outcome = 'none'
+    await stop(3, async (people, leader, [stopping, other]) => {
+      for (const { disk } of [leader, other]) disk.stall(300)
+      people.writeOnce(stopping).then(() => { outcome = 'written' }, (error: Error) => { outcome = error.name })
+      await people.sleep(50)
+      await people.stop(stopping)
+      await people.start(stopping)
+    })
+    expect(outcome).toBe('written')
+  })
+})
+
 describe('the number of voters that may fail', () => {
   it('is right on all members although two reports of the leader overtake each other', async () => {
     const steps: Step[] = [{ what: 'scale', to: 3, reuses: true }, { what: 'scale', to: 5, reuses: true }]
