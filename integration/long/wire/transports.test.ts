@@ -1,6 +1,7 @@
 /** raftmesh skips queues of libp2p and frees its buffers early. These tests check that this also works with a user's own libp2p modules. */
 import { createNode } from '../../../src/index.js'
 import { randomBytes } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
@@ -84,4 +85,32 @@ describe('replication of small and large values', () => {
       libp2p: { transports: [tcp(), circuitRelayTransport()] }
     })
   })
+
+  it('ends the alarm about a relay when the members of an idle group connect directly', async () => {
+    const relay = await start({ libp2p: { services: { relay: circuitRelayServer({ reservations: { applyDefaultLimit: false } }) } } })
+    let needsRelay = true
+    const nodes: RaftNode[] = []
+    for (let i = 0; i < 3; i++) {
+      nodes.push(await start({
+        listen: ['/ip4/127.0.0.1/tcp/0', ...relay.addresses().map(address => address.encapsulate('/p2p-circuit'))],
+        bootstrap: nodes.flatMap(node => node.addresses()).filter(address => String(address).includes('p2p-circuit')),
+        libp2p: {
+          transports: [tcp(), circuitRelayTransport()],
+          connectionGater: { denyDialMultiaddr: address => needsRelay && !String(address).includes(relay.peerId.toString()) }
+        }
+      }))
+    }
+    const clusters = await Promise.all(nodes.map(async node => await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 } })))
+    const said = (): unknown[] => clusters.map(cluster => cluster.stats().faultTolerance)
+    await expect.poll(said, { timeout: 30_000 }).toEqual([0, 0, 0])
+    // No event tells that the nodes have ended their checks of new links, and are idle.
+    await pause(10_000)
+
+    needsRelay = false
+    for (const [i, node] of nodes.entries()) {
+      const direct = nodes[(i + 1) % 3].addresses().filter(address => !String(address).includes('p2p-circuit'))
+      await node.libp2p.dial(direct, { force: true })
+    }
+    await expect.poll(said, { timeout: 10_000 }).toEqual([1, 1, 1])
+  }, 90_000)
 })

@@ -72,6 +72,9 @@ export class NodeHealth implements EngineObserver {
 
   onTurn (): void { this.#plan() }
 
+  /** Call it when a connection opens or closes. A path may gain or lose its relay while the link stays up. */
+  onConnection (): void { this.#plan() }
+
   onLink (peer: string): void {
     this.#linkAges.delete(peer)
     this.#reports.forget(peer)

@@ -45,6 +45,8 @@ export interface LeaderBalancerInit {
   readonly openings: Pick<TaskLimit, 'hasBacklog'>
   /** A node that is short of disk space takes no leadership, because it would hand that over again. */
   readonly isShortOfSpace?: () => boolean
+  /** A node with a stalled disk cannot store its vote, so a hand-over to it only holds up the writes. */
+  readonly isDiskStalled?: () => boolean
   readonly log: Log
 }
 
@@ -95,6 +97,7 @@ export class LeaderBalancer implements LeaderBalancing {
     // Elections would slow down the loading. This node tells its peers its number afterwards.
     if (this.init.openings.hasBacklog) throw new BusyError('This node is still loading its namespaces: offer it groups later')
     if (this.init.isShortOfSpace?.() === true) throw new BusyError('This node is short of disk space: offer it groups later')
+    if (this.init.isDiskStalled?.() === true) throw new BusyError('The disk of this node is stalled: offer it groups later')
     const own = this.#leads
     const willing = groups.filter(id => isLedBy(engine.groupOf(id), from))
     const accepted = willing.slice(0, acceptedMoves(willing.length, leads, own))

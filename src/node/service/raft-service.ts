@@ -79,6 +79,7 @@ const OPENINGS = 32
 const INQUIRIES = 16
 /** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
 const MEMBER_CHECK_MS = 9 * 60 * 60_000
+const CONNECTION_EVENTS = ['connection:open', 'connection:close'] as const
 
 /** Everything that runs while the service is started. */
 interface Running {
@@ -118,6 +119,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
     for (const host of this.#hosts.values()) host.workers.disconnected(peer.toString())
   }
+
+  readonly #onConnection = (): void => { this.running?.node.health?.onConnection() }
 
   constructor (
     private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean
@@ -225,7 +228,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         ? undefined
         : new LeaderBalancer({
           clock, random, engine, port, openings, log: components.logger.forComponent('raft:leaders'),
-          isShortOfSpace: () => space?.gauge.state !== 'ok'
+          isShortOfSpace: () => space?.gauge.state !== 'ok',
+          isDiskStalled: () => health?.isStalled === true
         })
       const node: NodeContext = {
         self: components.peerId,
@@ -291,6 +295,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       throw error
     }
     components.events.addEventListener('peer:disconnect', this.#onDisconnect)
+    for (const event of CONNECTION_EVENTS) components.events.addEventListener(event, this.#onConnection)
     if (components.metrics === undefined || this.#hasMetrics) return
     this.#hasMetrics = true
     registerMetrics(components.metrics, {
@@ -324,6 +329,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     if (running === undefined) return
     await this.beforeStop()
     this.components.events.removeEventListener('peer:disconnect', this.#onDisconnect)
+    for (const event of CONNECTION_EVENTS) this.components.events.removeEventListener(event, this.#onConnection)
     this.running = undefined
     const { node, server, connections, links, store, ownStore, rendezvous } = running
     await this.#directoryWatch?.stop()

@@ -29,12 +29,13 @@ class Mesh {
 
   get loads (): number[] { return this.peers.map(peer => this.groups.filter(({ leader }) => leader === peer).length) }
 
-  start (self: string, openings = { hasBacklog: false }): void {
+  start (self: string, openings = { hasBacklog: false }, isDiskStalled = () => false): void {
     const handles = new Map(this.groups.map(group => [group, this.handle(self, group)]))
     const handleOf = (group: FakeGroup | undefined): GroupHandle | undefined => group === undefined ? undefined : handles.get(group)
     this.balancers.set(self, new LeaderBalancer({
       clock: this.clock,
       openings,
+      isDiskStalled,
       random: () => this.peers.indexOf(self) / 3,
       log: Object.assign(() => {}, { error: () => {} }) as never,
       engine: {
@@ -111,6 +112,13 @@ describe('the leaders of many groups', () => {
     mesh.balancers.get(c)?.changed()
     await mesh.clock.advance(30_000)
     expect(mesh.loads).toEqual([10, 10, 10])
+  })
+
+  it('do not move to a node with a stalled disk', async () => {
+    mesh.start(mesh.peers[2]!, undefined, () => true)
+    mesh.changed()
+    await mesh.clock.advance(60_000)
+    expect(mesh.loads).toEqual([15, 15, 0])
   })
 
   it('of idle groups move first', async () => {
