@@ -40,7 +40,8 @@ export async function takeStopNotice ({ clock, group, steward }: StopPorts, memb
     const { status } = steward.view()
     if (!mayChange(status)) continue
     if (status.configuration.voters.includes(member)) {
-      const liveMembers = steward.storing(await group.liveMembers({ skipsSilent: true }))
+      // A member with a stalled disk is linked, but may not respond: the wait for it would take an election timeout.
+      const liveMembers = steward.storing(await group.liveMembers({ skips: other => health.isSilent(other) }))
       const view = { ...steward.view(), liveMembers }
       // A moment of silence would have ended the notice.
       announce()

@@ -115,8 +115,11 @@ export interface StewardGroup {
   changeMembers: (
     changes: readonly MemberChange[], options?: { signal?: AbortSignal, expectedIndex?: number, policy?: string }
   ) => Promise<number>
-  /** Sends a request to all members and returns those that respond. `skipsSilent`: does not wait for those that seem to be down. */
-  liveMembers: (options?: { signal?: AbortSignal, skipsSilent?: boolean }) => Promise<ReadonlySet<MemberId>>
+  /**
+   * Sends a request to all members and returns those that respond. With `skips`, it waits neither for the members that `skips` selects nor
+   * for those that seem to be down.
+   */
+  liveMembers: (options?: { signal?: AbortSignal, skips?: (member: MemberId) => boolean }) => Promise<ReadonlySet<MemberId>>
 }
 
 /** The part of the engine's GroupHandle that the joiner uses. */

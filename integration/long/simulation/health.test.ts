@@ -1,8 +1,13 @@
 import { describe, expect, it } from 'vitest'
+import { STOP_NOTICE_MS } from '../../../src/node/member/requests/stopping.js'
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
+import { runStory } from '../../../test/simulation/nodes/everyday/run.js'
+import { IDLE_MS } from '../../../test/simulation/nodes/platform/deployment.js'
 import { PoolWorld } from '../../../test/simulation/nodes/pool/pool-world.js'
 import { hostOf, namespace, Triangle } from '../../../test/simulation/nodes/triangle.js'
 import type { PoolStatus } from '../../../src/api/api.js'
+import type { EverydayWorld } from '../../../test/simulation/nodes/everyday/everyday-world.js'
+import type { People } from '../../../test/simulation/nodes/everyday/people.js'
 import type { SimNode } from '../../../test/simulation/nodes/sim-node.js'
 
 /** Waits until all running members report this, and returns how long that took. */
@@ -175,5 +180,32 @@ describe('a node of a pool with a frozen disk', () => {
       expect(statusAfter(frozen.disk.stalledUntil - world.scheduler.now + 3_000)).toMatchObject({ lacking: [], alarms: [] })
       world.finish()
     })
+  })
+})
+
+describe('the leader of an idle group that stops', () => {
+  it.each([0, 1, 2, 3])('is not held up by follower %i, whose disk has just stalled', async index => {
+    let stopMs = Infinity
+    const run = async (people: People, { plan }: EverydayWorld): Promise<void> => {
+      await people.start(people.all)
+      await people.ready(...people.all)
+      await people.sleep(10_000)
+      const [idle, busy] = plan.namespaces.map(({ name }) => name)
+      const leader = people.all.find(node => people.handle(node, idle).state() === 'leader') as SimNode
+      const frozen = people.all.filter(node => node !== leader)[index]
+      frozen.disk.stall(60_000)
+      // The node notices the stall by a write to another group. This one fails if that node leads it.
+      await people.handle(leader, busy).set('k', 'v').catch((error: Error) => { people.note(error.message) })
+      await people.until('the leader knows of the stall', 20_000, () => people.handle(leader, idle).stats().faultTolerance === 1)
+      const began = people.now
+      await leader.hosts.get(idle)?.stop(leader.life!.clock.now() + STOP_NOTICE_MS)
+      stopMs = people.now - began
+      await people.stop(leader)
+      frozen.disk.heal()
+      await people.start(leader)
+    }
+    const setting = { nodes: 5, namespaces: 2, founded: [[0, 1, 2, 3, 4]], thinkMs: IDLE_MS }
+    await inMacrotask(() => runStory({ name: 'a leader stops', setting, needs: [], run }, 1))
+    expect(stopMs).toBeLessThan(500)
   })
 })

@@ -232,13 +232,15 @@ export class ActiveGroup {
     await raceSignal(this.#transfers.wait(this.#host.clock.now() + this.#leaderWaitMs), signal)
   }
 
-  async liveMembers (signal?: AbortSignal, skipsSilent = false): Promise<ReadonlySet<MemberId>> {
+  async liveMembers (signal?: AbortSignal, skips?: (member: MemberId) => boolean): Promise<ReadonlySet<MemberId>> {
     const check = this.run(core => {
       // The members of a quiet group send nothing, so wake them up to get responses.
       core.wake()
       const { electionMs } = this.#init.timings
-      const waitsBriefly: Patience = ({ member, recentlyActive }, ms) => ms < electionMs && recentlyActive && this.#isLinked(member)
-      return this.#livenessChecks.start(core, this.#host.clock.now(), skipsSilent ? waitsBriefly : waitsForSlow(electionMs))
+      const patience: Patience = skips === undefined
+        ? waitsForSlow(electionMs)
+        : ({ member, recentlyActive }, ms) => ms < electionMs && recentlyActive && this.#isLinked(member) && !skips(member)
+      return this.#livenessChecks.start(core, this.#host.clock.now(), patience)
     })
     if (check === undefined) throw endedError(this.#init.namespace, this.#failure)
     return await raceSignal(check, signal)

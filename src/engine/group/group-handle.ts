@@ -72,10 +72,10 @@ export interface GroupHandle {
   transfer: (to?: MemberId, options?: WaitOptions) => Promise<void>
   /**
    * Returns the members that are alive now, including this one. Sends a heartbeat and waits until all members have answered it, for an
-   * election timeout, or for a few if a member is slow but not silent. Empty if this member does not lead. `skipsSilent`: does not wait for
-   * members that seem to be down, and at most one election timeout for the others.
+   * election timeout, or for a few if a member is slow but not silent. Empty if this member does not lead. With `skips`, it waits neither
+   * for the members that `skips` selects nor for those that seem to be down, and at most one election timeout for the others.
    */
-  liveMembers: (options?: WaitOptions & { readonly skipsSilent?: boolean }) => Promise<ReadonlySet<MemberId>>
+  liveMembers: (options?: WaitOptions & { readonly skips?: (member: MemberId) => boolean }) => Promise<ReadonlySet<MemberId>>
   /** Takes a snapshot now, and removes the log entries that it makes unnecessary. */
   snapshot: (options?: WaitOptions) => Promise<void>
   /** Copies the applied state into memory, as the snapshot `id`. Only for a group that has failed because its directory is lost. */

@@ -87,8 +87,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   async transfer (to?: MemberId, { signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().transfer(to, signal) }
 
-  async liveMembers ({ signal, skipsSilent }: Parameters<GroupHandle['liveMembers']>[0] = {}): Promise<ReadonlySet<MemberId>> {
-    return await this.#wakeOrThrow().liveMembers(signal, skipsSilent)
+  async liveMembers ({ signal, skips }: Parameters<GroupHandle['liveMembers']>[0] = {}): Promise<ReadonlySet<MemberId>> {
+    return await this.#wakeOrThrow().liveMembers(signal, skips)
   }
 
   async snapshot ({ signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().snapshot(signal) }

@@ -357,7 +357,8 @@ export class Membership {
   /** Returns the voter that should lead after this member, unless all others stop too. This member must lead. */
   heir (): MemberId | undefined {
     const { status, health } = this.#steward(this.#open).view()
-    return successor(this.#open.group.clusterId, { ...status, progress: status.progress.filter(({ member }) => health.isActive(member)) })
+    const progress = status.progress.filter(({ member }) => health.isActive(member) && !health.isSilent(member))
+    return successor(this.#open.group.clusterId, { ...status, progress })
   }
 
   /** Returns how safe the group is. This member must lead. */
