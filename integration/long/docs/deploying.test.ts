@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { firstProgram, killPrograms, start } from '../../api/readme-programs.js'
+import { runCli } from '../../support/cli-process.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -70,5 +71,11 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await client.ready()
   await terminate(apps[1])
   await vi.waitFor(async () => { expect(await queue.length()).toMatchObject({ ready: 0, taken: 2 }) }, WAIT)
-  await Promise.all([fresh, apps[2]].map(terminate))
+  await terminate(apps[2])
+
+  await rm(join(directory, `data-${disks - 1}`), { recursive: true })
+  await fresh.until(/RAFTMESH_DATA_DIRECTORY/)
+  const [, rescue] = await fresh.until(/Commands reach this node with --data (\S+)/)
+  expect((await runCli(['status', '/raft/shop', '--data', rescue])).err).toMatch(/key/)
+  expect([await fresh.probe('/ready'), await fresh.probe('/health')]).toEqual([503, 200])
 }, 240_000)

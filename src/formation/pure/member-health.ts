@@ -24,6 +24,8 @@ export class MemberHealth {
   readonly #heard = new Set<MemberId>()
   /** Members that have announced their stop, with the time at which that notice ends. */
   readonly #stopping = new Map<MemberId, number>()
+  /** Members that went silent after such a notice, and have not returned. */
+  readonly #stopped = new Set<MemberId>()
   #lookedAt: number | undefined
 
   constructor (private readonly options: HealthOptions) {}
@@ -36,13 +38,14 @@ export class MemberHealth {
     const passed = Math.min(now - (this.#lookedAt ?? now), Math.max(this.options.maxStepMs, plannedMs))
     this.#lookedAt = now
     const present = new Set(status.progress.map(({ member }) => member))
-    for (const known of [this.#silent, this.#steady, this.#heard, this.#stopping]) {
+    for (const known of [this.#silent, this.#steady, this.#heard, this.#stopping, this.#stopped]) {
       for (const member of [...known.keys()]) if (!present.has(member)) known.delete(member)
     }
     for (const progress of status.progress) {
       const { member } = progress
       const active = member === status.id || (progress.recentlyActive && stalled?.has(peerOf(member)) !== true)
       if (active && progress.answered > 0) this.#heard.add(member)
+      if (active) this.#stopped.delete(member)
       if (active) this.#silent.delete(member)
       // Silence before the first observation of it doesn't count, because this leader itself may have been suspended.
       else this.#silent.set(member, this.#silent.has(member) ? this.silentFor(member) + passed : 0)
@@ -61,6 +64,8 @@ export class MemberHealth {
   isActive (member: MemberId): boolean { return this.silentFor(member) <= this.options.graceMs && !this.isStopping(member) }
   /** Returns whether the member has announced its stop, and still responds. It does not count as active. */
   isStopping (member: MemberId): boolean { return this.#stopping.has(member) }
+  /** Returns whether the member has been silent since it announced its stop. */
+  hasStopped (member: MemberId): boolean { return this.#stopped.has(member) }
   /** Returns whether the member did not respond at the last observation. */
   isSilent (member: MemberId): boolean { return this.#silent.has(member) }
   /** Returns the length of the member's silence, in ms. 0 if it responds or is unknown. */
@@ -77,8 +82,11 @@ export class MemberHealth {
   untilNoticeEnds (): number { return Math.max(0, Math.min(...this.#stopping.values()) - (this.#lookedAt ?? 0)) }
 
   #followStop (member: MemberId, active: boolean, now: number): void {
-    // This silence is no lost heartbeat, so it gets no grace.
-    if (!active) this.#silent.set(member, Math.max(this.silentFor(member), this.options.graceMs + 1))
+    if (!active) {
+      // This silence is no lost heartbeat, so it gets no grace.
+      this.#silent.set(member, Math.max(this.silentFor(member), this.options.graceMs + 1))
+      this.#stopped.add(member)
+    }
     if (!active || now >= (this.#stopping.get(member) ?? 0)) this.#stopping.delete(member)
   }
 

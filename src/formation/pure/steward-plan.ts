@@ -75,7 +75,7 @@ export function mayChange (status: RaftStatus): boolean {
 export function planStewardship (view: StewardView): Plan | undefined {
   const { status, record } = view
   if (!mayChange(status) || !isHealthy(view, status.configuration.voters)) return undefined
-  const plan = admit(view) ?? dropDoubles(view) ?? revote(view) ?? dropAbsent(view) ??
+  const plan = admit(view) ?? dropDoubles(view) ?? replaceStopped(view) ?? revote(view) ?? dropAbsent(view) ??
     { changes: [], why: 'absent members are recorded' }
   const noted = recordAbsent(plan.record ?? record, absentees(view, plan.changes))
   // Only a change of who is absent is worth a log entry, not a change of the time since when.
@@ -117,6 +117,13 @@ export function readyLearners (view: Pick<StewardView, 'status' | 'health' | 'ca
   return hopefulLearners(view)
     .filter(member => health.steadyFor(member) >= options.stableMs)
     .sort((a, b) => health.steadyFor(b) - health.steadyFor(a) || (a < b ? -1 : 1))
+}
+
+/** Returns the learners that can take the vote of a member that stops, the steadiest first. They need not have kept up for long. */
+export function heirsOf (view: Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'>): MemberId[] {
+  const { health, options } = view
+  return readyLearners({ ...view, options: { ...options, stableMs: 0 } })
+    .filter(learner => !health.isSilent(learner) && health.keepsUp(learner))
 }
 
 /** Returns the learners that want a vote and respond. They get one once they have kept up for a while. */
@@ -206,6 +213,20 @@ function dropDoubles ({ status, health }: StewardView): Plan | undefined {
   const double = membersOf(status).find(member => !health.isActive(member) && hasActiveTwin(member))
   if (double === undefined || !isHealthy({ health }, status.configuration.voters.filter(voter => voter !== double))) return undefined
   return { changes: [{ op: 'remove', member: double }], why: 'its peer is a member with another incarnation, which answers' }
+}
+
+/**
+ * Gives the votes of members that have stopped in order to learners that came later. A platform that stops a node before it starts the
+ * replacement goes on as soon as that one serves, so the group cannot wait for `replaceMs`.
+ */
+function replaceStopped (view: StewardView): Plan | undefined {
+  const { status: { configuration: { voters } }, health } = view
+  const stopped = voters.filter(voter => health.hasStopped(voter))
+  const heirs = heirsOf(view).slice(0, stopped.length)
+  if (heirs.length === 0) return undefined
+  const replaced = stopped.slice(0, heirs.length)
+  const after = [...voters.filter(voter => !replaced.includes(voter)), ...heirs]
+  return { changes: changesToVoters(voters, after), why: 'a voter has stopped: a learner takes over' }
 }
 
 /**

@@ -1,6 +1,6 @@
 import { faultTolerance } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/link/member-id.js'
-import { changesToVoters, hopefulLearners, readyLearners } from './steward-plan.js'
+import { changesToVoters, heirsOf, hopefulLearners } from './steward-plan.js'
 import { unsafeReason } from './voters.js'
 import type { Plan, StewardView } from './steward-plan.js'
 import type { MemberId } from '../../raft/types.js'
@@ -22,7 +22,7 @@ export function planStop (view: StopView): Plan | undefined {
   // A member may have closed since its response. Its notice has ended then, but it does not run.
   const answers = (member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member)
   const runs = (member: MemberId): boolean => answers(member) && !health.isStopping(member)
-  const heirs = heirsOf(view)
+  const heirs = liveHeirs(view)
   // Those that stop come first. They give up their votes first, and keep them longest in a smaller group, because they have the most data.
   const idle = voters.filter(voter => !runs(voter)).sort((a, b) => Number(answers(b)) - Number(answers(a)))
   const running = [...voters.filter(runs), ...heirs.slice(0, idle.length)]
@@ -43,15 +43,10 @@ export function planStop (view: StopView): Plan | undefined {
  */
 export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean {
   const { status: { configuration: { voters, learners } }, health, record, liveMembers } = view
-  const heirs = heirsOf(view)
+  const heirs = liveHeirs(view)
   if (voters.filter(voter => health.isStopping(voter)).length <= heirs.length) return false
   const hopeful = knowsCandidates ? hopefulLearners(view) : learners.filter(learner => !record.learners.includes(peerOf(learner)))
   return hopeful.some(learner => liveMembers.has(learner) && !health.isStopping(learner) && !heirs.includes(learner))
 }
 
-/** Returns the learners that can take a vote now, the steadiest first. They need not have kept up for long, because a stop cannot wait. */
-function heirsOf (view: StopView): MemberId[] {
-  const { health, liveMembers, options } = view
-  return readyLearners({ ...view, options: { ...options, stableMs: 0 } })
-    .filter(learner => liveMembers.has(learner) && !health.isSilent(learner) && health.keepsUp(learner))
-}
+function liveHeirs (view: StopView): MemberId[] { return heirsOf(view).filter(learner => view.liveMembers.has(learner)) }
