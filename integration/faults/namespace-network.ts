@@ -173,7 +173,7 @@ export class NamespaceNetwork implements Network {
  * Returns a script that replaces itself with Node, so that the started process is the node. The kernel kills it when its parent ends,
  * because a paused process could not notice that.
  */
-function enterScript ({ entrance }: Namespace): string {
+export function enterScript ({ entrance }: Namespace): string {
   return `#!/bin/sh\nexec ${entrance.join(' ')} setpriv --pdeathsig KILL '${process.execPath.replaceAll("'", "'\\''")}' "$@"\n`
 }
 

@@ -1,96 +1,35 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { chown, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { programPath } from '../../../test/support/program.js'
+import { CliNode, runCli } from '../../support/cli-process.js'
 import { DeadPorts } from '../../support/dead-ports.js'
-import type { ChildProcess } from 'node:child_process'
+import type { CliEvent, CliResult } from '../../support/cli-process.js'
 
-const CLI = programPath('src/cli/main.js')
 const NS = '/raft/demo'
 
 let directory: string
-const started: RunningNode[] = []
+const started: CliNode[] = []
 beforeAll(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-cli-')) })
 afterAll(async () => {
   await Promise.all(started.map(async node => { await node.kill() }))
   await rm(directory, { recursive: true, force: true })
 })
 
-interface Result { code: number | null, out: string, err: string }
+async function run (...args: string[]): Promise<CliResult> { return await runCli(args) }
 
-function launch (args: readonly string[], cwd?: string): ChildProcess {
-  return spawn(process.execPath, [CLI, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd })
+function startIn (dataDir: string, args: readonly string[]): CliNode {
+  const node = new CliNode(dataDir, ['--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', ...args])
+  started.push(node)
+  return node
 }
 
-async function run (...args: string[]): Promise<Result> { return await runIn(undefined, ...args) }
-
-async function runIn (cwd: string | undefined, ...args: string[]): Promise<Result> {
-  const child = launch(args, cwd)
-  let out = ''
-  let err = ''
-  child.stdout?.on('data', (data: Buffer) => { out += data.toString() })
-  child.stderr?.on('data', (data: Buffer) => { err += data.toString() })
-  const [code] = await once(child, 'close') as [number | null]
-  return { code, out: out.trim(), err: err.trim() }
-}
-
-type Told = { event: string } & Record<string, unknown>
-
-/** `raftmesh start --json` in a process of its own. */
-class RunningNode {
-  readonly told: Told[] = []
-  readonly exit: Promise<number | null>
-  private readonly child: ChildProcess
-  private readonly waiting = new Set<() => void>()
-  private errors = ''
-
-  constructor (readonly dataDir: string, args: readonly string[]) {
-    this.child = launch(['start', '--json', '--data', dataDir, '--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', ...args])
-    this.exit = once(this.child, 'close').then(([code]) => code as number | null)
-    this.child.stderr?.on('data', (data: Buffer) => { this.errors += data.toString() })
-    createInterface({ input: this.child.stdout as NodeJS.ReadableStream }).on('line', line => {
-      this.told.push(JSON.parse(line) as Told)
-      for (const look of [...this.waiting]) look()
-    })
-    started.push(this)
-  }
-
-  async until (what: (told: Told) => boolean): Promise<Told> {
-    const found = this.told.find(what)
-    if (found !== undefined) return found
-    return await new Promise<Told>((resolve, reject) => {
-      const end = (): void => { this.waiting.delete(look) }
-      const look = (): void => {
-        const event = this.told.find(what)
-        if (event !== undefined) { end(); resolve(event) }
-      }
-      this.waiting.add(look)
-      this.exit.then(code => { end(); reject(new Error(`the node ended with ${String(code)} before ${what.toString()}: ${this.errors}`)) }, reject)
-    })
-  }
-
-  async addresses (): Promise<string[]> {
-    return (await this.until(({ event }) => event === 'node')).addresses as string[]
-  }
-
-  signal (name: NodeJS.Signals): void { this.child.kill(name) }
-
-  async kill (): Promise<void> {
-    if (this.child.exitCode === null && this.child.signalCode === null) this.child.kill('SIGKILL')
-    await this.exit
-  }
-}
-
-const startNode = (name: string, ...args: string[]): RunningNode => new RunningNode(join(directory, name), ['--namespace', NS, ...args])
-const settled = ({ event, leader }: Told): boolean => event === 'leader' && leader !== null
+const startNode = (name: string, ...args: string[]): CliNode => startIn(join(directory, name), ['--namespace', NS, ...args])
+const settled = ({ event, leader }: CliEvent): boolean => event === 'leader' && leader !== null
 
 describe('raftmesh', () => {
   /** One node for most tests. The path of its directory is longer than that of a socket may be. */
-  let node: RunningNode
+  let node: CliNode
   let at: string[]
   let address: string
   beforeAll(async () => {
@@ -129,7 +68,7 @@ describe('raftmesh', () => {
     const beside = ['--data', second.dataDir]
     // Waits until the node has started.
     const { code, out } = await run('ready', NS, ...beside)
-    const { peer } = await second.until(({ event }) => event === 'node') as Told & { peer: string }
+    const { peer } = await second.until(({ event }) => event === 'node') as CliEvent & { peer: string }
     expect({ code, out }).toEqual({ code: 0, out: `${NS} is ready on ${peer}` })
 
     expect(await run('member', 'remove', NS, peer, '--peer', address)).toMatchObject({ code: 1, err: expect.stringContaining('pass its operator token with --token-file') as string })
@@ -151,7 +90,7 @@ describe('raftmesh', () => {
   it('continues with its data after the node was killed, and ends it cleanly after SIGTERM', async () => {
     await node.kill()
     expect(await run('get', NS, 'k', ...at)).toMatchObject({ code: 1, err: expect.stringContaining('No node runs on') as string })
-    const again = new RunningNode(node.dataDir, ['--namespace', NS])
+    const again = startIn(node.dataDir, ['--namespace', NS])
     expect(await again.until(({ event, phase }) => event === 'formation' && phase === 'restored')).toMatchObject({ detail: expect.stringContaining('continues in cluster') as string })
     expect(await run('get', NS, 'k', ...at)).toEqual({ code: 0, out: 'v', err: '' })
     again.signal('SIGTERM')
@@ -164,10 +103,10 @@ describe('raftmesh', () => {
     const first = startNode('a', '--expect', '3')
     const join = (await first.addresses()).flatMap(address => ['--join', address])
     const nodes = [first, startNode('c', '--expect', '3', ...join), startNode('d', '--expect', '3', ...join)]
-    const [{ leader }] = await Promise.all(nodes.map(async node => await node.until(settled))) as [Told]
+    const [{ leader }] = await Promise.all(nodes.map(async node => await node.until(settled))) as [CliEvent]
     const peers = await Promise.all(nodes.map(async node => (await node.until(({ event }) => event === 'node')).peer as string))
-    const gone = nodes[peers.indexOf(leader as string)] as RunningNode
-    const [other] = nodes.filter(node => node !== gone) as [RunningNode]
+    const gone = nodes[peers.indexOf(leader as string)] as CliNode
+    const [other] = nodes.filter(node => node !== gone) as [CliNode]
     gone.signal('SIGINT')
     expect(await gone.exit).toBe(0)
     const next = await other.until(told => settled(told) && told.leader !== leader)
@@ -193,7 +132,7 @@ describe('raftmesh', () => {
       await symlink('/', path)
     }
     for (const command of [['start', '--namespace', NS, '--listen', '/ip4/127.0.0.1/tcp/0'], ['get', NS, 'k']]) {
-      const { code, err } = await runIn(directory, ...command)
+      const { code, err } = await runCli(command, { cwd: directory })
       expect(code).not.toBe(0)
       expect(err).toContain('./raftmesh-data in this directory belongs to another user')
     }

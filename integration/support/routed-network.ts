@@ -1,0 +1,126 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Namespace } from '../faults/namespace.js'
+import { enterScript } from '../faults/namespace-network.js'
+import { absent } from '../faults/probe.js'
+import { CliNode } from './cli-process.js'
+
+/** Port on which the nodes listen. */
+export const PORT = 4_001
+/** Reserved for documentation. No namespace has a route out of this network. */
+const INTERNET = '198.51.100'
+
+/** A machine on a {@link RoutedNetwork}. */
+export interface Host {
+  readonly name: string
+  /** Program that runs Node on this machine. */
+  readonly execPath: string
+  /** The address from which the others see it come: its own, or that of its router. */
+  publicAddress: string
+}
+
+export interface HomeOptions {
+  /** Port of the router that leads to `PORT` of the machine. Default: the router drops all connections from outside. */
+  readonly forward?: number
+  /** The first three numbers of the machine's own address. Default: the same in every home, as routers are sold. */
+  readonly subnet?: string
+}
+
+/** A small internet in network namespaces: servers that everybody can dial, and homes behind masquerading routers. */
+export class RoutedNetwork implements AsyncDisposable {
+  readonly #namespaces: Namespace[] = []
+  readonly #machines = new Map<Host, Namespace>()
+  readonly #nodes: CliNode[] = []
+  #lastNumber = 0
+
+  private constructor (readonly directory: string, private readonly hub: Namespace) {}
+
+  static async open (): Promise<RoutedNetwork> {
+    const hub = await Namespace.create()
+    const network = new RoutedNetwork(await mkdtemp(join(tmpdir(), 'raftmesh-routed-')), hub)
+    await hub.run(['ip', '-batch', '-'], 'link add switch type bridge\nlink set switch up\n')
+    return network
+  }
+
+  /** Returns why this machine cannot build such a network, or undefined if it can. */
+  static async whyMissing (): Promise<string | undefined> {
+    const programs = await absent(['unshare', 'nsenter', 'setpriv', 'ip', 'nft', 'sysctl'])
+    if (programs.length > 0) return `${programs.join(', ')} not found, of util-linux, iproute2, nftables and procps`
+    try {
+      await using network = await RoutedNetwork.open()
+      await network.home('probe')
+      return undefined
+    } catch (error) {
+      return `no network namespaces with nftables: ${(error as Error).message.replaceAll('\n', ' ')}`
+    }
+  }
+
+  async server (name: string): Promise<Host> {
+    const machine = await this.#create()
+    return await this.#host(name, machine, await this.#plugIn(machine))
+  }
+
+  async home (name: string, options: HomeOptions = {}): Promise<Host> {
+    const machine = await this.#create()
+    return await this.#host(name, machine, await this.#addRouter(machine, options))
+  }
+
+  /** Carries a machine to another home. Its connections go silent, and nobody is notified. */
+  async move (host: Host, options: HomeOptions = {}): Promise<void> {
+    const machine = this.#machines.get(host) as Namespace
+    await machine.run(['ip', 'link', 'delete', 'eth0'])
+    host.publicAddress = await this.#addRouter(machine, options)
+  }
+
+  /** Runs `raftmesh start` on a machine. A second call for that machine uses the same data directory. */
+  start (host: Host, ...args: string[]): CliNode {
+    const node = new CliNode(join(this.directory, host.name), ['--name', host.name, '--listen', `0.0.0.0:${PORT}`, ...args], host)
+    this.#nodes.push(node)
+    return node
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    await Promise.all(this.#nodes.map(async node => { await node.kill() }))
+    await Promise.all([...this.#namespaces, this.hub].map(async namespace => { await namespace[Symbol.asyncDispose]() }))
+    await rm(this.directory, { recursive: true, force: true })
+  }
+
+  async #create (): Promise<Namespace> {
+    const namespace = await Namespace.create(this.hub)
+    this.#namespaces.push(namespace)
+    return namespace
+  }
+
+  async #host (name: string, machine: Namespace, publicAddress: string): Promise<Host> {
+    const host = { name, execPath: join(this.directory, `enter-${name}`), publicAddress }
+    await writeFile(host.execPath, enterScript(machine), { mode: 0o700 })
+    this.#machines.set(host, machine)
+    return host
+  }
+
+  /** Connects a namespace to the internet, and returns its address. Packets for private addresses vanish there without a response. */
+  async #plugIn (namespace: Namespace): Promise<string> {
+    const number = ++this.#lastNumber
+    await this.hub.run(['ip', '-batch', '-'], `link add port${number} type veth peer name eth0 netns ${namespace.pid}\nlink set port${number} master switch up\n`)
+    await namespace.run(['ip', '-batch', '-'], [
+      'link set lo up', `address add ${INTERNET}.${number}/24 dev eth0`, 'link set eth0 up',
+      `neighbour add ${INTERNET}.254 lladdr 02:00:00:00:00:fe dev eth0`, `route add default via ${INTERNET}.254`, ''
+    ].join('\n'))
+    return `${INTERNET}.${number}`
+  }
+
+  async #addRouter (machine: Namespace, { forward, subnet = '192.168.1' }: HomeOptions): Promise<string> {
+    const router = await this.#create()
+    const publicAddress = await this.#plugIn(router)
+    await router.run(['ip', '-batch', '-'], `link add lan type veth peer name eth0 netns ${machine.pid}\naddress add ${subnet}.1/24 dev lan\nlink set lan up\n`)
+    await router.run(['sysctl', '--quiet', 'net.ipv4.ip_forward=1'])
+    await router.run(['nft', '--file', '-'], `table ip router {
+      chain inward { type nat hook prerouting priority dstnat; ${forward === undefined ? '' : `iifname eth0 tcp dport ${forward} dnat to ${subnet}.2:${PORT};`} }
+      chain outward { type nat hook postrouting priority srcnat; oifname eth0 masquerade; }
+      chain input { type filter hook input priority filter; iifname eth0 drop; }
+    }\n`)
+    await machine.run(['ip', '-batch', '-'], `link set lo up\naddress add ${subnet}.2/24 dev eth0\nlink set eth0 up\nroute add default via ${subnet}.1\n`)
+    return publicAddress
+  }
+}
