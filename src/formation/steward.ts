@@ -103,7 +103,7 @@ export class Steward implements AsyncDisposable {
       const repeater = new Repeater(this.ports.clock, async stopping => {
         const view = this.#look()
         const isChangeDue = planStewardship(view) !== undefined
-        if (isChangeDue) await this.#change(stopping)
+        if (isChangeDue) await this.#change(view, stopping)
         const pause = Math.min(this.#untilNextCheck(isChangeDue ? undefined : view), view.health.untilNoticeEnds())
         if (this.#term !== undefined) this.#term.plannedMs = pause
         return pause
@@ -269,10 +269,13 @@ export class Steward implements AsyncDisposable {
     return view
   }
 
-  async #change ({ signal }: LazyAbortController): Promise<void> {
+  async #change ({ status, health }: StewardView, { signal }: LazyAbortController): Promise<void> {
+    const hasStopped = (member: MemberId): boolean => health.hasStopped(member)
+    // The replacement of a voter that has stopped must not wait for its response.
+    const skips = status.configuration.voters.some(hasStopped) ? hasStopped : undefined
     // Check again who responds: a member may have died since the last heartbeat, and a change that cannot commit would stop the group. Then
     // plan again, because a member that was silent may have responded.
-    const liveMembers = this.storing(await this.ports.group.liveMembers({ signal }))
+    const liveMembers = this.storing(await this.ports.group.liveMembers({ signal, skips }))
     const now = this.view()
     const plan = planStewardship(now)
     if (plan === undefined) return

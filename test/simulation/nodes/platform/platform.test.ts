@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../../../src/node/member/cluster.js'
+import { whyNotServing } from '../../../../src/node/service/node-readiness.js'
 import { inMacrotask } from '../drain.js'
 import { runStory } from '../everyday/run.js'
 import { IDLE_MS } from './deployment.js'
@@ -33,8 +34,8 @@ describe('a member with a frozen disk', () => {
 })
 
 describe('an orderly stop', () => {
-  async function stop (nodes: number, run: (people: People, leader: SimNode, others: SimNode[]) => Promise<void>, seed = 1): Promise<void> {
-    const setting = { nodes, founded: [Array.from({ length: nodes }, (_, i) => i)], thinkMs: IDLE_MS }
+  async function stop (nodes: number, run: (people: People, leader: SimNode, others: SimNode[]) => Promise<void>, seed = 1, later = 0): Promise<void> {
+    const setting = { nodes, founded: [Array.from({ length: nodes }, (_, i) => i)], thinkMs: IDLE_MS, later }
     await inMacrotask(() => runStory({
       name: 'a node stops',
       setting,
@@ -47,6 +48,24 @@ describe('an orderly stop', () => {
       }
     }, seed))
   }
+
+  it.each(['leader', 'follower'])('of a %s gives its vote to a replacement that starts later, so that a crash may follow', async role => {
+    let voters = 0
+    await stop(3, async (people, leader, [follower, other]) => {
+      const [stopping, crashing] = role === 'leader' ? [leader, follower] : [follower, leader]
+      await people.stop(stopping)
+      const replacement = people.newcomer()
+      people.introduce(replacement, other)
+      await people.start(replacement)
+      await people.until('the probe passes', 5_000, () => whyNotServing(people.handle(replacement)) === undefined)
+      await people.sleep(1_000)
+      voters = [crashing, other, replacement].filter(node => people.isVoter(node)).length
+      await people.kill(crashing)
+      await people.writeAtLast(replacement, 10_000)
+      await people.start([stopping, crashing])
+    }, 1, 1)
+    expect(voters).toBe(3)
+  })
 
   it('waits for the response to a write that the member has forwarded', async () => {
     let outcome = 'none'
