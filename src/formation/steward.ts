@@ -4,7 +4,7 @@ import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
 import { readinessOf, safetyAtLeader } from './pure/readiness.js'
-import { formerMembers, hopefulLearners, planStewardship, untilDue } from './pure/steward-plan.js'
+import { DEFAULT_REPLACE_MS, formerMembers, hopefulLearners, planStewardship, untilDue } from './pure/steward-plan.js'
 import { unsafeReason, votersAfter } from './pure/voters.js'
 import { Repeater } from '../base/async/repeater.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
@@ -39,8 +39,8 @@ export interface StewardPorts {
 }
 
 export const stewardDefaults: StewardOptions = {
-  maxVoters: 5, minVoters: 3, stableMs: 2_000, replaceMs: 10_000, removeMs: 24 * 60 * 60_000, graceMs: 2_000, maxStepMs: 5_000,
-  maxLag: 1_000, maxMembers: 128
+  maxVoters: 5, minVoters: 3, stableMs: 2_000, replaceMs: DEFAULT_REPLACE_MS, removeMs: 24 * 60 * 60_000, graceMs: 2_000,
+  maxStepMs: 5_000, maxLag: 1_000, maxMembers: 128
 }
 
 /** Maximum number of nodes whose join requests wait for a commit. */
@@ -102,9 +102,9 @@ export class Steward implements AsyncDisposable {
     if (leading) {
       const repeater = new Repeater(this.ports.clock, async stopping => {
         const view = this.#look()
-        const isChangeDue = planStewardship(view) !== undefined
-        if (isChangeDue) await this.#change(view, stopping)
-        const pause = Math.min(this.#untilNextCheck(isChangeDue ? undefined : view), view.health.untilNoticeEnds())
+        const due = planStewardship(view)
+        if (due !== undefined) await this.#change(due, stopping)
+        const pause = Math.min(this.#untilNextCheck(due === undefined ? view : undefined), view.health.untilNoticeEnds())
         if (this.#term !== undefined) this.#term.plannedMs = pause
         return pause
       }, error => { this.ports.onProgress(`membership could not be changed: ${asError(error).message}`) }, CHECK_MS)
@@ -269,10 +269,7 @@ export class Steward implements AsyncDisposable {
     return view
   }
 
-  async #change ({ status, health }: StewardView, { signal }: LazyAbortController): Promise<void> {
-    const hasStopped = (member: MemberId): boolean => health.hasStopped(member)
-    // The replacement of a voter that has stopped must not wait for its response.
-    const skips = status.configuration.voters.some(hasStopped) ? hasStopped : undefined
+  async #change ({ skips }: Plan, { signal }: LazyAbortController): Promise<void> {
     // Check again who responds: a member may have died since the last heartbeat, and a change that cannot commit would stop the group. Then
     // plan again, because a member that was silent may have responded.
     const liveMembers = this.storing(await this.ports.group.liveMembers({ signal, skips }))

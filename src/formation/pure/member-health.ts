@@ -24,8 +24,8 @@ export class MemberHealth {
   readonly #heard = new Set<MemberId>()
   /** Members that have announced their stop, with the time at which that notice ends. */
   readonly #stopping = new Map<MemberId, number>()
-  /** Members that went silent after such a notice, and have not returned. */
-  readonly #stopped = new Set<MemberId>()
+  /** Every member, with those that were silent when it was admitted, and have been ever since. */
+  readonly #missedBy = new Map<MemberId, readonly MemberId[]>()
   #lookedAt: number | undefined
 
   constructor (private readonly options: HealthOptions) {}
@@ -37,15 +37,16 @@ export class MemberHealth {
   observe (now: number, status: RaftStatus, plannedMs = 0, stalled?: ReadonlySet<string>): void {
     const passed = Math.min(now - (this.#lookedAt ?? now), Math.max(this.options.maxStepMs, plannedMs))
     this.#lookedAt = now
+    const isSilent = (member: MemberId): boolean => this.isSilent(member)
     const present = new Set(status.progress.map(({ member }) => member))
-    for (const known of [this.#silent, this.#steady, this.#heard, this.#stopping, this.#stopped]) {
+    for (const known of [this.#silent, this.#steady, this.#heard, this.#stopping, this.#missedBy]) {
       for (const member of [...known.keys()]) if (!present.has(member)) known.delete(member)
     }
+    for (const member of present) this.#missedBy.set(member, this.#missedBy.get(member)?.filter(isSilent) ?? [...this.#silent.keys()])
     for (const progress of status.progress) {
       const { member } = progress
       const active = member === status.id || (progress.recentlyActive && stalled?.has(peerOf(member)) !== true)
       if (active && progress.answered > 0) this.#heard.add(member)
-      if (active) this.#stopped.delete(member)
       if (active) this.#silent.delete(member)
       // Silence before the first observation of it doesn't count, because this leader itself may have been suspended.
       else this.#silent.set(member, this.#silent.has(member) ? this.silentFor(member) + passed : 0)
@@ -64,10 +65,13 @@ export class MemberHealth {
   isActive (member: MemberId): boolean { return this.silentFor(member) <= this.options.graceMs && !this.isStopping(member) }
   /** Returns whether the member has announced its stop, and still responds. It does not count as active. */
   isStopping (member: MemberId): boolean { return this.#stopping.has(member) }
-  /** Returns whether the member has been silent since it announced its stop. */
-  hasStopped (member: MemberId): boolean { return this.#stopped.has(member) }
   /** Returns whether the member did not respond at the last observation. */
   isSilent (member: MemberId): boolean { return this.#silent.has(member) }
+  /** Returns whether `member` has been silent since before this leader admitted `newcomer`. */
+  wasGoneBefore (member: MemberId, newcomer: MemberId): boolean {
+    return !this.isActive(member) && this.#missedBy.get(newcomer)?.includes(member) === true
+  }
+
   /** Returns the length of the member's silence, in ms. 0 if it responds or is unknown. */
   silentFor (member: MemberId): number { return this.#silent.get(member) ?? 0 }
   /** Returns whether the member responds and has nearly all committed entries. */
@@ -82,11 +86,8 @@ export class MemberHealth {
   untilNoticeEnds (): number { return Math.max(0, Math.min(...this.#stopping.values()) - (this.#lookedAt ?? 0)) }
 
   #followStop (member: MemberId, active: boolean, now: number): void {
-    if (!active) {
-      // This silence is no lost heartbeat, so it gets no grace.
-      this.#silent.set(member, Math.max(this.silentFor(member), this.options.graceMs + 1))
-      this.#stopped.add(member)
-    }
+    // This silence is no lost heartbeat, so it gets no grace.
+    if (!active) this.#silent.set(member, Math.max(this.silentFor(member), this.options.graceMs + 1))
     if (!active || now >= (this.#stopping.get(member) ?? 0)) this.#stopping.delete(member)
   }
 

@@ -51,8 +51,12 @@ export interface Plan {
   readonly changes: readonly MemberChange[]
   /** New group record, to be committed with the changes. Undefined if it stays the same. */
   readonly record?: GroupRecord
+  /** Selects members for whose response the change need not wait. */
+  readonly skips?: (member: MemberId) => boolean
   readonly why: string
 }
+
+export const DEFAULT_REPLACE_MS = 10_000
 
 /** Silence after which a member is recorded as absent. Each record is an entry in the log, so short outages are not recorded. */
 const ABSENT_MS = 60_000
@@ -75,7 +79,7 @@ export function mayChange (status: RaftStatus): boolean {
 export function planStewardship (view: StewardView): Plan | undefined {
   const { status, record } = view
   if (!mayChange(status) || !isHealthy(view, status.configuration.voters)) return undefined
-  const plan = admit(view) ?? dropDoubles(view) ?? replaceStopped(view) ?? revote(view) ?? dropAbsent(view) ??
+  const plan = admit(view) ?? dropDoubles(view) ?? promoteReplacement(view) ?? revote(view) ?? dropAbsent(view) ??
     { changes: [], why: 'absent members are recorded' }
   const noted = recordAbsent(plan.record ?? record, absentees(view, plan.changes))
   // Only a change of who is absent is worth a log entry, not a change of the time since when.
@@ -119,7 +123,7 @@ export function readyLearners (view: Pick<StewardView, 'status' | 'health' | 'ca
     .sort((a, b) => health.steadyFor(b) - health.steadyFor(a) || (a < b ? -1 : 1))
 }
 
-/** Returns the learners that can take the vote of a member that stops, the steadiest first. They need not have kept up for long. */
+/** Returns the learners that can take a vote now, the steadiest first. They need not have kept up for long. */
 export function heirsOf (view: Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'>): MemberId[] {
   const { health, options } = view
   return readyLearners({ ...view, options: { ...options, stableMs: 0 } })
@@ -216,17 +220,19 @@ function dropDoubles ({ status, health }: StewardView): Plan | undefined {
 }
 
 /**
- * Gives the votes of members that have stopped in order to learners that came later. A platform that stops a node before it starts the
- * replacement goes on as soon as that one serves, so the group cannot wait for `replaceMs`.
+ * Gives the vote of a silent member to a learner that has joined since. A platform that starts a replacement after the end of the old node
+ * goes on as soon as it serves, so the group cannot wait. A user who has raised `replaceMs` wants that wait.
  */
-function replaceStopped (view: StewardView): Plan | undefined {
-  const { status: { configuration: { voters } }, health } = view
-  const stopped = voters.filter(voter => health.hasStopped(voter))
-  const heirs = heirsOf(view).slice(0, stopped.length)
-  if (heirs.length === 0) return undefined
-  const replaced = stopped.slice(0, heirs.length)
-  const after = [...voters.filter(voter => !replaced.includes(voter)), ...heirs]
-  return { changes: changesToVoters(voters, after), why: 'a voter has stopped: a learner takes over' }
+function promoteReplacement (view: StewardView): Plan | undefined {
+  const { status: { configuration: { voters } }, health, options } = view
+  if (options.replaceMs > DEFAULT_REPLACE_MS) return undefined
+  for (const heir of heirsOf(view)) {
+    const gone = voters.find(voter => health.wasGoneBefore(voter, heir))
+    if (gone === undefined) continue
+    const changes = changesToVoters(voters, [...voters.filter(voter => voter !== gone), heir])
+    return { changes, skips: member => member === gone, why: 'a voter is gone: the node that has joined since takes over' }
+  }
+  return undefined
 }
 
 /**

@@ -54,6 +54,7 @@ describe('an orderly stop', () => {
     await stop(3, async (people, leader, [follower, other]) => {
       const [stopping, crashing] = role === 'leader' ? [leader, follower] : [follower, leader]
       await people.stop(stopping)
+      await people.sleep(2_000)
       const replacement = people.newcomer()
       people.introduce(replacement, other)
       await people.start(replacement)
