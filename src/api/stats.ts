@@ -79,8 +79,9 @@ export interface ClusterStats {
    */
   readonly faultTolerance?: number | undefined
   /**
-   * The causes that lower `faultTolerance`, for people: a voter that does not answer, is stopping or has a stalled disk, or two voters
-   * that do not reach each other. Each entry names the nodes. Absent if nothing is known to be wrong.
+   * The causes that lower `faultTolerance`, for people: a voter that does not answer, is stopping, is short of disk space or has a
+   * stalled disk, or two voters that do not reach each other.
+   * Each entry names the nodes. Absent if nothing is known to be wrong.
    */
   readonly faults?: readonly string[] | undefined
   /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */

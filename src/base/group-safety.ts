@@ -3,16 +3,20 @@ import { faultTolerance } from '../raft/quorum.js'
 /** Two nodes without a direct path. With `relay`, that node carries their traffic. Without it, they do not reach each other. */
 export interface WeakPath { readonly ends: readonly [string, string], readonly relay?: string | undefined }
 
+/** A node that is `short` of disk space still stores log entries. One that is `full` does not. */
+export type Shortage = 'short' | 'full'
+
 /** Known trouble of nodes, which concerns all their groups. Nodes are named by their peer ids. */
 export interface NodeFacts {
   /** Nodes whose disk does not finish a write. */
   readonly stalled: ReadonlySet<string>
+  readonly shortages: ReadonlyMap<string, Shortage>
   readonly paths: readonly WeakPath[]
   /** Returns the name of a node for people. */
   readonly describe: (peer: string) => string
 }
 
-export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), paths: [], describe: peer => peer }
+export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), shortages: new Map(), paths: [], describe: peer => peer }
 
 /** Why a voter does not count, as far as its group can see. */
 export type Absence = 'silent' | 'stopping'
@@ -34,20 +38,46 @@ export interface GroupSafety {
   readonly faults: readonly string[]
 }
 
-const REASONS = { silent: 'does not answer', stopping: 'is stopping', stalled: 'has a disk that does not finish its writes' }
+const REASONS = {
+  silent: 'does not answer',
+  stopping: 'is stopping',
+  stalled: 'has a disk that does not finish its writes',
+  short: 'is short of disk space',
+  full: 'has a full disk'
+}
+const GROWTH_REFUSED = 'writes that need more space are refused'
 
 /**
  * Returns how safe a group is. A fault tolerance of k means that whichever k nodes die now, the rest has or elects a leader, and commits.
  * Every signal of health derives from this function.
+ *
+ * Voters that are short of space do not count, because ordinary writes need a majority with room. But they never make the number negative:
+ * the group has not lost its majority, and still commits deletions and changes of its members.
  */
 export function safetyOf (view: SafetyView): GroupSafety {
+  const storing = safetyWithout(view, ['full'])
+  if (view.nodes.shortages.size === 0) return storing
+  const roomy = safetyWithout(view, ['full', 'short'])
+  const faults = [...new Set([...roomy.faults, ...storing.faults])]
+  if (storing.faultTolerance < 0) return { ...storing, faults }
+  if (roomy.faultTolerance < 0) return { faultTolerance: 0, faults: [...faults, GROWTH_REFUSED] }
+  return { faultTolerance: Math.min(roomy.faultTolerance, storing.faultTolerance), faults }
+}
+
+/** Returns whether all voters answer, reach each other and store log entries, although some may be short of space. */
+export const lacksOnlySpace = (faults: readonly string[]): boolean =>
+  faults.every(fault => fault === GROWTH_REFUSED || fault.endsWith(REASONS.short))
+
+/** Returns how safe a group is, if voters with one of the `excluded` shortages do not count. */
+function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupSafety {
   const { configuration: { voters, outgoing }, absenceOf, nodeOf, nodes } = view
   const halves = outgoing.length === 0 ? [voters] : [voters, outgoing]
   const faults: string[] = []
   const working: string[] = []
   for (const voter of new Set(halves.flat())) {
     const absence = absenceOf(voter)
-    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? 'stalled' : absence
+    const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? 'stalled' : absence ?? shortage
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }

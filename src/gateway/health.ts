@@ -1,4 +1,4 @@
-import { describeShortfall } from '../base/group-safety.js'
+import { describeShortfall, lacksOnlySpace } from '../base/group-safety.js'
 import { nodeFailure } from '../node/service/node-failure.js'
 import { whyNodeNotReady, whyNotServing } from '../node/service/node-readiness.js'
 import type { ServedNamespaces } from './served-namespaces.js'
@@ -19,9 +19,12 @@ const canSpareThisNode: Check = (cluster, isServed) => {
   if (stats.faultTolerance === undefined) {
     return `${stats.leader === undefined ? 'there is no leader' : 'the leader is new'}, so it is not known how many voters may fail`
   }
-  const { faultTolerance, faults = [], diskStalled = false } = stats
-  // A voter with a stalled disk is not counted, so the group has its majority without it.
-  if (faultTolerance >= (diskStalled ? 0 : 1)) return undefined
+  const { faultTolerance, faults = [], diskStalled = false, disk, configuration: { voters, outgoing } } = stats
+  // A voter with a stalled or full disk is not counted, so the group has its majority without it.
+  if (faultTolerance >= (diskStalled || disk?.state === 'full' ? 0 : 1)) return undefined
+  // Ordinary writes do not depend on a voter that is short of space, and it may need a restart to get a larger disk.
+  const keepsMajority = faults.length > 0 && lacksOnlySpace(faults) && voters.length >= 3 && outgoing.length === 0
+  if (disk?.state === 'short' && keepsMajority) return undefined
   return describeShortfall({ faultTolerance, faults: isServed === true ? faults : [] })
 }
 

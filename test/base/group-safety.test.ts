@@ -1,15 +1,16 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NO_NODE_FACTS, safetyOf } from '../../src/base/group-safety.js'
-import type { GroupSafety, SafetyView, WeakPath } from '../../src/base/group-safety.js'
+import type { GroupSafety, SafetyView, Shortage, WeakPath } from '../../src/base/group-safety.js'
 
 interface Situation {
   voters: string[], outgoing?: string[], leader?: string | undefined, silent?: string[], stopping?: string[], stalled?: string[], paths?: WeakPath[]
+  shortages?: Record<string, Shortage>
 }
 
-function safety ({ voters, outgoing = [], leader, silent = [], stopping = [], stalled = [], paths = [] }: Situation): GroupSafety {
+function safety ({ voters, outgoing = [], leader, silent = [], stopping = [], stalled = [], paths = [], shortages = {} }: Situation): GroupSafety {
   const absenceOf: SafetyView['absenceOf'] = voter => stopping.includes(voter) ? 'stopping' : silent.includes(voter) ? 'silent' : undefined
-  return safetyOf({ configuration: { voters, outgoing }, leader, absenceOf, nodeOf: voter => voter, nodes: { ...NO_NODE_FACTS, stalled: new Set(stalled), paths } })
+  return safetyOf({ configuration: { voters, outgoing }, leader, absenceOf, nodeOf: voter => voter, nodes: { ...NO_NODE_FACTS, stalled: new Set(stalled), shortages: new Map(Object.entries(shortages)), paths } })
 }
 
 const subsets = (items: string[]): string[][] => items.reduce<string[][]>((all, item) => [...all, ...all.map(set => [...set, item])], [[]])
@@ -55,6 +56,10 @@ describe('the safety of a group', () => {
     [{ silent: ['c'] }, 0, ['node c does not answer']],
     [{ stopping: ['c'] }, 0, ['node c is stopping']],
     [{ stalled: ['b', 'learner'] }, 0, ['node b has a disk that does not finish its writes']],
+    [{ shortages: { b: 'short', learner: 'full' } }, 0, ['node b is short of disk space']],
+    [{ shortages: { b: 'short' }, silent: ['b'] }, 0, ['node b does not answer']],
+    [{ shortages: { b: 'short' }, silent: ['c'] }, 0, ['node b is short of disk space', 'node c does not answer', 'writes that need more space are refused']],
+    [{ shortages: { b: 'full' }, silent: ['c'] }, -1, ['node b has a full disk', 'node c does not answer']],
     [{ silent: ['b', 'c'] }, -1, ['node b does not answer', 'node c does not answer']],
     [{ paths: [{ ends: ['b', 'c'] }] }, 0, ['nodes b and c do not reach each other']],
     [{ paths: [{ ends: ['b', 'c'], relay: 'a' }] }, 0, ['nodes b and c reach each other only through a']],

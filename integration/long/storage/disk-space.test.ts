@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { execute, parseCommand } from '../../../src/cli/args.js'
+import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode, DiskFullError, NotAuthorizedError } from '../../../src/index.js'
 import { directoryBytes } from '../../../src/storage/index.js'
 import { LocalNodes } from '../../support/local-nodes.js'
@@ -97,6 +98,32 @@ describe('three nodes', () => {
 
   const refusalOf = async (write: Promise<unknown>): Promise<unknown> => await write.then(() => undefined, (error: unknown) => error)
   const statesOf = (nodes: readonly RaftNode[]): unknown[] => nodes.map(({ raft }) => raft.stats().disk?.state)
+
+  it('do not count a voter that lacks space, and survive the stop that they allow', async () => {
+    await using nodes = await LocalNodes.start([])
+    const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }
+    const clusters = await start(nodes, async name => await Promise.resolve(free[name]))
+    await using healthy = await serveHttp(nodes.all[1], { port: 0 })
+    await using lacking = await serveHttp(nodes.all[2], { port: 0 })
+    const probe = async ({ url }: { url: string }, path: string): Promise<number> => (await fetch(new URL(path, url))).status
+    const words = (): string[] => clusters.map(cluster => `${cluster.stats().faultTolerance} ${cluster.stats().faults?.join() ?? ''}`)
+    const allSay = async (word: RegExp): Promise<void> => {
+      await expect.poll(words, { timeout: 20_000 }).toEqual(NAMES.map(() => expect.stringMatching(word) as unknown))
+    }
+    for (const [bytes, word] of [[RESERVE / 2, /^0 node node-c.* is short of disk space$/], [400_000, /^0 node node-c.* has a full disk$/]] as const) {
+      free.c = bytes
+      await allSay(word)
+      await clusters[0].set('key', 'two voters have room')
+      await expect(clusters[1].ready({ timeout: 1_000 })).rejects.toThrow(/no voter may fail now: node node-c.* disk/)
+      expect(await probe(healthy, '/safe-to-stop')).toBe(503)
+      expect([await probe(lacking, '/safe-to-stop'), await probe(lacking, '/ready'), await probe(healthy, '/ready')]).toEqual([200, 200, 200])
+    }
+    free.c = 2 * RESERVE
+    await allSay(/^1 $/)
+    await clusters[0].ready()
+    await nodes.all[1].stop()
+    await clusters[0].set('key', 'one voter was allowed to fail')
+  }, 120_000)
 
   it('with equally full disks refuse growth, serve reads and deletions, and recover', async () => {
     await using nodes = await LocalNodes.start([])

@@ -1,3 +1,4 @@
+import { NO_NODE_FACTS } from '../../base/group-safety.js'
 import { HealthReports } from './health-reports.js'
 import type { HealthReportsInit } from './health-reports.js'
 import type { Timer } from '../../base/async/clock.js'
@@ -14,6 +15,8 @@ export interface NodeHealthInit extends Pick<HealthReportsInit, 'clock' | 'log' 
   }
   /** Returns the node that carries all connections to a peer. Undefined if one of them is direct. */
   readonly relayTo?: (peer: string) => string | undefined
+  /** Returns the nodes that are below their reserve of disk space, this one included. */
+  readonly shortages?: () => NodeFacts['shortages'] | undefined
   readonly describe: NodeFacts['describe']
   readonly warn: (message: string) => void
 }
@@ -28,6 +31,8 @@ const MIN_STALL_MS = 2_000
 const WARNING_MS = 60_000
 /** Maximum number of paths in a report. */
 const MAX_PATHS = 256
+
+const summaryOf = ({ stalled, shortages, paths }: NodeFacts): string => JSON.stringify([[...stalled].sort(), [...shortages].sort(), paths])
 
 /**
  * Finds out whether this node's disk finishes its writes, and which neighbours the node reaches. Together with the reports of the
@@ -47,7 +52,7 @@ export class NodeHealth implements EngineObserver {
   #isStopped = false
 
   constructor (private readonly init: NodeHealthInit) {
-    this.#facts = { stalled: new Set(), paths: [], describe: init.describe }
+    this.#facts = { ...NO_NODE_FACTS, describe: init.describe }
     this.#reports = new HealthReports({ ...init, own: () => this.#own, onChange: () => { this.#plan() } })
   }
 
@@ -74,6 +79,9 @@ export class NodeHealth implements EngineObserver {
 
   /** Call it when a connection opens or closes. A path may gain or lose its relay while the link stays up. */
   onConnection (): void { this.#plan() }
+
+  /** Call it when a node may have run short of disk space, or has room again. */
+  onSpace (): void { this.#plan() }
 
   onLink (peer: string): void {
     this.#linkAges.delete(peer)
@@ -104,7 +112,9 @@ export class NodeHealth implements EngineObserver {
     }
     const isSending = this.#reports.send(neighbours)
     this.#updateFacts()
-    if (isSending || writingMs > 0 || [...neighbours].some(peer => !this.#isSettled(peer))) this.#plan()
+    // The report of a shortage expires without an event.
+    const mayChange = isSending || writingMs > 0 || this.#facts.shortages.size > 0
+    if (mayChange || [...neighbours].some(peer => !this.#isSettled(peer))) this.#plan()
   }
 
   /** Returns whether the disk is stalled, and warns when that begins. */
@@ -147,8 +157,9 @@ export class NodeHealth implements EngineObserver {
       }
     }
     const paths = [...byPair.keys()].sort().map(pair => byPair.get(pair) as WeakPath)
-    if (JSON.stringify([stalled.sort(), paths]) === JSON.stringify([[...this.#facts.stalled], this.#facts.paths])) return
-    this.#facts = { stalled: new Set(stalled), paths, describe }
+    const facts = { stalled: new Set(stalled), shortages: this.init.shortages?.() ?? NO_NODE_FACTS.shortages, paths, describe }
+    if (summaryOf(facts) === summaryOf(this.#facts)) return
+    this.#facts = facts
     for (const listener of this.#listeners) listener()
   }
 }

@@ -213,14 +213,16 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
           isLinked: peer => links.isUp(peer),
           describe: names.describe,
           warn: message => { logger.warn(message, 'space') },
+          onChange: () => { health?.onSpace() },
           ...this.#init[SPACE_OVERRIDES]
         })
-      const health = engine === undefined
+      const health: NodeHealth | undefined = engine === undefined
         ? undefined
         : engine.observer = new NodeHealth({
           self: peerId, clock, port, engine, log: components.logger.forComponent('raft:health'),
           relayTo: peer => soleRelay(components.connectionManager.getConnections(peerIdOf(peer))),
           describe: names.describe,
+          shortages: () => space?.reports.shortages,
           warn: message => { logger.warn(message, 'stall') }
         })
       const openings = new TaskLimit(OPENINGS)

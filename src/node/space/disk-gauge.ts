@@ -19,7 +19,7 @@ export interface DiskGaugeInit {
 export const DEFAULT_RESERVE = 512 << 20
 const DEFAULT_RESERVE_PART = 1 / 20
 /** The part of the reserve that is left for compactions, and for the rows of entries that are in the log already. */
-const LAST_PART = 1 / 4
+export const LAST_PART = 1 / 4
 /** The next measurement comes before writes at this rate could use up the space above the last reserve. */
 const FASTEST_BYTES_PER_MS = 1 << 20
 const MIN_PAUSE_MS = 100

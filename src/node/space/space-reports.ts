@@ -2,7 +2,9 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { Repeater } from '../../base/async/repeater.js'
 import { DiskFullError, messageOf, NotAuthorizedError, SHORT_OF_SPACE } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
+import { LAST_PART } from './disk-gauge.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Shortage } from '../../base/group-safety.js'
 import type { Log } from '../../base/log.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { MemberId } from '../../raft/types.js'
@@ -21,6 +23,8 @@ export interface SpaceReportsInit {
   readonly isLinked: (peer: string) => boolean
   /** Returns the name of a node for people. */
   readonly describe: (peer: string) => string
+  /** Called when `shortages` may have changed, except when a report expires. */
+  readonly onChange?: () => void
 }
 
 /** A node that is short of space repeats its report after this time, for peers that have started or joined since. */
@@ -57,6 +61,7 @@ export class SpaceReports {
   changed (): void {
     this.#unanswered.clear()
     this.#repeater.kick()
+    this.init.onChange?.()
   }
 
   async stop (): Promise<void> { await this.#repeater.stop() }
@@ -67,6 +72,17 @@ export class SpaceReports {
     if (!engine.neighbours.has(peer)) throw new NotAuthorizedError('This node shares no group with you')
     if (freeBytes >= reserveBytes) this.#short.delete(peer)
     else this.#short.set(peer, { freeBytes, reserveBytes, until: clock.now() + VALID_MS })
+    this.init.onChange?.()
+  }
+
+  /** The nodes that are below their reserve, this one included. */
+  get shortages (): ReadonlyMap<string, Shortage> {
+    const shortages = new Map<string, Shortage>()
+    for (const peer of [this.init.self, ...this.#short.keys()]) {
+      const report = this.#shortage(peer)
+      if (report !== undefined) shortages.set(peer, report.freeBytes < report.reserveBytes * LAST_PART ? 'full' : 'short')
+    }
+    return shortages
   }
 
   /** Returns whether this node or a peer is below its reserve. */
