@@ -119,6 +119,9 @@ export class Steward implements AsyncDisposable {
     return new Set([...members].filter(member => stalled?.has(peerOf(member)) !== true))
   }
 
+  /** The nodes that are below their reserve of disk space. */
+  get shortages (): NodeFacts['shortages'] | undefined { return this.ports.nodes?.()?.shortages }
+
   /** Returns whether a member has told this leader that it stops. */
   isStopping (member: MemberId): boolean { return this.#term?.health.isStopping(member) === true }
 

@@ -1,6 +1,6 @@
 import { describeShortfall, lacksOnlySpace } from '../base/group-safety.js'
 import { nodeFailure } from '../node/service/node-failure.js'
-import { whyNodeNotReady, whyNotServing } from '../node/service/node-readiness.js'
+import { explainNotServing, whyNodeNotReady, whyNotServing } from '../node/service/node-readiness.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { ServedPools } from './served-pools.js'
 import type { Cluster, ClusterStats, Raft } from '../api/api.js'
@@ -40,7 +40,10 @@ export function checkAlive (raft: Raft): Health {
 
 /** The namespaces of a pool do not count: copies come and go all the time, and the node also answers without a copy of its own. */
 export function checkReady (raft: Raft, served: ServedNamespaces, pools: ServedPools): Health {
-  const look: Check = cluster => pools.contains(cluster.namespace) ? undefined : whyNotServing(cluster)
+  const look: Check = (cluster, isServed) => {
+    if (pools.contains(cluster.namespace)) return undefined
+    return isServed === true ? explainNotServing(cluster) : whyNotServing(cluster)
+  }
   const own = check(served, look, 'this node has not joined it yet')
   const missing = Object.fromEntries(pools.missing().map(pool => [pool, 'this node has not opened the pool yet']))
   const node = whyNodeNotReady(raft)

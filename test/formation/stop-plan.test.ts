@@ -8,11 +8,12 @@ import { stewardDefaults } from '../../src/formation/steward.js'
 import { takeStopNotice } from '../../src/formation/stop-notices.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import { statusOf } from './group.js'
+import type { Shortage } from '../../src/base/group-safety.js'
 import type { StopView } from '../../src/formation/pure/stop-plan.js'
 import type { StopPorts } from '../../src/formation/stop-notices.js'
 
 /** Each letter is a member. */
-interface Scene { voters: string, learners?: string, stopping: string, silent?: string, behind?: string, candidates?: string, minVoters?: number }
+interface Scene { shortages?: Record<string, Shortage>, voters: string, learners?: string, stopping: string, silent?: string, behind?: string, candidates?: string, minVoters?: number }
 
 const members = (letters = ''): string[] => letters.split('').map(letter => `${letter}.1`)
 
@@ -27,6 +28,7 @@ function viewOf (scene: Scene): StopView {
     health,
     candidates: new Set(members(scene.candidates ?? scene.learners)),
     record: emptyRecord,
+    shortages: new Map(Object.entries(scene.shortages ?? {})),
     options: { ...stewardDefaults, minVoters: scene.minVoters ?? 3 },
     liveMembers: new Set([...voters, ...learners].filter(member => !silent.includes(member)))
   }
@@ -45,6 +47,10 @@ describe('the plan for voters that stop', () => {
     ['changes nothing for one of three', { voters: 'ABC', stopping: 'B' }, undefined],
     ['changes nothing for two of five', { voters: 'ABCDE', stopping: 'B', silent: 'C' }, undefined],
     ['gives the vote to a learner that has just caught up', { voters: 'ABC', learners: 'D', stopping: 'B' }, 'ACD'],
+    ['prefers a learner with disk space', { voters: 'ABC', learners: 'DE', stopping: 'B', shortages: { D: 'short' } }, 'ACE'],
+    ['keeps a vote from a learner that is short of space', { voters: 'ABC', learners: 'D', stopping: 'B', shortages: { D: 'short' } }, undefined],
+    ['saves the majority with a learner that is short of space, but not with a full one',
+      { voters: 'ABC', learners: 'DE', stopping: 'BC', shortages: { D: 'full', E: 'short' } }, 'ACE'],
     ['replaces all old nodes in one change', { voters: 'ABC', learners: 'DEF', stopping: 'ABC' }, 'DEF'],
     ['replaces a voter that stops before one that is gone', { voters: 'ABC', learners: 'D', stopping: 'C', silent: 'B' }, 'ABD'],
     ['gives no vote to a learner that stops, lags, is silent or wants none',
@@ -78,7 +84,7 @@ describe('the notice of a stop', () => {
     const clock = new ManualClock()
     const view = viewOf({ voters: 'ABC', learners: 'D', stopping: 'B' })
     const steward: StopPorts['steward'] = {
-      storing: (live: ReadonlySet<string>) => live, leadingFor: 10_000,
+      shortages: undefined, storing: (live: ReadonlySet<string>) => live, leadingFor: 10_000,
       changed: () => {},
       view: () => ({ ...view, wall: 0, applicants: [] }),
       make: async (_plan, _status, signal) => await new Promise((_resolve, reject) => {

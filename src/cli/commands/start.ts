@@ -13,6 +13,8 @@ import { errorText, toJson, warningLine } from '../output.js'
 import { readToken } from '../token.js'
 import { tuneHeap } from '../tune-heap.js'
 import { keyFile } from '../shared-options.js'
+import { watchLeaderless } from '../leaderless.js'
+import { systemClock } from '../../base/async/clock.js'
 import { fitAdvice } from '../../api/advice.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
@@ -212,6 +214,7 @@ function teller (output: Output, json: boolean): Tell {
 
 /** Returns how serious an event is, so that log collectors can filter by it. */
 function levelOf (event: string, { error, otherGroups }: Record<string, unknown>): 'info' | 'warn' | 'error' {
+  if (event === 'waiting') return 'warn'
   if (event === 'failed' || (event === 'stopping' && error !== undefined)) return 'error'
   return error !== undefined || (Array.isArray(otherGroups) && otherGroups.length > 0) ? 'warn' : 'info'
 }
@@ -219,6 +222,9 @@ function levelOf (event: string, { error, otherGroups }: Record<string, unknown>
 /** Prints the events of a namespace as they happen. */
 function report (cluster: Cluster, tell: Tell, { describeNode, mainAddress }: typeof NodeDescriptions): void {
   const { namespace } = cluster
+  watchLeaderless(cluster, systemClock, faults => {
+    tell('waiting', { namespace, faults }, () => [`${namespace}: waiting for a leader: ${faults.join(', and ')}`])
+  })
   cluster.addEventListener('formation', ({ detail: { phase, detail, elapsedMs } }) => {
     tell('formation', { namespace, phase, detail, elapsedMs }, () => [`${namespace}: ${detail} (${Math.round(elapsedMs)} ms)`])
   })

@@ -220,13 +220,16 @@ export class Proposals {
 
   /** Returns whether a queued write must still be appended. Refuses it if it has waited too long. */
   #isWanted (proposal: Proposal, now: number): boolean {
-    if (!proposal.settled && now > proposal.appendBy) proposal.fail(this.#busy())
+    if (!proposal.settled && now > proposal.appendBy) {
+      proposal.fail(new BusyError(`The leader of ${this.#namespace} could not begin this write in time, because its node is overloaded ` +
+        'or earlier writes are not applied yet. Nothing was written: try again after a pause'))
+    }
     return !proposal.settled
   }
 
   #busy (): BusyError {
     return new BusyError(
-      `${this.#namespace} has ${this.#queue.length} writes with ${this.#queuedBytes} bytes in its queue: try again after a pause`)
+      `The queue of ${this.#namespace} is full, with ${this.#queue.length} writes and ${this.#queuedBytes} bytes: try again after a pause`)
   }
 
   #place (batch: readonly Proposal[], first: number, term: number): number {

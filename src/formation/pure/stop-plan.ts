@@ -1,14 +1,16 @@
 import { faultTolerance } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { changesToVoters, heirsOf, hopefulLearners } from './steward-plan.js'
-import { unsafeReason } from './voters.js'
+import { unsafeReason, votersAfter } from './voters.js'
 import type { Plan, StewardView } from './steward-plan.js'
+import type { NodeFacts, Shortage } from '../../base/group-safety.js'
 import type { MemberId } from '../../raft/types.js'
 
 /** The facts from which the leader plans for members that have announced their stop. */
 export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'> {
   /** Members that responded to a request sent for this plan. Those that stop respond until their notice is answered. */
   readonly liveMembers: ReadonlySet<MemberId>
+  readonly shortages?: NodeFacts['shortages'] | undefined
 }
 
 /**
@@ -16,8 +18,25 @@ export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candi
  *
  * Learners that have caught up take the votes. If the running voters are no majority even then, voters that do not run lose their votes,
  * down to `minVoters`. So a rolling restart changes nothing.
+ *
+ * A learner that is short of disk space gets a vote only if the majority would be lost otherwise, and one whose disk is full gets none.
  */
 export function planStop (view: StopView): Plan | undefined {
+  const { status, health, liveMembers } = view
+  const plan = planWithAnyHeir(withoutLearners(view, ['short', 'full']))
+  const runs = (member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member) && !health.isStopping(member)
+  if (faultTolerance(votersAfter(status.configuration, plan?.changes ?? []), runs) >= 0) return plan
+  return planWithAnyHeir(withoutLearners(view, ['full']))
+}
+
+/** Returns the view in which the learners with one of these shortages have not responded. */
+function withoutLearners (view: StopView, excluded: readonly Shortage[]): StopView {
+  const { status: { configuration: { learners } }, liveMembers, shortages } = view
+  const lacking = learners.filter(learner => excluded.some(kind => kind === shortages?.get(peerOf(learner))))
+  return { ...view, liveMembers: new Set([...liveMembers].filter(member => !lacking.includes(member))) }
+}
+
+function planWithAnyHeir (view: StopView): Plan | undefined {
   const { status: { configuration: { voters } }, health, options, liveMembers } = view
   // A member may have closed since its response. Its notice has ended then, but it does not run.
   const answers = (member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member)
@@ -42,6 +61,10 @@ export function planStop (view: StopView): Plan | undefined {
  * time to tell this leader that they want a vote.
  */
 export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean {
+  return [withoutLearners(view, ['short', 'full']), withoutLearners(view, ['full'])].some(each => mayGainAnyHeir(each, knowsCandidates))
+}
+
+function mayGainAnyHeir (view: StopView, knowsCandidates: boolean): boolean {
   const { status: { configuration: { voters, learners } }, health, record, liveMembers } = view
   const heirs = liveHeirs(view)
   if (voters.filter(voter => health.isStopping(voter)).length <= heirs.length) return false

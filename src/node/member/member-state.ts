@@ -18,6 +18,14 @@ import type { GroupHandle } from '../../engine/index.js'
 import type { RaftStatus } from '../../raft/types.js'
 import type { PeerId } from '@libp2p/interface'
 
+/** Says why a node that follows no leader is still joining, and what to do. */
+export const NOT_ADMITTED = 'has not heard from a leader, and only a leader can admit it. If this lasts, the group may have lost its ' +
+  'majority: start its missing voters with their data. "raftmesh status" on a member names them'
+
+/** Returns the error for a request to a node that is outside its group and follows no leader. */
+export const guestError = (namespace: string): NoLeaderError =>
+  new NoLeaderError(`This node is still joining ${namespace}: ask a member. This node ${NOT_ADMITTED}`)
+
 export interface MemberStateInit {
   readonly namespace: string
   readonly options: Pick<ResolvedJoinOptions, 'requestMs' | 'timings'>
@@ -162,7 +170,8 @@ export class MemberState {
     if (own === undefined) throw new NoLeaderError(`${this.namespace} has not formed yet on this node: ask a member`)
     if (Buffer.compare(own, clusterId) === 0) return
     // A node that joins follows a leader before it has the configuration, which says whether this group has replaced the caller's.
-    if (this.isGuest || this.state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
+    if (this.isGuest) throw guestError(this.namespace)
+    if (this.state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
     throw new ForeignClusterError(`This node is in cluster ${hex(own)} of ${this.namespace}, ` +
       `and the request is for cluster ${hex(clusterId.subarray(0, own.byteLength))}: ` +
       'two groups have this name. To use this group, make a new client; to make one group of the two, see docs/guide/two-groups.md')

@@ -23,7 +23,7 @@ import { isUnlisted } from '../peers/unknown-node.js'
 import { whyNodeNotReady, whyNotServing } from './node-readiness.js'
 import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
-import { raftService } from './raft-service.js'
+import { isDiskStalled, raftService } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
 import type {
@@ -271,6 +271,18 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   }
 
   async #stopOnce (leave: boolean): Promise<void> {
+    const warn = (): void => { this.#logger.warn(describeSlowStop(isDiskStalled(this.raft)), 'stop') }
+    // Closing the control socket deletes a file on the main thread. A stalled disk may block that, and then no timer fires.
+    const notice = isDiskStalled(this.raft) ? undefined : systemClock.setTimer(SLOW_STOP_MS, warn)
+    if (notice === undefined) warn()
+    try {
+      await this.#stopParts(leave)
+    } finally {
+      notice?.cancel()
+    }
+  }
+
+  async #stopParts (leave: boolean): Promise<void> {
     // First, or a pool would join the groups again that this node leaves.
     await Promise.all([...this.#pools.values()].map(async pool => { await pool?.stop() }))
     const failure = leave ? await this.raft.leaveAll().then(() => undefined, (error: Error) => error) : undefined
@@ -287,6 +299,14 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
+}
+
+/** Time after which a node says what its stop waits for. */
+const SLOW_STOP_MS = 10_000
+
+function describeSlowStop (isStalled: boolean): string {
+  const cause = isStalled ? 'its disk, which does not finish a write' : 'its groups to close, and for its disk to finish the last writes'
+  return `The stop of this node waits for ${cause}. Killing the process loses no acknowledged write`
 }
 
 function checkPrivateKey (key: unknown): void {

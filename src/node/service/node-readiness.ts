@@ -9,6 +9,14 @@ export function whyNotServing (cluster: Cluster): string | undefined {
   return cluster.leader() === undefined ? 'there is no leader' : undefined
 }
 
+/** Adds to {@link whyNotServing} which voters are missing. Only for those who may know the members. */
+export function explainNotServing (cluster: Cluster): string | undefined {
+  const why = whyNotServing(cluster)
+  if (why === undefined) return undefined
+  const { faults = [] } = cluster.stats()
+  return faults.length === 0 ? why : `${why}: ${faults.join(', and ')}`
+}
+
 /** Returns why a node should get no requests, whatever the state of its namespaces. */
 export function whyNodeNotReady (raft: Raft): string | undefined {
   if (raft.isDraining) return 'it is shutting down'

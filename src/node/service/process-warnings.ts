@@ -14,6 +14,7 @@ const CODES = {
   stall: 'RAFTMESH_DISK_STALLED',
   directory: 'RAFTMESH_DATA_DIRECTORY',
   space: 'RAFTMESH_DISK_SPACE',
+  stop: 'RAFTMESH_SLOW_STOP',
   waiting: 'RAFTMESH_WAITING'
 } as const
 

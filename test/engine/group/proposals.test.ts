@@ -137,6 +137,7 @@ describe('proposals', () => {
     const [patient, hasty] = [Infinity, 10].map(async appendBy => await proposals.enqueue(data(1, 600), undefined, appendBy))
     proposals.expire(11)
     await expect(hasty).rejects.toMatchObject({ name: 'BusyError', outcome: 'refused' })
+    await expect(hasty).rejects.toThrow('could not begin this write in time')
     expect(await outcome(patient)).toBe('waiting')
     expect(await outcome(proposals.enqueue(data(), undefined))).toBe('waiting')
   })

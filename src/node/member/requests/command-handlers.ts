@@ -1,8 +1,9 @@
 import {
-  InvalidArgumentError, NoLeaderError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
+  InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
 import { equalBytes } from '../../../base/bytes.js'
 import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
+import { guestError } from '../member-state.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
 import { checkEdit, policyOf } from '../../access/policy-edits.js'
@@ -146,7 +147,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
   if (request.leave !== undefined) return await leave(host, request.leave, options, sender)
   if (request.ready?.group === false) return await ready(host, request.ready, options, sender)
   // The caller would wait for this node, while the members could answer at once.
-  if (member.isGuest) throw new NoLeaderError(`This node is still joining ${member.namespace}: ask a member`)
+  if (member.isGuest) throw guestError(member.namespace)
   return await handleForGroup(host, request, options, sender)
 }
 

@@ -4,6 +4,7 @@ import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
+import { NOT_ADMITTED } from '../member-state.js'
 import type { WhenReadyOptions } from '../membership/member-changes.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../../formation/index.js'
@@ -70,13 +71,20 @@ function unreachedVoters (parts: Parts): string | undefined {
   return names.length === 0 ? undefined : `this node does not reach node ${names.join(' and node ')}`
 }
 
+function whyJoining (parts: Parts): string {
+  const joining = 'this node is joining the group'
+  const shortfall = knownShortfall(parts)
+  if (shortfall !== undefined) return `${joining}, and ${shortfall}`
+  return parts.member.leader === undefined ? `${joining}. It ${NOT_ADMITTED}` : joining
+}
+
 async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
   const { member, operations } = parts
   const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
   if (parts.node.health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
   if (status === undefined) return notReady(member.damage ?? 'its group is forming')
-  if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady('this node is joining the group')
+  if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
   await operations.readIndex(false, { timeoutMs, signal })
