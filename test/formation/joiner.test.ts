@@ -27,6 +27,7 @@ let settled: number
 let byHand: boolean
 let stranded: string | undefined
 let inquiries: TaskLimit
+let joinings: TaskLimit
 
 beforeEach(() => {
   clock = new ManualClock()
@@ -40,6 +41,7 @@ beforeEach(() => {
   settled = 0
   stranded = undefined
   inquiries = new TaskLimit(1)
+  joinings = new TaskLimit(1)
   answer = async () => ({})
   members = async () => ({ clusterId: CLUSTER, members: [], configurationIndex: 0, pending: false, term: 2 })
 })
@@ -51,6 +53,7 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
     random: generator(5),
     clusterId: CLUSTER,
     inquiries,
+    joinings,
     group: { self: 'X.1', status: () => statusOf(shape) },
     role,
     wasMember,

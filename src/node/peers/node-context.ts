@@ -95,6 +95,8 @@ export interface NodeContext {
   readonly forming: FormingSlots
   /** Limits how many groups without a leader ask at the same time whether this node was removed. */
   readonly inquiries: TaskLimit
+  /** Limits how many groups this node joins at the same time. */
+  readonly joinings: TaskLimit
   /** Has each membership check now and then whether this node was removed. */
   readonly memberChecks: PeriodicSweep<Visited>
   /** Decides when and how fast the namespaces look for damage. */

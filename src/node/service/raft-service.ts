@@ -77,6 +77,8 @@ const READS_MS = 1
 const OPENINGS = 32
 /** Maximum number of groups that ask at the same time whether this node was removed. */
 const INQUIRIES = 16
+/** Maximum number of groups that this node joins at the same time. */
+const JOININGS = 8
 /** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
 const MEMBER_CHECK_MS = 9 * 60 * 60_000
 const CONNECTION_EVENTS = ['connection:open', 'connection:close'] as const
@@ -255,6 +257,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         openings,
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),
+        joinings: new TaskLimit(JOININGS),
         memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
         scrubs: new Scrubs(clock),
         space,

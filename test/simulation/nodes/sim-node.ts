@@ -162,6 +162,7 @@ export class SimNode {
       kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } : {}),
       openings: new TaskLimit(2),
       inquiries: new TaskLimit(2),
+      joinings: new TaskLimit(8),
       memberChecks: new PeriodicSweep(clock, 9 * 60 * 60_000),
       scrubs: new Scrubs(clock, scrubLimits(world.plan, isTight)),
       makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId)

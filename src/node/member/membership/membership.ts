@@ -503,7 +503,7 @@ export class Membership {
   }
 
   #makeJoiner (own: Incarnation): Joiner {
-    const { access, peers, init: { member, node: { clock, inquiries, random }, options: { role } } } = this
+    const { access, peers, init: { member, node: { clock, inquiries, joinings, random }, options: { role } } } = this
     const { group } = own
     return new Joiner({
       clock,
@@ -511,6 +511,7 @@ export class Membership {
       group,
       clusterId: group.clusterId,
       inquiries,
+      joinings,
       role,
       wasMember: own.wasSettled,
       peers: () => [...new Set([...memberPeers(group), ...peers.candidates.candidates()])],
