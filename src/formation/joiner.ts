@@ -8,6 +8,7 @@ import type { MembersReport } from './request-members.js'
 import type { JoinerGroup, SignedJoin } from './types.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { TaskLimit } from '../base/async/task-limit.js'
+import type { Turns } from '../base/async/turns.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Configuration, MemberId } from '../raft/types.js'
 
@@ -20,7 +21,7 @@ export interface JoinerPorts {
   /** Limits how many groups of this node ask at the same time whether they were left without a leader because of a removal. */
   readonly inquiries: Pick<TaskLimit, 'run'>
   /** Limits how many groups this node joins at the same time. */
-  readonly joinings: Pick<TaskLimit, 'run'>
+  readonly joinings: Pick<Turns, 'run'>
   /** The role that this node wants. */
   readonly role: 'voter' | 'learner'
   /** Whether this member was in a configuration of its group already. If it is not in one any more, it was removed. */
@@ -65,8 +66,6 @@ const REMIND_MS = 25_000
 const LEADERLESS_MS = 2_500
 /** Shortest time that an inquiry keeps its turn. This limits their rate when thousands of groups wait for their elections. */
 const INQUIRY_MS = 500
-/** Longest time that a join request keeps its turn, so that a group without a leader does not hold up the others. */
-const TURN_MS = 3_000
 /** Timeout of one request. A join request needs a few round trips and a commit. */
 const ATTEMPT_MS = 10_000
 /** Maximum number of peers tried in one round. */
@@ -196,26 +195,13 @@ export class Joiner {
       this.#attempts = 0
       return Infinity
     }
-    const request = async (): Promise<boolean> => await this.#requestToJoin(leader === undefined ? undefined : peerOf(leader), stopping.signal)
-    const isAccepted = member ? await request() : await this.#inTurn(request, stopping.signal)
+    const { signal } = stopping
+    const request = async (): Promise<boolean> => await this.#requestToJoin(leader === undefined ? undefined : peerOf(leader), signal)
+    // Each admission wakes a group on all its members. If hundreds woke at once, their requests would time out and cause even more work.
+    const isAccepted = member ? await request() : await this.ports.joinings.run(request, signal)
     // A learner waits for its vote and repeats the request from time to time. A node that is no member yet retries soon.
     if (isAccepted) return REMIND_MS * (0.75 + this.ports.random() / 4)
     return this.#pause()
-  }
-
-  /** Each admission wakes a group on all its members. If hundreds woke at once, their requests would time out and cause even more work. */
-  async #inTurn (request: () => Promise<boolean>, signal: AbortSignal): Promise<boolean> {
-    const { clock, joinings } = this.ports
-    const { outcome } = await joinings.run(async () => {
-      const outcome = request()
-      await new Promise<void>(resolve => {
-        const timer = clock.setTimer(TURN_MS, resolve)
-        const end = (): void => { timer.cancel(); resolve() }
-        outcome.then(end, end)
-      })
-      return { outcome }
-    }, signal)
-    return await outcome
   }
 
   /** Sends join requests to one peer after another. Resolves with true once a response says that this node is a member. */

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { TaskLimit } from '../../src/base/async/task-limit.js'
 import { NotLeaderError, RemovedError, UnavailableError } from '../../src/errors.js'
+import { Turns } from '../../src/base/async/turns.js'
 import { Joiner } from '../../src/formation/joiner.js'
 import { ManualClock, quiet } from './clock.js'
 import { statusOf } from './group.js'
@@ -27,7 +28,7 @@ let settled: number
 let byHand: boolean
 let stranded: string | undefined
 let inquiries: TaskLimit
-let joinings: TaskLimit
+let joinings: Turns
 
 beforeEach(() => {
   clock = new ManualClock()
@@ -41,7 +42,7 @@ beforeEach(() => {
   settled = 0
   stranded = undefined
   inquiries = new TaskLimit(1)
-  joinings = new TaskLimit(1)
+  joinings = new Turns(clock, 1, 3_000)
   answer = async () => ({})
   members = async () => ({ clusterId: CLUSTER, members: [], configurationIndex: 0, pending: false, term: 2 })
 })
@@ -103,6 +104,16 @@ describe('Joiner', () => {
     abort.abort(new Error('closing'))
     expect(await result).toBe('closing')
     expect(clock.pending).toBe(0)
+  })
+
+  it('waits for its turn among the groups of its node, and keeps the turn only for a while if no peer responds', async () => {
+    answer = async () => await new Promise(() => {})
+    const joiners = [start(), start()]
+    await quiet()
+    expect(asked).toEqual(['A'])
+    await clock.advance(3_000)
+    expect(asked).toEqual(['A', 'A'])
+    for (const { abort } of joiners) abort.abort(new Error('closing'))
   })
 
   it('does not ask for a vote if its role is learner', async () => {

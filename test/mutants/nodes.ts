@@ -282,7 +282,7 @@ export const formation = [
     {
       name: 'stop-keeps-vote',
       bug: 'A node stops without telling its leader, so its vote does not move',
-      find: 'await announceStop(this, noticeUntil)',
+      find: 'await announceStop(this)',
       replace: '',
       caughtBy: 'platform',
       seeds: 10

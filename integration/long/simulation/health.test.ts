@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { STOP_NOTICE_MS } from '../../../src/node/member/requests/stopping.js'
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
 import { runStory } from '../../../test/simulation/nodes/everyday/run.js'
 import { IDLE_MS } from '../../../test/simulation/nodes/platform/deployment.js'
@@ -198,7 +197,7 @@ describe('the leader of an idle group that stops', () => {
       await people.handle(leader, busy).set('k', 'v').catch((error: Error) => { people.note(error.message) })
       await people.until('the leader knows of the stall', 20_000, () => people.handle(leader, idle).stats().faultTolerance === 1)
       const began = people.now
-      await leader.hosts.get(idle)?.stop(leader.life!.clock.now() + STOP_NOTICE_MS)
+      await leader.hosts.get(idle)?.stop()
       stopMs = people.now - began
       await people.stop(leader)
       frozen.disk.heal()

@@ -564,13 +564,13 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   #emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
 
   /**
-   * Closes, because the node stops. Until `noticeUntil` (monotonic), it waits for the leader to move this member's vote, and to answer the
+   * Closes, because the node stops. Within the node's `stopWindow`, it waits for the leader to move this member's vote, and to answer the
    * writes that this member has forwarded. Their outcome would be unknown once the connections close.
    */
-  async stop (noticeUntil: number): Promise<void> {
-    await announceStop(this, noticeUntil)
+  async stop (): Promise<void> {
+    await announceStop(this)
     await this.close()
-    await this.route.whenWritesAnswered(Math.min(this.options.timings.electionMs, noticeUntil - this.node.clock.now()))
+    await this.route.whenWritesAnswered(Math.min(this.options.timings.electionMs, this.node.stopWindow.leftMs()))
   }
 
   async close (options: AbortOptions = {}): Promise<void> {

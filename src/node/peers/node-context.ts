@@ -9,6 +9,7 @@ import type { PeerExchange } from './peer-exchange.js'
 import type { PollLimit } from './poll-limit.js'
 import type { RaftComponents } from './raft-components.js'
 import type { Scrubs } from './scrubs.js'
+import type { StopWindow } from './stop-window.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandPort } from '../protocol/requests.js'
@@ -19,6 +20,7 @@ import type { PeriodicSweep, Visited } from '../../base/async/periodic-sweep.js'
 import type { Staggerer } from '../../base/async/staggerer.js'
 import type { TaskLimit } from '../../base/async/task-limit.js'
 import type { TimeSlice } from '../../base/async/time-slice.js'
+import type { Turns } from '../../base/async/turns.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
 import type { KvBudgets } from '../../machine/index.js'
@@ -96,7 +98,8 @@ export interface NodeContext {
   /** Limits how many groups without a leader ask at the same time whether this node was removed. */
   readonly inquiries: TaskLimit
   /** Limits how many groups this node joins at the same time. */
-  readonly joinings: TaskLimit
+  readonly joinings: Turns
+  readonly stopWindow: StopWindow
   /** Has each membership check now and then whether this node was removed. */
   readonly memberChecks: PeriodicSweep<Visited>
   /** Decides when and how fast the namespaces look for damage. */

@@ -1,12 +1,10 @@
 import { resolvesWithin } from '../../base/async/deadlines.js'
-import { STOP_NOTICE_MS } from '../member/requests/stopping.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
 
 /** The part of a namespace that {@link closeNamespaces} uses. */
 export interface Closable {
   readonly leading: boolean
-  /** `noticeUntil`: monotonic time until which it may wait for its leader. */
-  stop: (noticeUntil: number) => Promise<void>
+  stop: () => Promise<void>
 }
 
 /** Number of namespaces that close at the same time. */
@@ -20,8 +18,7 @@ const PATIENCE_MS = 15_000
  */
 export async function closeNamespaces (all: readonly Closable[], deadlines: Deadlines, onError: (error: Error) => void): Promise<void> {
   const left = [...all.filter(({ leading }) => leading), ...all.filter(({ leading }) => !leading)].values()
-  const noticeUntil = deadlines.clock.now() + STOP_NOTICE_MS
-  const close = async (host: Closable): Promise<void> => { await host.stop(noticeUntil).catch(onError) }
+  const close = async (host: Closable): Promise<void> => { await host.stop().catch(onError) }
   const inPortions = Promise.all(Array.from({ length: AT_ONCE }, async () => { for (const host of left) await close(host) }))
   await resolvesWithin(inPortions, { deadlines, ms: PATIENCE_MS })
   await Promise.all([inPortions, ...[...left].map(close)])

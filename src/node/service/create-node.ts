@@ -302,7 +302,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
 }
 
 /** Time after which a node says what its stop waits for. */
-const SLOW_STOP_MS = 10_000
+const SLOW_STOP_MS = 25_000
 
 function describeSlowStop (isStalled: boolean): string {
   const cause = isStalled ? 'its disk, which does not finish a write' : 'its groups to close, and for its disk to finish the last writes'

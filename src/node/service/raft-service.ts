@@ -27,6 +27,7 @@ import { PeriodicSweep } from '../../base/async/periodic-sweep.js'
 import { Staggerer } from '../../base/async/staggerer.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { TimeSlice } from '../../base/async/time-slice.js'
+import { Turns } from '../../base/async/turns.js'
 import { LeaderBalancer } from '../leader/leader-balancer.js'
 import { FormingNotice } from '../peers/forming-notice.js'
 import { JoinLimit } from '../peers/join-limit.js'
@@ -43,6 +44,7 @@ import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
 import { PollLimit, SCANS } from '../peers/poll-limit.js'
 import { Scrubs } from '../peers/scrubs.js'
+import { StopWindow } from '../peers/stop-window.js'
 import { NodeHealth } from '../health/node-health.js'
 import { soleRelay } from '../health/relays.js'
 import { NodeSpace } from '../space/node-space.js'
@@ -79,6 +81,8 @@ const OPENINGS = 32
 const INQUIRIES = 16
 /** Maximum number of groups that this node joins at the same time. */
 const JOININGS = 8
+/** Time after which a group that does not admit this node no longer holds up the next one, in ms. */
+const JOINING_MS = 3_000
 /** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
 const MEMBER_CHECK_MS = 9 * 60 * 60_000
 const CONNECTION_EVENTS = ['connection:open', 'connection:close'] as const
@@ -257,7 +261,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         openings,
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),
-        joinings: new TaskLimit(JOININGS),
+        joinings: new Turns(clock, JOININGS, JOINING_MS),
+        stopWindow: new StopWindow(clock),
         memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
         scrubs: new Scrubs(clock),
         space,

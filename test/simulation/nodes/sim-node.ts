@@ -12,7 +12,8 @@ import { JoinLimit } from '../../../src/node/peers/join-limit.js'
 import { PeerExchange } from '../../../src/node/peers/peer-exchange.js'
 import { PollLimit } from '../../../src/node/peers/poll-limit.js'
 import { Scrubs } from '../../../src/node/peers/scrubs.js'
-import { STOP_NOTICE_MS } from '../../../src/node/member/requests/stopping.js'
+import { Turns } from '../../../src/base/async/turns.js'
+import { StopWindow } from '../../../src/node/peers/stop-window.js'
 import { NodeHealth } from '../../../src/node/health/node-health.js'
 import { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 import { encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
@@ -162,7 +163,8 @@ export class SimNode {
       kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } : {}),
       openings: new TaskLimit(2),
       inquiries: new TaskLimit(2),
-      joinings: new TaskLimit(8),
+      stopWindow: new StopWindow(clock),
+      joinings: new Turns(clock, 8, 3_000),
       memberChecks: new PeriodicSweep(clock, 9 * 60 * 60_000),
       scrubs: new Scrubs(clock, scrubLimits(world.plan, isTight)),
       makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId)
@@ -199,8 +201,7 @@ export class SimNode {
     const { life, engine } = this
     if (life === undefined) return
     this.world.trace(`${this.name} stops`)
-    const noticeUntil = life.clock.now() + STOP_NOTICE_MS
-    await Promise.all([...this.hosts.values()].map(async host => { await host.stop(noticeUntil) }))
+    await Promise.all([...this.hosts.values()].map(async host => { await host.stop() }))
     for (const client of this.clients) await client.close()
     await engine?.stop()
     if (this.life !== life) return

@@ -348,6 +348,7 @@ export class Membership {
     const own = this.#open
     const { group } = own
     if (!isMember(group.status().configuration, stopping)) throw new NotAuthorizedError(`${stopping} is no member of ${group.namespace}`)
+    if (stopping !== group.self) this.init.node.stopWindow.otherStops()
     await takeStopNotice({ clock: this.init.node.clock, group, steward: this.#steward(own) }, stopping, timeoutMs)
   }
 

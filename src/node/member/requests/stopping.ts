@@ -6,8 +6,6 @@ import { isMember } from '../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 import type { GroupHandle } from '../../../engine/index.js'
 
-/** Longest time for which the stop of a node waits for the leaders of all its groups, in ms. */
-export const STOP_NOTICE_MS = 5_000
 /** Pause while there is no leader, or after a failed notice, in ms. */
 const RETRY_MS = 25
 
@@ -15,16 +13,16 @@ type Parts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'optio
 
 /**
  * Tells the leader that this member stops, and waits until the group can go on without it. A leader then hands over, and tells its
- * successor. Gives up at the monotonic time `until`, and never rejects.
+ * successor. Gives up at the end of the node's `stopWindow`, and never rejects.
  *
  * Close the group at once afterwards. A later leader would count this member for as long as it responds.
  */
-export async function announceStop (parts: Parts, until: number): Promise<void> {
-  const { member, log, node: { clock } } = parts
+export async function announceStop (parts: Parts): Promise<void> {
+  const { member, log, node: { clock, stopWindow } } = parts
   const { group } = member
-  while (group !== undefined && clock.now() < until && mayHelp(parts, group)) {
+  while (group !== undefined && stopWindow.leftMs() > 0 && mayHelp(parts, group)) {
     try {
-      if (member.leader !== undefined && await tellLeader(parts, group, until - clock.now())) return
+      if (member.leader !== undefined && await tellLeader(parts, group, stopWindow.leftMs())) return
     } catch (error) {
       log('the leader has not confirmed the notice of the stop: %s', messageOf(error))
       // The leader does not know this request, or this member.
