@@ -1,5 +1,6 @@
 import type { BackupOperations } from './backup.js'
 import type { DeletionOperations } from './deletion.js'
+import type { Preset } from './join-options.js'
 import type { LeaveOptions, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
 import type { GroupPolicy, PolicyOperations } from './policy.js'
 import type { QuotaOperations } from './quota.js'
@@ -36,9 +37,11 @@ export interface ClientOptions {
    * key, can respond in the group's place. Default: `named` with `peers` or `findPeers`, otherwise `any`.
    */
   trust?: 'named' | 'any' | undefined
+  /** Distance to the members and between them. It sets the default of `timeouts.request`: 5, 10 or 30 seconds. Default `regional`. */
+  preset?: Preset | undefined
   /**
-   * `request`: how long an operation may take before it fails, in ms. Default 10,000. `attempt`: how long the client waits for one peer
-   * before it tries another one, in ms. Default: a third of `request`.
+   * `request`: how long an operation may take before it fails, in ms. Default: from the preset. `attempt`: how long the client waits for
+   * one peer before it tries another one, in ms. Default: a third of `request`.
    */
   timeouts?: { request?: Duration | undefined, attempt?: Duration | undefined } | undefined
   /**

@@ -187,7 +187,7 @@ function resolveAdmission (
  * @throws InvalidArgumentError, EncryptionKeyError
  */
 export function resolveClientOptions (options: ClientOptions = {}): ResolvedClientOptions {
-  const known = ['peers', 'trust', 'timeouts', 'encryptionKey', 'operatorToken', 'accessToken', 'findPeers', 'clusterId']
+  const known = ['peers', 'trust', 'preset', 'timeouts', 'encryptionKey', 'operatorToken', 'accessToken', 'findPeers', 'clusterId']
   checkOptions(options, known, 'the options of client')
   checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
   const peers = checkClientPeers(options.peers ?? [])
@@ -200,7 +200,7 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
   if (trust === 'named' && !namesPeers) {
     throw new InvalidArgumentError('trust "named" needs peers: name the members that the client may believe')
   }
-  const requestMs = checkDuration(options.timeouts?.request, presets[DEFAULT_PRESET].request, 'timeouts.request', REQUEST)
+  const requestMs = checkDuration(options.timeouts?.request, presetTimeouts(options.preset).request, 'timeouts.request', REQUEST)
   const operatorToken = checkOperatorToken(options.operatorToken)
   if (operatorToken !== undefined && peers.length === 0) {
     throw new InvalidArgumentError('operatorToken needs peers: name the node that the token belongs to as the first one')
@@ -326,9 +326,13 @@ function checkOperatorToken (token: unknown): string | undefined {
   return token
 }
 
+function presetTimeouts (preset: Preset | undefined): typeof presets[Preset] {
+  return presets[checkOneOf(preset, Object.keys(presets) as Preset[], DEFAULT_PRESET, 'preset')]
+}
+
 function resolveTimeouts (preset: Preset | undefined, own: TimeoutOptions | undefined): InNumbers<TimeoutOptions> {
   checkOptions(own, ['heartbeat', 'election', 'request'], 'timeouts')
-  const base = presets[checkOneOf(preset, Object.keys(presets) as Preset[], DEFAULT_PRESET, 'preset')]
+  const base = presetTimeouts(preset)
   const heartbeat = checkDuration(own?.heartbeat, base.heartbeat, 'timeouts.heartbeat', { min: 5, max: 60_000 })
   const election = checkDuration(own?.election, Math.max(base.election, heartbeat * 5), 'timeouts.election', { min: 20, max: 600_000 })
   if (election < heartbeat * 3) {

@@ -46,7 +46,7 @@ export interface PoolOpenOptions extends PoolNamespaceSettings, AbortOptions {
   create?: boolean | undefined
 }
 
-export interface PoolClientOptions extends Pick<ClientOptions, 'timeouts' | 'accessToken'>, AbortOptions {}
+export interface PoolClientOptions extends Pick<ClientOptions, 'preset' | 'timeouts' | 'accessToken'>, AbortOptions {}
 
 export interface PoolListOptions extends AbortOptions {
   /** Lists only the names after this one. */

@@ -76,7 +76,7 @@ export class Pool implements PoolApi {
   }
 
   async client (name: string, options: PoolClientOptions = {}): Promise<Client> {
-    checkOptions(options, ['timeouts', 'accessToken', 'signal'], 'the options of client')
+    checkOptions(options, ['preset', 'timeouts', 'accessToken', 'signal'], 'the options of client')
     this.#checkOpen()
     this.#directory.namespaceOf(name)
     return await this.#handles.client(name, options)

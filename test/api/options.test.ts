@@ -124,6 +124,12 @@ describe('resolveJoinOptions', () => {
 })
 
 describe('resolveClientOptions', () => {
+  it('takes its timeouts from a preset, unless they are set', () => {
+    expect(resolveClientOptions({ preset: 'global' })).toMatchObject({ requestMs: 30_000, attemptMs: 10_000 })
+    expect(resolveClientOptions({ preset: 'global', timeouts: { request: 900 } })).toMatchObject({ requestMs: 900, attemptMs: 300 })
+    expect(() => resolveClientOptions({ preset: 'far' as never })).toThrow(/preset.*global/)
+  })
+
   it('leaves time for a second attempt', () => {
     const { requestMs, attemptMs } = resolveClientOptions({ timeouts: { request: 900 } })
     expect({ requestMs, attemptMs }).toEqual({ requestMs: 900, attemptMs: 300 })
