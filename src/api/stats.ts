@@ -84,6 +84,8 @@ export interface ClusterStats {
    * Each entry names the nodes. Absent if nothing is known to be wrong.
    */
   readonly faults?: readonly string[] | undefined
+  /** The links between members that run through a relay. Absent if there are none. */
+  readonly relayed?: readonly RelayedLink[] | undefined
   /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */
   readonly diskStalled?: boolean | undefined
   /**
@@ -181,4 +183,14 @@ export interface NodeStats {
     /** Number of requests for such pages that were refused. */
     readonly scansRefused: number
   }
+}
+
+/** A link between two members that cannot dial each other. */
+export interface RelayedLink {
+  /** Peer ids of the two members. */
+  readonly between: readonly [string, string]
+  /** Peer id of the relay that carries their traffic now. */
+  readonly relay: string
+  /** Peer ids of the other relays that both can use. Without one, the link ends with its relay. */
+  readonly spares: readonly string[]
 }

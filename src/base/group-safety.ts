@@ -1,7 +1,12 @@
 import { faultTolerance } from '../raft/quorum.js'
 
 /** Two nodes without a direct path. With `relay`, that node carries their traffic. Without it, they do not reach each other. */
-export interface WeakPath { readonly ends: readonly [string, string], readonly relay?: string | undefined }
+export interface WeakPath {
+  readonly ends: readonly [string, string]
+  readonly relay?: string | undefined
+  /** Other relays at which both ends have a place. One of them takes over when `relay` dies. */
+  readonly spares?: readonly string[] | undefined
+}
 
 /** A node that is `short` of disk space still stores log entries. One that is `full` does not. */
 export type Shortage = 'short' | 'full'
@@ -86,7 +91,7 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
   const paths = nodes.paths.filter(({ ends }) => ends.every(end => peers.includes(end)))
   if (paths.length === 0) return { faultTolerance: spare, faults }
 
-  const mortal = [...new Set([...peers, ...paths.flatMap(({ relay }) => relay ?? [])])]
+  const mortal = [...new Set([...peers, ...paths.flatMap(relaysOfPath)])]
   const survives = (dead: readonly string[]): boolean => commits(view, halves, working, paths, dead)
   let mayFail = Math.min(spare, -1)
   while (mayFail < spare && everyChoice(mortal, mayFail + 1, survives)) mayFail++
@@ -105,7 +110,7 @@ function commits (
   { leader, nodeOf }: SafetyView, halves: ReadonlyArray<readonly string[]>, working: readonly string[], paths: readonly WeakPath[],
   dead: readonly string[]
 ): boolean {
-  const broken = paths.filter(({ relay }) => relay === undefined || dead.includes(relay))
+  const broken = paths.filter(path => relaysOfPath(path).every(relay => dead.includes(relay)))
   const reaches = (a: string, b: string): boolean => a === b || !broken.some(({ ends }) => ends.includes(a) && ends.includes(b))
   let left = working.filter(voter => !dead.includes(nodeOf(voter)))
   const hasMajority = (voter: string): boolean =>
@@ -125,7 +130,11 @@ function everyChoice (items: readonly string[], count: number, holds: (chosen: s
   return items.every((item, i) => everyChoice(items.slice(i + 1), count - 1, holds, [...chosen, item]))
 }
 
-function describePath ({ ends: [a, b], relay }: WeakPath, { describe }: NodeFacts): string {
-  const how = relay === undefined ? 'do not reach each other' : `reach each other only through ${describe(relay)}`
+function relaysOfPath ({ relay, spares = [] }: WeakPath): string[] { return relay === undefined ? [] : [relay, ...spares] }
+
+function describePath (path: WeakPath, { describe }: NodeFacts): string {
+  const [a, b] = path.ends
+  const relays = relaysOfPath(path).map(relay => describe(relay))
+  const how = relays.length === 0 ? 'do not reach each other' : `reach each other only through ${relays.join(' or ')}`
   return `nodes ${describe(a)} and ${describe(b)} ${how}`
 }

@@ -15,13 +15,14 @@ type Check = (cluster: Cluster, isServed?: boolean) => string | undefined
 const canSpareThisNode: Check = (cluster, isServed) => {
   const stats = cluster.stats()
   // The group has lost a failed member already, and a restart may bring it back.
-  if (stats.state === 'failed' || !isVoter(stats, cluster)) return undefined
+  const isRelay = carriesLinks(stats, cluster)
+  if (!isRelay && (stats.state === 'failed' || !isVoter(stats, cluster))) return undefined
   if (stats.faultTolerance === undefined) {
     return `${stats.leader === undefined ? 'there is no leader' : 'the leader is new'}, so it is not known how many voters may fail`
   }
   const { faultTolerance, faults = [], diskStalled = false, disk, configuration: { voters, outgoing } } = stats
   // A voter with a stalled or full disk is not counted, so the group has its majority without it.
-  if (faultTolerance >= (diskStalled || disk?.state === 'full' ? 0 : 1)) return undefined
+  if (faultTolerance >= (!isRelay && (diskStalled || disk?.state === 'full') ? 0 : 1)) return undefined
   // Ordinary writes do not depend on a voter that is short of space, and it may need a restart to get a larger disk.
   const keepsMajority = faults.length > 0 && lacksOnlySpace(faults) && voters.length >= 3 && outgoing.length === 0
   if (disk?.state === 'short' && keepsMajority) return undefined
@@ -31,6 +32,13 @@ const canSpareThisNode: Check = (cluster, isServed) => {
 const isVoter = ({ configuration: { voters, outgoing } }: ClusterStats, cluster: Cluster): boolean => {
   const self = cluster.members().find(member => member.self)
   return self !== undefined && [...voters, ...outgoing].some(voter => voter.startsWith(`${self.peer.toString()}.`))
+}
+
+/** Checks whether the link between two voters depends on this node as its relay. */
+const carriesLinks = ({ relayed = [], configuration: { voters, outgoing } }: ClusterStats, cluster: Cluster): boolean => {
+  const self = cluster.members().find(member => member.self)?.peer.toString()
+  const votes = (peer: string): boolean => [...voters, ...outgoing].some(voter => voter.startsWith(`${peer}.`))
+  return relayed.some(({ between, relay }) => relay === self && between.every(votes))
 }
 
 export function checkAlive (raft: Raft): Health {

@@ -31,6 +31,7 @@ export interface NamespaceView {
   readonly commitIndex: number
   readonly faultTolerance?: number | undefined
   readonly faults?: readonly string[] | undefined
+  readonly relayed?: ClusterStats['relayed']
   readonly needsDecision?: string | undefined
   readonly quota?: QuotaStatus | undefined
   /** Number of other groups under this name. */
@@ -100,6 +101,7 @@ export class MeshView {
     const leading = leader === this.node.peerId.toString() ? own : this.#known.get(`${namespace} ${leader}`)?.stats
     return {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
+      relayed: own.relayed,
       quota: own.quota,
       otherGroups: otherGroups.length,
       members: cluster.members().map(member => {

@@ -19,8 +19,8 @@ const orders = (items: string[]): string[][] => items.length === 0 ? [[]] : item
 /** Plays the election for every order of the logs' lengths. A voter votes only for a candidate whose log is at least as long as its own. */
 function commitsWithout (dead: string[], { voters, outgoing = [], leader, silent = [], stalled = [], paths = [] }: Situation): boolean {
   const alive = [...new Set([...voters, ...outgoing])].filter(voter => ![...dead, ...silent, ...stalled].includes(voter))
-  const reaches = (a: string, b: string): boolean => a === b || paths.every(({ ends, relay }) => {
-    return !(ends.includes(a) && ends.includes(b)) || (relay !== undefined && !dead.includes(relay))
+  const reaches = (a: string, b: string): boolean => a === b || paths.every(({ ends, relay, spares = [] }) => {
+    return !(ends.includes(a) && ends.includes(b)) || (relay !== undefined && [relay, ...spares].some(each => !dead.includes(each)))
   })
   const wins = (candidate: string, willing: string[]): boolean => [voters, outgoing].every(half => {
     return half.length === 0 || 2 * half.filter(voter => willing.includes(voter) && reaches(candidate, voter)).length > half.length
@@ -43,10 +43,10 @@ describe('the safety of a group', () => {
       leader: fc.option(fc.constantFrom(...nodes), { nil: undefined }),
       silent: few,
       stalled: few,
-      paths: fc.array(fc.record({ ends, relay }), { maxLength: 4 })
+      paths: fc.array(fc.record({ ends, relay, spares: fc.subarray(['spare', 'c']) }), { maxLength: 4 })
     })
     fc.assert(fc.property(situations, situation => {
-      const fatal = subsets([...nodes, 'relay']).sort((a, b) => a.length - b.length).find(dead => !commitsWithout(dead, situation)) as string[]
+      const fatal = subsets([...nodes, 'relay', 'spare']).sort((a, b) => a.length - b.length).find(dead => !commitsWithout(dead, situation)) as string[]
       expect(Math.max(-1, safety(situation).faultTolerance)).toBe(fatal.length - 1)
     }), { numRuns: 400 })
   })
@@ -64,6 +64,7 @@ describe('the safety of a group', () => {
     [{ paths: [{ ends: ['b', 'c'] }] }, 0, ['nodes b and c do not reach each other']],
     [{ paths: [{ ends: ['b', 'c'], relay: 'a' }] }, 0, ['nodes b and c reach each other only through a']],
     [{ paths: [{ ends: ['b', 'c'], relay: 'other' }] }, 1, []],
+    [{ paths: [{ ends: ['b', 'c'], relay: 'a', spares: ['other'] }] }, 1, []],
     [{ paths: [{ ends: ['b', 'learner'] }] }, 1, []],
     [{ silent: ['c'], paths: [{ ends: ['b', 'c'] }] }, 0, ['node c does not answer']]
   ])('names what is missing: %j', (situation, faultTolerance, faults) => {

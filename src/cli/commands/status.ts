@@ -5,6 +5,7 @@ import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import { quotaRows } from './quota.js'
 import type { Client, ClusterStats, RemoteMembers } from '../../api/api.js'
+import type { RelayedLink } from '../../api/stats.js'
 import type { Command, Context, Parsed } from '../command.js'
 
 async function showStatus (client: Client, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
@@ -15,21 +16,26 @@ async function showStatus (client: Client, _parsed: Parsed, { signal, output, js
 
 async function listMembers (client: Client, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const answer = await client.members({ signal })
-  const { faultTolerance, faults, unreachable }: Availability = await client.stats({ signal }).catch((error: unknown) => {
+  const { faultTolerance, faults, unreachable, relayed }: Availability = await client.stats({ signal }).catch((error: unknown) => {
     // A peer without the right to read still gets a short list of members.
     if (error instanceof NotAuthorizedError) return {}
     throw error
   })
-  const availability = { faultTolerance, faults, unreachable }
+  const availability = { faultTolerance, faults, unreachable, relayed }
   printLines(output, json ? [toJson({ ...plainMembers(answer), ...availability })] : memberLines(client.namespace, answer, availability))
   return 0
 }
 
-type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable'>
+type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable' | 'relayed'>
 
 function toleranceText (faultTolerance: number | undefined): string {
   if (faultTolerance === undefined) return 'not known'
   return `${faultTolerance} voters${faultTolerance < 0 ? ': the majority is lost, so nothing can be written' : ''}`
+}
+
+function relayedText ({ between, relay, spares }: RelayedLink, nameOf = (peer: string): string => peer): string {
+  const others = spares.length === 0 ? 'no other relay' : `spare: ${spares.map(spare => nameOf(spare)).join(', ')}`
+  return `${between.map(peer => nameOf(peer)).join(' and ')} through ${nameOf(relay)} (${others})`
 }
 
 function diskText ({ state, directoryBytes, freeBytes, reserveBytes }: NonNullable<ClusterStats['disk']>): string {
@@ -47,8 +53,9 @@ function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
 
 function memberLines (
   namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers,
-  { faultTolerance, faults = [], unreachable = [] }: Availability
+  { faultTolerance, faults = [], unreachable = [], relayed = [] }: Availability
 ): string[] {
+  const nameOf = (peer: string): string => members.find(member => member.peer.toString() === peer)?.name ?? peer
   const rows = members.map(({ peer, name = '-', voter, incarnation, addresses }) => [
     peer.toString(), voter ? 'voter' : 'learner',
     unreachable.includes(peer.toString()) ? 'unreachable' : leader?.equals(peer) === true ? 'leader' : '',
@@ -58,6 +65,7 @@ function memberLines (
     `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
       `may fail: ${toleranceText(faultTolerance)}`,
     ...table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows]),
+    ...relayed.map(link => `relayed: ${relayedText(link, nameOf)}`),
     ...faults.map(fault => `fault: ${fault}`)
   ]
 }
@@ -74,6 +82,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['leader', leader ?? 'none'],
     ['may fail', toleranceText(faultTolerance)],
     ...(stats.faults ?? []).map(fault => ['fault', fault]),
+    ...(stats.relayed ?? []).map(link => ['relayed', relayedText(link)]),
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
     ...stats.disk === undefined ? [] : [['disk', diskText(stats.disk)]],
     ['committed', String(commitIndex)],

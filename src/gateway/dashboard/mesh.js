@@ -45,19 +45,23 @@ export function drawMesh ({ peers, group, leads, isWriting }) {
     .filter(({ from, to }) => members.has(from) && members.has(to))
   const title = `${group.namespace}: ${group.members.length} members, led by ${shortPeer(group.leader)}`
   return svg('svg', { viewBox: `0 0 ${size.width} ${size.height}`, class: 'mesh', role: 'img', 'aria-label': title },
-    links.map(({ from, to }) => drawLink({ from, to, at, members, isUp: isUp(from) && isUp(to), leader: group.leader, isWriting })),
+    links.map(({ from, to }) => drawLink({ from, to, at, members, isUp: isUp(from) && isUp(to), group, isWriting })),
     peers.map(peer => drawNode({ peer, at: at.get(peer), member: members.get(peer), isLeader: peer === group.leader, peers, leads: leads.get(peer) ?? [] })))
 }
 
-function drawLink ({ from, to, at, members, isUp, leader, isWriting }) {
+function drawLink ({ from, to, at, members, isUp, group: { leader, relayed = [] }, isWriting }) {
+  const relay = relayed.find(({ between }) => between.includes(from) && between.includes(to))?.relay
   const [a, b] = from === leader ? [at.get(from), at.get(to)] : [at.get(to), at.get(from)]
   const known = [members.get(from).connections?.[to], members.get(to).connections?.[from]].filter(ms => typeof ms === 'number')
   const latency = known.length === 0 ? undefined : Math.min(...known)
   const flows = isUp && isWriting && (from === leader || to === leader)
   const [x, y] = [(a.x + b.x) / 2, (a.y + b.y) / 2]
-  return svg('g', { class: `link ${isUp ? '' : 'down'} ${flows ? 'flows' : ''}` },
+  const delay = latency === undefined ? [] : [latency < 1 ? '<1 ms' : `${Math.round(latency)} ms`]
+  const label = [...(relay === undefined ? [] : ['relayed']), ...delay].join(', ')
+  return svg('g', { class: `link ${isUp ? '' : 'down'} ${flows ? 'flows' : ''} ${relay === undefined ? '' : 'relayed'}` },
+    relay !== undefined && svg('title', null, `through the relay ${shortPeer(relay)}`),
     svg('line', { x1: a.x, y1: a.y, x2: b.x, y2: b.y }),
-    isUp && latency !== undefined && svg('text', { x, y: y + 4 }, latency < 1 ? '<1 ms' : `${Math.round(latency)} ms`))
+    isUp && label !== '' && svg('text', { x, y: y + 4 }, label))
 }
 
 function drawNode ({ peer, at: { x, y, isUpper }, member, isLeader, peers, leads }) {

@@ -22,6 +22,8 @@ const stats = z.looseObject({
   lastIndex: z.int(),
   faultTolerance: z.int().optional().describe('Number of voters that may fail now'),
   faults: z.array(z.string()).readonly().optional().describe('What lowers `faultTolerance`: which node, and why'),
+  relayed: z.array(z.object({ between: z.array(z.string()).readonly(), relay: z.string(), spares: z.array(z.string()).readonly() }))
+    .readonly().optional().describe('Links between two members that run through a relay'),
   quota: quotaSchema.optional(),
   members: z.array(z.object({ peer: z.string(), voter: z.boolean(), leader: z.boolean() }))
 })

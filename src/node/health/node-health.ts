@@ -13,8 +13,10 @@ export interface NodeHealthInit extends Pick<HealthReportsInit, 'clock' | 'log' 
     readonly network: Pick<Engine['network'], 'isUp'>
     readonly writes: Pick<Engine['writes'], 'stalledFor'>
   }
-  /** Returns the node that carries all connections to a peer. Undefined if one of them is direct. */
+  /** Returns the node that carries the connections to a peer. Undefined if one of them is direct. */
   readonly relayTo?: (peer: string) => string | undefined
+  /** Returns the relays at which this node has a place. */
+  readonly ownRelays?: () => readonly string[]
   /** Returns the nodes that are below their reserve of disk space, this one included. */
   readonly shortages?: () => NodeFacts['shortages'] | undefined
   readonly describe: NodeFacts['describe']
@@ -31,6 +33,8 @@ const MIN_STALL_MS = 2_000
 const WARNING_MS = 60_000
 /** Maximum number of paths in a report. */
 const MAX_PATHS = 256
+/** Maximum number of relays in a report. The work to judge a group grows steeply with the number of nodes that may die. */
+const MAX_RELAYS = 4
 
 const summaryOf = ({ stalled, shortages, paths }: NodeFacts): string => JSON.stringify([[...stalled].sort(), [...shortages].sort(), paths])
 
@@ -40,7 +44,7 @@ const summaryOf = ({ stalled, shortages, paths }: NodeFacts): string => JSON.str
  */
 export class NodeHealth implements EngineObserver {
   #facts: NodeFacts
-  #own: HealthReport = { stalled: false, paths: [] }
+  #own: HealthReport = { stalled: false, paths: [], relays: [] }
   readonly #reports: HealthReports
   /** For each neighbour, the number of checks since its link went up or down. Checks and not time, because this process may be paused. */
   readonly #linkAges = new Map<string, number>()
@@ -105,7 +109,9 @@ export class NodeHealth implements EngineObserver {
     for (const peer of this.#linkAges.keys()) if (!neighbours.has(peer)) this.#linkAges.delete(peer)
     for (const peer of neighbours) this.#linkAges.set(peer, (this.#linkAges.get(peer) ?? 0) + 1)
     const writingMs = writes.stalledFor(clock.now())
-    const own = { stalled: this.#checkDisk(writingMs), paths: [...neighbours].flatMap(peer => this.#pathTo(peer)).slice(0, MAX_PATHS) }
+    const paths = [...neighbours].flatMap(peer => this.#pathTo(peer)).slice(0, MAX_PATHS)
+    const relays = paths.some(({ relay }) => relay !== undefined) ? this.init.ownRelays?.().slice(0, MAX_RELAYS) ?? [] : []
+    const own = { stalled: this.#checkDisk(writingMs), paths, relays }
     if (JSON.stringify(own) !== JSON.stringify(this.#own)) {
       this.#own = own
       this.#reports.changed()
@@ -147,13 +153,16 @@ export class NodeHealth implements EngineObserver {
     const runs = (peer: string): boolean => peer === self || (this.#isSettled(peer) && engine.network.isUp(peer))
     const stalled: string[] = []
     const byPair = new Map<string, WeakPath>()
-    for (const [from, report] of [[self, this.#own] as const, ...this.#reports.all]) {
+    const reports = new Map([[self, this.#own], ...this.#reports.all])
+    const placesOf = (peer: string): string[] => reports.get(peer)?.relays.slice(0, MAX_RELAYS) ?? []
+    for (const [from, report] of reports) {
       if (report.stalled) stalled.push(from)
       for (const { peer, relay } of report.paths.slice(0, MAX_PATHS)) {
         const ends = [from, peer].sort() as [string, string]
         // A node that is down or has just returned is no news. Each group sees for itself which members this node does not reach.
         if (relay === undefined && (ends.includes(self) || !ends.every(runs))) continue
-        if (relay === undefined || !byPair.has(ends.join())) byPair.set(ends.join(), { ends, relay })
+        const spares = relay === undefined ? [] : placesOf(from).filter(other => other !== relay && placesOf(peer).includes(other))
+        if (relay === undefined || !byPair.has(ends.join())) byPair.set(ends.join(), { ends, relay, spares })
       }
     }
     const paths = [...byPair.keys()].sort().map(pair => byPair.get(pair) as WeakPath)

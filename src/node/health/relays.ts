@@ -2,8 +2,15 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 
 const RELAY = /\/p2p\/(\w+)\/p2p-circuit(?:\/|$)/
 
-/** Returns the peer id of the relay that carries all these connections. Undefined if one is direct, or if they use several relays. */
-export function soleRelay (connections: ReadonlyArray<{ readonly remoteAddr: Multiaddr }>): string | undefined {
-  const relays = new Set(connections.map(({ remoteAddr }) => RELAY.exec(remoteAddr.toString())?.[1]))
-  return relays.size === 1 ? [...relays][0] : undefined
+const relayIn = (address: Multiaddr): string | undefined => RELAY.exec(address.toString())?.[1]
+
+/** Returns the peer id of a relay that carries these connections. Undefined if one of them is direct. */
+export function carryingRelay (connections: ReadonlyArray<{ readonly remoteAddr: Multiaddr }>): string | undefined {
+  const relays = connections.map(({ remoteAddr }) => relayIn(remoteAddr))
+  return relays.includes(undefined) ? undefined : relays[0]
+}
+
+/** Returns the peer ids of the relays through which a node with these addresses can be dialed. */
+export function relaysOf (addresses: readonly Multiaddr[]): string[] {
+  return [...new Set(addresses.flatMap(address => relayIn(address) ?? []))].sort()
 }

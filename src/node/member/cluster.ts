@@ -17,7 +17,7 @@ import { KvHandle } from '../handle/handle.js'
 import { ownAnswer } from '../local-kv/own-answer.js'
 import { readQuota, toSetQuota } from '../handle/quota.js'
 import { openSession } from '../handle/session.js'
-import { connectionsTo, emptyStats, viewMembers, viewStats } from '../protocol/group-view.js'
+import { connectionsTo, emptyStats, relayedLinks, viewMembers, viewStats } from '../protocol/group-view.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { readResult } from '../protocol/kv-results.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
@@ -307,6 +307,8 @@ export class Cluster extends KvHandle implements ClusterApi {
       })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
+    const relayed = group === undefined ? [] : relayedLinks(stats.configuration, node.health?.facts.paths ?? [])
+    if (relayed.length > 0) Object.assign(stats, { relayed })
     const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0
     if (cronJobsAhead > 0) Object.assign(stats, { cronJobsAhead })
     const accepts = access.policy?.merge?.accepts ?? []

@@ -3,6 +3,8 @@ import { commandSetOf } from '../../base/command-set.js'
 import { LATENCY_BOUNDS } from '../../engine/loop/apply-latency.js'
 import { incarnationOf, peerIdOf, peerOf } from '../../wire/index.js'
 import type { ClusterState, ClusterStats, Member } from '../../api/api.js'
+import type { RelayedLink } from '../../api/stats.js'
+import type { WeakPath } from '../../base/group-safety.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { Configuration, MemberId } from '../../raft/types.js'
 import type { MemberList } from '../../wire/index.js'
@@ -127,6 +129,14 @@ export function connectionsTo (
     const open = connections.getConnections(peerIdOf(peer))
     return open.length === 0 ? [] : [[peer, open.find(({ rtt }) => rtt !== undefined)?.rtt ?? null]]
   }))
+}
+
+/** Returns those of the paths that connect two members through a relay. */
+export function relayedLinks (configuration: Configuration, paths: readonly WeakPath[]): RelayedLink[] {
+  const peers = new Set(allMembers(configuration).map(peerPart))
+  return paths.flatMap(({ ends, relay, spares = [] }) => {
+    return relay !== undefined && ends.every(end => peers.has(end)) ? [{ between: ends, relay, spares }] : []
+  })
 }
 
 /** Returns the statistics of a member whose group has not formed yet. */

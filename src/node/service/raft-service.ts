@@ -46,7 +46,7 @@ import { PollLimit, SCANS } from '../peers/poll-limit.js'
 import { Scrubs } from '../peers/scrubs.js'
 import { StopWindow } from '../peers/stop-window.js'
 import { NodeHealth } from '../health/node-health.js'
-import { soleRelay } from '../health/relays.js'
+import { carryingRelay, relaysOf } from '../health/relays.js'
 import { NodeSpace } from '../space/node-space.js'
 import { hasMetPeers } from '../peers/unknown-node.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
@@ -85,7 +85,8 @@ const JOININGS = 8
 const JOINING_MS = 3_000
 /** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
 const MEMBER_CHECK_MS = 9 * 60 * 60_000
-const CONNECTION_EVENTS = ['connection:open', 'connection:close'] as const
+/** Events after which a link may have another path, or this node other relays. */
+const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
 /** Everything that runs while the service is started. */
 interface Running {
@@ -226,7 +227,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         ? undefined
         : engine.observer = new NodeHealth({
           self: peerId, clock, port, engine, log: components.logger.forComponent('raft:health'),
-          relayTo: peer => soleRelay(components.connectionManager.getConnections(peerIdOf(peer))),
+          relayTo: peer => carryingRelay(components.connectionManager.getConnections(peerIdOf(peer))),
+          ownRelays: () => relaysOf(components.addressManager.getAddresses()),
           describe: names.describe,
           shortages: () => space?.reports.shortages,
           warn: message => { logger.warn(message, 'stall') }

@@ -191,6 +191,7 @@ export function responseBytes (r: Response): number {
 function healthBytes ({ groupHealth, healthReport }: Request | Response): number {
   let size = 0
   for (const fault of groupHealth?.faults ?? []) size += textBytes(fault)
+  for (const relay of healthReport?.relays ?? []) size += textBytes(relay)
   for (const { peer, relay = '' } of healthReport?.paths ?? []) size += textBytes(peer, relay) + ELEMENT_BYTES
   return size
 }

@@ -6287,6 +6287,7 @@ export namespace GroupHealth {
 export interface HealthReport {
   stalled: boolean
   paths: IndirectPath[]
+  relays: string[]
 }
 
 export namespace HealthReport {
@@ -6311,13 +6312,21 @@ export namespace HealthReport {
           }
         }
 
+        if (obj.relays != null && obj.relays.length > 0) {
+          for (const value of obj.relays) {
+            w.uint32(26)
+            w.string(value)
+          }
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
       }, (reader, length, opts = {}) => {
         const obj: any = {
           stalled: false,
-          paths: []
+          paths: [],
+          relays: []
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -6338,6 +6347,14 @@ export namespace HealthReport {
               obj.paths.push(IndirectPath.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.paths$
               }))
+              break
+            }
+            case 3: {
+              if (opts.limits?.relays != null && obj.relays.length === opts.limits.relays) {
+                throw new MaxLengthError('Decode error - repeated field "relays" had too many elements')
+              }
+
+              obj.relays.push(reader.string())
               break
             }
             default: {
