@@ -12,6 +12,8 @@ const RETRY = { minMs: 5, maxMs: 250 }
 const KEY_TRIES = 3
 /** Last part of its timeout in which a write is not sent to a busy group again. Its outcome would likely be unknown, and not refused. */
 const TOO_LATE_PART = 1 / 4
+/** The same after any other refusal, with an upper limit in ms. */
+const LAST_MOMENT = { part: 1 / 20, maxMs: 500 }
 
 /** A message with more characters, such as one with advice, is not repeated in the list of the peers that were tried. */
 const LONG_MESSAGE = 200
@@ -42,7 +44,8 @@ export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOption
   return await retry(async () => {
     if (last === undefined) return await attempt(timeoutMs)
     const left = endsAt - clock.now()
-    if (options.write && last instanceof BusyError && left < timeoutMs * TOO_LATE_PART) throw last
+    const tooLateMs = last instanceof BusyError ? timeoutMs * TOO_LATE_PART : Math.min(timeoutMs * LAST_MOMENT.part, LAST_MOMENT.maxMs)
+    if (options.write && left < tooLateMs) throw last
     return await attempt(left)
   }, {
     clock, random, signal,

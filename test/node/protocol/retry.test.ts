@@ -31,6 +31,16 @@ describe('retryRequest', () => {
     await expect(run(clock, retryRequest(attempt, options))).rejects.toMatchObject({ name: 'BusyError', outcome: 'refused' })
   })
 
+  it('does not send a refused write again in the last moment', async () => {
+    const { clock, options } = setup()
+    const attempt = async (ms: number): Promise<void> => {
+      if (ms < 50) throw new RequestLostError('time is up', true)
+      await new Promise<void>(resolve => { clock.setTimer(ms - 40, resolve) })
+      throw new NoLeaderError('none')
+    }
+    await expect(run(clock, retryRequest(attempt, options))).rejects.toMatchObject({ name: 'NoLeaderError', outcome: 'refused' })
+  })
+
   it('repeats an attempt until it succeeds, and passes it the remaining time', async () => {
     const { clock, options } = setup()
     const left: number[] = []
