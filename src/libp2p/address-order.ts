@@ -6,8 +6,8 @@ import type { Address, AddressSorter } from '@libp2p/interface'
  * addresses at most, public ones first. But it stores up to 100 for each peer, and peers of the DHT can invent them.
  */
 export const signedAddressesFirst: AddressSorter = (a, b) =>
-  signedFirst(a, b) || loopbackAddressLast(a.multiaddr, b.multiaddr) || publicAddressesFirst(a.multiaddr, b.multiaddr) ||
-  circuitRelayAddressesLast(a.multiaddr, b.multiaddr) || reliableTransportsFirst(a.multiaddr, b.multiaddr)
+  signedFirst(a, b) || circuitRelayAddressesLast(a.multiaddr, b.multiaddr) || loopbackAddressLast(a.multiaddr, b.multiaddr) ||
+  publicAddressesFirst(a.multiaddr, b.multiaddr) || reliableTransportsFirst(a.multiaddr, b.multiaddr)
 
 function signedFirst (a: Address, b: Address): -1 | 0 | 1 {
   if (a.isCertified === b.isCertified) return 0

@@ -3,6 +3,7 @@ import { hex } from '../base/bytes.js'
 import { createNode } from '../node/service/create-node.js'
 import { COMMAND_PROTOCOL } from '../wire/index.js'
 import { requestConnection } from '../node/client/request-connection.js'
+import { dialPeer } from '../node/service/raft-service.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -27,8 +28,7 @@ export async function askVoters ({ namespace, keys, voters, signal }: VotersInit
     const limit = AbortSignal.any([AbortSignal.timeout(RESPONSE_MS), ...(signal === undefined ? [] : [signal])])
     try {
       const id = peerIdFromString(peer)
-      await node.libp2p.peerStore.merge(id, { multiaddrs: [...addresses] })
-      const stream = await node.libp2p.dialProtocol(id, COMMAND_PROTOCOL, { signal: limit })
+      const stream = await (await dialPeer(node.raft, id, { addresses, signal: limit })).newStream(COMMAND_PROTOCOL, { signal: limit })
       await using connection = requestConnection(stream, peer, node.peerId.toString())
       const request = { namespace, forwarded: false, timeoutMs: RESPONSE_MS, readGroupFacts: {} }
       const { groupFacts } = await connection.request(request, { signal: limit, keys })

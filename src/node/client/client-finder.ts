@@ -55,7 +55,7 @@ export class ClientFinder implements PeerFinder {
     private readonly namespace: string,
     /** Peers in the client's options. */
     private readonly named: ReadonlyArray<PeerId | Multiaddr>,
-    private readonly node: Pick<NodeContext, 'components' | 'addresses' | 'port' | 'self' | 'logger' | 'clock'>,
+    private readonly node: Pick<NodeContext, 'components' | 'dialer' | 'addresses' | 'port' | 'self' | 'logger' | 'clock'>,
     private readonly routing: ClientRouting,
     private readonly group: ClientGroup,
     private readonly keys: () => KeyRing | undefined,
@@ -121,7 +121,7 @@ export class ClientFinder implements PeerFinder {
     const signal = this.#limit(QUERY_MS)
     await this.#exchange(via, EXCHANGE_MS, signal)
     if (!isTrusted && !this.group.trusts(peer)) return false
-    await connectionManager.openConnection(peer, { signal })
+    await (this.node.dialer ?? connectionManager).openConnection(peer, { signal })
     return true
   }
 

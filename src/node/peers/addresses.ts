@@ -45,3 +45,6 @@ export function isLoopback (address: Multiaddr): boolean {
     default: return false
   }
 }
+
+/** Returns whether an address leads through a relay. */
+export function isCircuit (address: Multiaddr): boolean { return address.getComponents().some(({ name }) => name === 'p2p-circuit') }

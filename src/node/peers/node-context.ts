@@ -5,6 +5,7 @@ import type { Deadlines } from '../../base/async/deadlines.js'
 import type { FormingNotice } from './forming-notice.js'
 import type { JoinLimit } from './join-limit.js'
 import type { NodeNames } from './node-names.js'
+import type { DialFailure, PeerDialer } from './peer-dialer.js'
 import type { PeerExchange } from './peer-exchange.js'
 import type { PollLimit } from './poll-limit.js'
 import type { RaftComponents } from './raft-components.js'
@@ -118,6 +119,10 @@ export interface NodeContext {
   readonly addresses: AddressNotes
   /** Keeps the addresses of members on disk. Undefined without a data directory. */
   readonly addressBook: AddressBook | undefined
+  /** Connects to peers. Absent in simulations. */
+  readonly dialer?: PeerDialer
+  /** Returns why the last dial of a peer failed. Undefined if none has failed since the peer was last connected. */
+  readonly lastDialFailure?: (peer: string) => DialFailure | undefined
   /** Exchanges with other nodes who hosts which namespace. */
   readonly exchange: PeerExchange
   readonly joins: JoinLimit

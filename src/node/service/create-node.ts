@@ -23,7 +23,7 @@ import { isUnlisted } from '../peers/unknown-node.js'
 import { whyNodeNotReady, whyNotServing } from './node-readiness.js'
 import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
-import { isDiskStalled, raftService } from './raft-service.js'
+import { dialPeer, isDiskStalled, raftService } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
 import type {
@@ -180,7 +180,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
     const { id } = event.detail
     if (this.libp2p.getConnections(id).length > 0) return
-    this.libp2p.dial(id).catch((error: Error) => {
+    dialPeer(this.raft, id).catch((error: Error) => {
       this.libp2p.logger.forComponent('raft:node').trace('could not dial discovered peer %p: %s', id, error.message)
     })
   }

@@ -3,7 +3,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { systemClock } from '../../base/async/clock.js'
 import { prefixRange } from '../../storage/index.js'
 import { nodeKey } from '../../storage/keys.js'
-import { isDiskStalled } from './raft-service.js'
+import { dialPeer, isDiskStalled } from './raft-service.js'
 import type { Raft } from '../../api/api.js'
 import type { Log } from '../../base/log.js'
 import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
@@ -33,7 +33,7 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
       const id = peerIdFromString(peer)
       if (id.equals(libp2p.peerId) || libp2p.getConnections(id).length > 0) return true
       try {
-        await libp2p.dial(addresses.length === 0 ? id : addresses.map(address => multiaddr(address)), { signal })
+        await dialPeer(libp2p.services.raft, id, { signal, addresses: addresses.map(address => multiaddr(address)) })
         return true
       } catch (error) {
         log('peer %s cannot be reached: %s', peer, (error as Error).message)

@@ -38,7 +38,7 @@ import { NodeLogger, withLogger } from './node-logger.js'
 import { NodeNames } from '../peers/node-names.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
-import { promptDialer } from './prompt-dialer.js'
+import { PeerDialer } from '../peers/peer-dialer.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
@@ -58,6 +58,7 @@ import type {
 import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { Drained, DrainOptions } from '../../api/node.js'
 import type { GuestPeers, NodeContext } from '../peers/node-context.js'
+import type { DialComponents } from '../peers/peer-dialer.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { RescueSocket } from './rescue-socket.js'
@@ -159,12 +160,14 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     const random = Math.random
     const peerId = components.peerId.toString()
     const store = this.#init.store ?? (this.#init.dataDir === undefined ? undefined : await openNodeStore(this.#init.dataDir))
+    // Every libp2p node has these components. The public type leaves them out, because programs may implement it.
+    const dialer = new PeerDialer(components as typeof components & DialComponents, clock)
     try {
       await store?.bindPeerId(peerId)
       const { limits } = this.#init
       const partial = new PartialFrames(limits.partialBytes)
       const { events, logger, peerStore, registrar } = components
-      const dialling = { events, logger, peerStore, registrar, peerId: components.peerId, connectionManager: promptDialer(components) }
+      const dialling = { events, logger, peerStore, registrar, peerId: components.peerId, connectionManager: dialer }
       const links = new LinkManager(dialling, {
         clock, random, partial,
         maxFrameBytes: limits.frameBytes,
@@ -274,6 +277,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         rendezvous,
         addresses,
         addressBook,
+        dialer,
+        lastDialFailure: peer => dialer.lastFailure(peer),
         exchange,
         joins: new JoinLimit(clock, limits.joins),
         isOperator: token => isSecret(token, this.#init.operatorToken),
@@ -303,6 +308,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       }
     } catch (error) {
       this.running = undefined
+      dialer.stop()
       if (this.#init.store === undefined) await store?.close()
       throw error
     }
@@ -359,6 +365,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     await connections.close()
     await node.engine?.stop()
     await links.close()
+    node.dialer?.stop()
     if (ownStore) await store?.close()
   }
 
@@ -593,6 +600,13 @@ export function raftService (
 
 /** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
 export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftService && raft.running?.node.health?.isStalled === true
+
+/** Connects to a peer with the dialer of a node's raft service. */
+export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
+  const dialer = raft instanceof RaftService ? raft.running?.node.dialer : undefined
+  if (dialer === undefined) throw notRunning()
+  return await dialer.openConnection(...target)
+}
 
 /** HTTP clients get this message too, and they cannot start the node. */
 function notRunning (): UnavailableError {

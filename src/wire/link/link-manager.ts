@@ -16,6 +16,7 @@ import { decodeGroupMessages, MAX_FRAME_ENTRIES } from './messages.js'
 import { sendSnapshot } from './snapshot-sender.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
+import { usableConnections } from '../stream/dialer.js'
 import type { NamespaceService } from '../advertised-namespaces.js'
 import type { LinkHost } from './link.js'
 import type { LinkComponents, LinkOptions } from './link-options.js'
@@ -280,9 +281,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   }
 
   #connections (peer: PeerId): Connection[] {
-    return this.components.connectionManager.getConnections(peer)
-      .filter(c => c.status === 'open' && (c.limits === undefined || this.#host.runOnLimitedConnection))
-      .sort((a, b) => b.timeline.open - a.timeline.open)
+    return usableConnections(this.components.connectionManager.getConnections(peer), this.#host.runOnLimitedConnection)
   }
 
   #schedule (lane: OutLane): void {

@@ -34,7 +34,7 @@ export interface LinkHost {
   readonly groups: GroupKeyRings
   /** Returns a new random salt for a stream. */
   readonly salt: () => Uint8Array
-  /** Returns the open connections to the peer that lanes may use, newest first. */
+  /** Returns the open connections to the peer that lanes may use, the best first. */
   connections: (peer: PeerId) => Connection[]
   dial: (peer: PeerId, signal: AbortSignal) => Promise<Connection>
   /** Flushes this lane at the end of the turn. */

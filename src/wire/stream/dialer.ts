@@ -11,3 +11,9 @@ export interface Dialer {
   /** Opens a stream, and connects to the peer first if necessary. */
   readonly openStream: (peer: PeerId, protocol: string, options?: OpenOptions) => Promise<Stream>
 }
+
+/** Returns the connections that are open and not limited by a relay. Direct ones come first, and then the newest. */
+export function usableConnections (connections: readonly Connection[], runOnLimitedConnection = false): Connection[] {
+  return connections.filter(({ status, limits }) => status === 'open' && (limits === undefined || runOnLimitedConnection))
+    .sort((a, b) => Number(b.direct) - Number(a.direct) || b.timeline.open - a.timeline.open)
+}

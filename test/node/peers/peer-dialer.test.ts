@@ -1,0 +1,172 @@
+import { multiaddr } from '@multiformats/multiaddr'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { ClosedError, UnavailableError } from '../../../src/errors.js'
+import { PeerDialer } from '../../../src/node/peers/peer-dialer.js'
+import { DialWorld, newPeer } from '../support/dial-world.js'
+
+const [self, peer, relay] = await Promise.all([newPeer(), newPeer(), newPeer()])
+const PUBLIC = '/ip4/11.0.0.1/tcp/4001'
+const PRIVATE = '/ip4/192.168.1.2/tcp/4001'
+const LOOPBACK = '/ip4/127.0.0.1/tcp/4001'
+const CIRCUIT = `/ip4/11.0.0.9/tcp/4001/p2p/${relay.toString()}/p2p-circuit`
+
+let world: DialWorld
+let dialer: PeerDialer
+
+beforeEach(() => {
+  world = new DialWorld(self)
+  dialer = new PeerDialer(world.components, world.clock)
+})
+
+/** Starts a dial, and resolves with its connection or its error. */
+const open = async (options?: Parameters<PeerDialer['openConnection']>[1]): Promise<unknown> =>
+  await dialer.openConnection(peer, options).catch((error: Error) => error)
+
+describe('a peer with several addresses', () => {
+  it('is dialled at signed addresses, then at others, then through relays, without waiting for silent ones', async () => {
+    world.store(peer, [CIRCUIT, LOOPBACK, PRIVATE], [PUBLIC])
+    const opening = open()
+    await world.pass(750)
+    expect(world.dials.map(({ address, at }) => [address, at])).toEqual([[PRIVATE, 0], [LOOPBACK, 250], [PUBLIC, 500], [CIRCUIT, 750]])
+    expect(world.dials[3].connect()).toBe(await opening)
+    await world.pass()
+    expect(world.dials.map(({ signal }) => signal.aborted)).toEqual([true, true, true, false])
+  })
+
+  it('is dialled at all of twenty addresses within a second', async () => {
+    world.store(peer, Array.from({ length: 20 }, (_, i) => `/ip4/172.17.${i}.1/tcp/4001`))
+    void open()
+    await world.pass(1_000)
+    expect(world.dials).toHaveLength(20)
+  })
+
+  it('is dialled at the next address as soon as one refuses, but not while a handshake is under way', async () => {
+    world.store(peer, [PUBLIC, PRIVATE, LOOPBACK])
+    void open()
+    await world.pass()
+    world.dials[0].refuse()
+    await world.pass()
+    world.dials[1].answer()
+    await world.pass(950)
+    expect(world.tried()).toEqual([PUBLIC, PRIVATE])
+    await world.pass(50)
+    expect(world.tried()).toEqual([PUBLIC, PRIVATE, LOOPBACK])
+  })
+
+  it('is dialled at once at an address that arrives during the dial, and once for all callers', async () => {
+    world.store(peer, [PRIVATE])
+    const openings = [open(), open()]
+    await world.pass(50)
+    world.store(peer, [PRIVATE, PUBLIC])
+    await world.pass()
+    expect(world.tried()).toEqual([PRIVATE, PUBLIC])
+    const connection = world.dials[1].connect()
+    expect(await Promise.all(openings)).toEqual([connection, connection])
+  })
+
+  it('is not dialled where this node listens, nor where the gater forbids it', async () => {
+    world.listening.push(multiaddr(PRIVATE))
+    world.gater.denyDialMultiaddr = address => address.toString().startsWith(PUBLIC)
+    world.store(peer, [PUBLIC, PRIVATE])
+    expect(await open()).toBeInstanceOf(UnavailableError)
+    expect(dialer.lastFailure(peer.toString())?.reason).toBe(`${PUBLIC}: the connection gater denies it; ${PRIVATE}: this node listens there`)
+    world.gater.denyDialPeer = () => true
+    expect(await open({ addresses: [multiaddr(LOOPBACK)] })).toBeInstanceOf(UnavailableError)
+    expect(world.dials).toEqual([])
+  })
+})
+
+it('a connection from the peer ends the dial, but not a handshake that the peer may have finished', async () => {
+  world.store(peer, [PUBLIC, PRIVATE])
+  const opening = open()
+  await world.pass(250)
+  world.dials[1].answer()
+  expect(world.connect(peer, PUBLIC)).toBe(await opening)
+  await world.pass()
+  expect(world.dials.map(({ signal }) => signal.aborted)).toEqual([true, false])
+})
+
+it('a dial of another service gets a head start', async () => {
+  world.queued.push(peer)
+  world.store(peer, [PUBLIC])
+  void open()
+  await world.pass(250)
+  expect(world.dials.map(({ at }) => at)).toEqual([250])
+})
+
+it('a direct connection is chosen before a newer relayed one', async () => {
+  const direct = world.connect(peer, PUBLIC)
+  await world.pass(50)
+  world.connect(peer, CIRCUIT)
+  expect(await open()).toBe(direct)
+})
+
+it('a connection that its relay limits is closed, and is no success', async () => {
+  world.store(peer, [CIRCUIT])
+  const opening = open()
+  await world.pass()
+  const limited = world.dials[0].connect({ seconds: 120 })
+  expect(String(await opening)).toContain('the relay limits')
+  expect(limited.status).toBe('closed')
+})
+
+it('the last failure names the addresses and the reasons, until the peer connects', async () => {
+  world.store(peer, [PUBLIC, PRIVATE])
+  const opening = open()
+  await world.pass(250)
+  world.dials[1].refuse()
+  await world.pass(5_000)
+  expect(await opening).toBeInstanceOf(UnavailableError)
+  expect(dialer.lastFailure(peer.toString()))
+    .toEqual({ addresses: [PUBLIC, PRIVATE], reason: `${PUBLIC}: no answer within 5000 ms; ${PRIVATE}: refused` })
+  world.connect(peer, PUBLIC)
+  expect(dialer.lastFailure(peer.toString())).toBeUndefined()
+})
+
+it('a dial ends when its last caller gives up, or when the node stops', async () => {
+  world.store(peer, [PUBLIC])
+  const callers = [new AbortController(), new AbortController()]
+  const openings = callers.map(async ({ signal }) => await open({ signal }))
+  await world.pass()
+  callers[0].abort(new Error('enough'))
+  expect(await openings[0]).toEqual(new Error('enough'))
+  await world.pass()
+  expect(world.dials[0].signal.aborted).toBe(false)
+  callers[1].abort()
+  await world.pass()
+  expect(world.dials[0].signal.aborted).toBe(true)
+  const last = open()
+  await world.pass()
+  dialer.stop()
+  expect(await last).toBeInstanceOf(ClosedError)
+  await world.pass()
+  expect(world.dials[1].signal.aborted).toBe(true)
+})
+
+describe('a peer without an address', () => {
+  it('is dialled as soon as somebody has named its address, although the DHT still searches for it', async () => {
+    const opening = open()
+    await world.pass()
+    expect(world.searches).toHaveLength(1)
+    world.store(peer, [PUBLIC])
+    await world.pass()
+    world.dials[0].refuse()
+    expect(String(await opening)).toContain(`${PUBLIC}: refused`)
+  })
+
+  it('is dialled after the DHT has found its address', async () => {
+    const opening = open()
+    await world.pass()
+    world.searches[0].resolve({ multiaddrs: [multiaddr(PUBLIC)] })
+    await world.pass()
+    expect(world.dials[0].connect()).toBe(await opening)
+  })
+
+  it('is not dialled if the DHT finds none', async () => {
+    const opening = open()
+    await world.pass()
+    world.searches[0].reject(new Error('not found'))
+    expect(await opening).toBeInstanceOf(UnavailableError)
+    expect(dialer.lastFailure(peer.toString())).toEqual({ addresses: [], reason: 'no address is known, and the DHT has none: not found' })
+  })
+})
