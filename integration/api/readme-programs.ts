@@ -15,11 +15,11 @@ export const firstProgram = (markdown: string): string => /^```js\n([^]*?)^```$/
 
 interface Program { readonly child: ChildProcess, readonly exit: Promise<unknown[]>, readonly until: (what: RegExp) => Promise<RegExpExecArray> }
 
-/** Starts a shell command of the manual. */
-export function start (directory: string, line: string): Program {
+/** Starts a shell command of the manual. `execPath`: the program that runs Node, for example in another network namespace. */
+export function start (directory: string, line: string, execPath = process.execPath): Program {
   const [command, ...args] = line.split(/\s+/)
   expect(command).toBe('node')
-  const child = spawn(process.execPath, args, { cwd: directory, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(execPath, args, { cwd: directory, stdio: ['ignore', 'pipe', 'pipe'] })
   running.push(child)
   const exit = once(child, 'exit')
   const looks = new Set<() => void>()

@@ -32,6 +32,8 @@ async function snippets (): Promise<Snippet[]> {
   for (const page of ['README.md', 'docs/security.md', ...guide]) {
     const text = await readFile(root + page, 'utf8')
     for (const { index, 1: code = '' } of text.matchAll(/^```(?:ts|js)\n([^]*?)^```$/mg)) {
+      // Helia is too large for a dependency. `integration/long/api/helia.test.ts` installs it, and compiles that snippet.
+      if (code.includes("from 'helia'")) continue
       const line = text.slice(0, index).split('\n').length
       found.push({ where: `${page}:${line}`, path: `${root}test/docs/snippet-${found.length}.ts`, text: `${code}\nexport {}\n` })
     }
