@@ -20,7 +20,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: No more voter of {{ or $labels.exported_namespace $labels.namespace }} may fail
-          description: Start the missing nodes again, or add new ones. Do not stop any other node before that.
+          description: Run "raftmesh status" for the cause, such as a missing node, a full disk or a single relay. Do not stop any other node before that.
 
       - alert: RaftGroupFailed
         expr: raft_failed == 1

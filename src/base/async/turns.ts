@@ -1,3 +1,4 @@
+import { untilSettled } from './signals.js'
 import { TaskLimit } from './task-limit.js'
 import type { Clock } from './clock.js'
 
@@ -11,14 +12,7 @@ export class Turns {
   async run<T> (task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const { outcome } = await this.#limit.run(async () => {
       const outcome = task()
-      await new Promise<void>(resolve => {
-        const timer = this.clock.setTimer(this.turnMs, resolve)
-        const end = (): void => {
-          timer.cancel()
-          resolve()
-        }
-        outcome.then(end, end)
-      })
+      await untilSettled(this.clock, this.turnMs, outcome)
       return { outcome }
     }, signal)
     return await outcome

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
 import { systemClock } from '../../base/async/clock.js'
 import { BusyError, ClosedError, InvalidArgumentError, MalformedFrameError } from '../../errors.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../protocol-names.js'
@@ -101,6 +102,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       for (const protocol of protocols) await unhandle(this.components.registrar, protocol, this.#log)
     }
     const signal = AbortSignal.timeout(1_000)
+    setMaxListeners(0, signal)
     await Promise.all([...this.#streams].map(async s => s.close(signal)))
   }
 

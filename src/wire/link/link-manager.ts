@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { MalformedFrameError, UnavailableError, errorFromWire, asError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
@@ -241,6 +242,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     for (const namespace of this.#advertised) await this.dropNamespace(namespace)
     this.#inbound.close()
     const signal = AbortSignal.timeout(CLOSE_TIMEOUT_MS)
+    setMaxListeners(0, signal)
     await Promise.all([...this.#links.values()].map(async link => link.close(signal)))
     this.#links.clear()
   }
