@@ -33,7 +33,7 @@ export const layers = {
   'node': {
     uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool'],
     rooms: [
-      'protocol', 'access', 'space', 'health', 'peers', 'leader', 'merge', 'handle', 'local-kv',
+      'protocol', 'access', 'space', 'health', 'peers', 'relay/pb', 'relay', 'leader', 'merge', 'handle', 'local-kv',
       'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests', 'member', 'client', 'service'
     ]
   },

@@ -1,3 +1,4 @@
+import type { RelayOptions } from './relay.js'
 import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
 import type { Compacted, CompactOptions } from './disk.js'
@@ -145,6 +146,11 @@ export interface CreateNodeOptions extends AbortOptions {
   bootstrap?: Array<string | Multiaddr> | undefined
   /** Identity of the node. Default: created at the first start and stored in `dataDir`. */
   privateKey?: PrivateKey | undefined
+  /**
+   * Carries connections between nodes that cannot dial each other, such as those behind home routers. All of them must be able to dial this
+   * node, which need not join a namespace. They need no setting. The relay cannot read or change what it carries. Default false.
+   */
+  relay?: boolean | RelayOptions | undefined
   /** Also finds nodes on the local network. Default false. */
   mdns?: boolean | undefined
   /** Maximum number of namespaces with protocol names of their own: see {@link RaftInit.advertise}. Default 8. */

@@ -1,4 +1,5 @@
 import type { QuotaStatus } from './quota.js'
+import type { RelayStats } from './relay.js'
 import type { DiskStats } from './disk.js'
 import type { LatencyStats } from '../engine/loop/apply-latency.js'
 import type { Configuration } from '../raft/types.js'
@@ -160,6 +161,8 @@ export interface NodeStats {
   readonly disk?: DiskStats | undefined
   /** True while a write to that disk is overdue. Otherwise absent. */
   readonly diskStalled?: boolean | undefined
+  /** The work of this node as a relay. Absent without the option `relay`. */
+  readonly relay?: RelayStats | undefined
   /** How much of each limit in `NodeLimitOptions` is in use now, and how often something was refused because of a limit. */
   readonly used: {
     /** Size of all incomplete frames, in bytes. */

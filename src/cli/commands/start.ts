@@ -6,6 +6,7 @@ import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
 import { httpOptions, httpServerOptions } from './http.js'
 import { poolOptionsOf, startPoolOptions } from './start-pool.js'
+import { relayOptionsOf, startRelayOptions } from './start-relay.js'
 import { commandLogger } from '../logger.js'
 import { keyRing } from '../key-file.js'
 import { dataDirOf } from '../data-dir.js'
@@ -29,8 +30,8 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     throw new UsageError('--cluster needs exactly one --namespace', 'start')
   }
   const poolName = parsed.text('pool')
-  if (namespaces.length === 0 && poolName === undefined) {
-    throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo, or a --pool', 'start')
+  if (namespaces.length === 0 && poolName === undefined && !parsed.flag('relay')) {
+    throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo, or a --pool, or --relay', 'start')
   }
   const options = { ...joinOptions(parsed), encryptionKey: await keyRing(parsed) }
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
@@ -38,6 +39,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   for (const namespace of namespaces) checkNamespace(namespace)
   await namingFlags(() => resolveJoinOptions(options))
   const poolOptions = await namingFlags(async () => await poolOptionsOf(parsed, options))
+  const relay = relayOptionsOf(parsed, options.encryptionKey)
   const http = await httpServerOptions(parsed, namespaces)
 
   const dataDir = await dataDirOf(parsed)
@@ -58,6 +60,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     bootstrap,
     limits: connections === undefined ? undefined : { connections },
     mdns: parsed.flag('mdns'),
+    relay,
     signal,
     operatorToken: await readToken(parsed),
     listen: listen.length > 0 ? listen : undefined,
@@ -66,6 +69,10 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const addresses = node.addresses().map(String)
   tell('node', { peer: node.peerId.toString(), addresses, data: dataDir },
     () => [`node ${node.peerId.toString()}`, ...addresses.map(address => `  listening on ${address}`)])
+  if (relay !== undefined) {
+    const hasKey = relay.encryptionKey !== undefined
+    tell('relay', { hasKey }, () => [`  relay for ${hasKey ? 'nodes that have the key' : 'all nodes'}`])
+  }
   // Before the namespaces are joined, so that /ready can tell that they are not.
   await using web = http === undefined ? undefined : await (await import('../../gateway/index.js')).serveHttp(node, http)
   if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
@@ -109,7 +116,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   }
   // At the same time, because a new node may wait some seconds for the peers of each.
   await Promise.all([...namespaces.map(joinNamespace), ...poolName === undefined ? [] : [openPool(poolName)]])
-  if (poolName === undefined && namespaces.every(namespace => node.raft.isDeleted(namespace))) {
+  if (poolName === undefined && relay === undefined && namespaces.every(namespace => node.raft.isDeleted(namespace))) {
     throw new NamespaceDeletedError(`${namespaces.join(', ')} ${namespaces.length === 1 ? 'was' : 'were'} deleted. To use a name again, ` +
       'run "raftmesh drop-data" on each of its nodes, or start one with --bootstrap-mode force and the others with --cluster')
   }
@@ -252,6 +259,7 @@ function report (cluster: Cluster, tell: Tell, { describeNode, mainAddress }: ty
 const startOptions = withEnvironment({
   namespace: { type: 'string', multiple: true, short: 'n', value: 'NS', help: 'join this namespace, such as /raft/demo (repeatable)' },
   ...startPoolOptions,
+  ...startRelayOptions,
   listen: {
     type: 'string', multiple: true, short: 'l', value: 'MULTIADDR',
     help: 'listen on this address, such as 0.0.0.0:4001 (repeatable; default 127.0.0.1:0, this machine only)'
@@ -328,7 +336,7 @@ function withEnvironment<T extends Record<string, OptionSpec>> (options: T): T {
 export const startCommands = {
   start: {
     positionals: [],
-    summary: 'run a node that is a member of one or more namespaces, or of a pool',
+    summary: 'run a node that is a member of one or more namespaces or of a pool, or a relay',
     options: startOptions,
     run: async (parsed, context) => {
       tuneHeap()

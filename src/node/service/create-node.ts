@@ -23,7 +23,9 @@ import { isUnlisted } from '../peers/unknown-node.js'
 import { whyNodeNotReady, whyNotServing } from './node-readiness.js'
 import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
-import { dialPeer, isDiskStalled, raftService } from './raft-service.js'
+import { RelayService } from '../relay/relay-service.js'
+import { resolveRelay } from '../../api/relay.js'
+import { dialPeer, isDiskStalled, nodeKeys, raftService } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
 import type {
@@ -31,6 +33,8 @@ import type {
   RaftNode as RaftNodeApi, RaftNodeEvents
 } from '../../api/api.js'
 import type { Drained, ShutdownOptions } from '../../api/node.js'
+import type { ResolvedRelayOptions } from '../../api/relay.js'
+import type { RelayComponents } from '../relay/relay-context.js'
 import type { EntryPoint } from '../../formation/index.js'
 import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
@@ -49,10 +53,10 @@ const DHT_PROTOCOL = '/raft/kad/1.0.0'
 const OPTIONS = [
   'name', 'logger',
   'dataDir', 'listen', 'announce', 'bootstrap', 'privateKey', 'mdns', 'advertise', 'balanceLeaders', 'operatorToken', 'limits', 'libp2p',
-  'patchLibp2p', 'signal', 'diskReserve'
+  'patchLibp2p', 'signal', 'diskReserve', 'relay'
 ]
 
-type Services = ServiceMap & { raft: Raft }
+type Services = ServiceMap & { raft: Raft, raftRelays: RelayService }
 
 /**
  * Creates and starts a node: libp2p with everything that raftmesh needs (TCP, Noise, yamux, identify, ping, a DHT), and the raft service.
@@ -77,6 +81,10 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   const invalid: Error[] = []
   const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
   const listen = listenAddresses(options, bootstrap)
+  const relay = resolveRelay(options.relay)
+  if (relay !== undefined && (options.libp2p?.addresses?.listen ?? listen).length === 0) {
+    throw new InvalidArgumentError("A relay must listen, and this node does not: set the option listen, for example to ['0.0.0.0:4001']")
+  }
   checkPrivateKey(options.privateKey)
   checkDiskReserve(options.diskReserve)
   options.signal?.throwIfAborted()
@@ -90,7 +98,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
-    const parts = { options, store, privateKey, listen, announce, useMdns, patchLibp2p, entryPoints, loggerOf }
+    const parts = { options, store, privateKey, listen, announce, useMdns, patchLibp2p, relay, entryPoints, loggerOf }
     libp2p = await createLibp2p<Services>(libp2pOptions(parts))
     node = new RaftNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
@@ -109,14 +117,17 @@ interface Parts {
   announce: string[]
   useMdns: boolean
   patchLibp2p: boolean
+  relay: ResolvedRelayOptions | undefined
   entryPoints: () => EntryPoint[]
   loggerOf: (base: ComponentLogger) => NodeLogger
 }
 
 function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
-  const { options, store, privateKey, listen, announce, useMdns, patchLibp2p, entryPoints, loggerOf } = parts
+  const { options, store, privateKey, listen, announce, useMdns, patchLibp2p, relay, entryPoints, loggerOf } = parts
   const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = options.libp2p ?? {}
+  let raft: Raft | undefined
+  let relays: RelayService | undefined
   const services: NonNullable<Libp2pOptions<Services>['services']> = {
     identify: components => repeatedIdentify()(withLogger(components, loggerOf(components.logger))),
     identifyPush: components => delayedIdentifyPush()(withLogger(components, loggerOf(components.logger))),
@@ -129,7 +140,17 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       return kadDHT({ protocol: DHT_PROTOCOL, clientMode: listen.length === 0, peerInfoMapper: passthroughMapper })(own)
     },
     ...own.services,
-    raft: raftService({
+    raftRelays: components => {
+      const logger = loggerOf(components.logger)
+      return relays = new RelayService(components as object as RelayComponents, {
+        relay,
+        isDialed: store !== undefined,
+        keys: () => nodeKeys(raft),
+        log: logger.forComponent('raft:relay'),
+        warn: (message, subject) => { logger.warn(message, subject === 'open' ? 'openRelay' : 'relay') }
+      })
+    },
+    raft: components => raft = raftService({
       name: options.name,
       logger: options.logger,
       entryPoints,
@@ -142,7 +163,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    }, isUnlisted(options), loggerOf)
+    }, isUnlisted(options), loggerOf, relays)(components)
   }
   return {
     nodeInfo: { name: 'raftmesh' },
@@ -154,7 +175,16 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
     streamMuxers: [patches.yamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
     ...(useMdns ? { peerDiscovery: [mdns()] } : {}),
     ...own,
-    addresses: { listen, ...(announce.length === 0 ? {} : { announce }), ...own.addresses },
+    addresses: {
+      listen,
+      ...(announce.length === 0 ? {} : { announce }),
+      ...own.addresses,
+      // Not from a listener, because libp2p ignores those if the node has addresses to announce.
+      announceFilter: direct => {
+        const all = [...direct, ...relays?.addresses ?? []]
+        return own.addresses?.announceFilter?.(all) ?? all
+      }
+    },
     connectionManager: {
       // By default, libp2p accepts 5 connections per second from one host, and 10 at a time. With twenty nodes behind one address, only
       // nine could connect.
@@ -195,7 +225,11 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     for (const error of invalid) log.error('%s', error.message)
     this.#dialer = new BootstrapDialer(bootstrap, {
       connectionManager: {
-        openConnection: async (target, options) => await libp2p.dial(target as Multiaddr, options),
+        openConnection: async (target, options) => {
+          const connection = await libp2p.dial(target as Multiaddr, options)
+          libp2p.services.raftRelays.watchBootstrap(connection.remotePeer)
+          return connection
+        },
         getConnections: peer => libp2p.getConnections(peer)
       },
       resolve: nameResolver({ ...options.libp2p, log }),
@@ -264,7 +298,8 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     if (this.#stopped !== undefined || whyNodeNotReady(raft) !== undefined) return false
     const pools = [...this.#pools].filter(([, pool]) => pool?.isClosed !== true)
     if (pools.some(([, pool]) => pool === undefined)) return false
-    if (this.store !== undefined && pools.length + raft.namespaces().length === 0) return false
+    const isRelay = this.libp2p.services.raftRelays.stats() !== undefined
+    if (this.store !== undefined && !isRelay && pools.length + raft.namespaces().length === 0) return false
     // The copies of a pool come and go all the time, and the node also answers without them.
     const own = raft.namespaces().filter(namespace => !pools.some(([pool]) => namespace === pool || namespace.startsWith(`${pool}/`)))
     return own.every(namespace => whyNotServing(raft.joined(namespace) as Cluster) === undefined)

@@ -61,6 +61,8 @@ import type { GuestPeers, NodeContext } from '../peers/node-context.js'
 import type { DialComponents } from '../peers/peer-dialer.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
+import type { NodeKeys } from '../relay/relay-context.js'
+import type { RelayService } from '../relay/relay-service.js'
 import type { RescueSocket } from './rescue-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/requests/command-handlers.js'
@@ -89,6 +91,8 @@ const MEMBER_CHECK_MS = 9 * 60 * 60_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
+type Relays = Pick<RelayService, 'onKeys' | 'stats'>
+
 /** Everything that runs while the service is started. */
 interface Running {
   readonly node: NodeContext
@@ -112,6 +116,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #hosts = new Map<string, NamespaceHost>()
   readonly #deleted = new Set<string>()
   readonly #clients = new Set<Client>()
+  readonly #clientKeys = new WeakMap<Client, KeyRing | undefined>()
   /** Not `#running`: tests use its command port to send requests that no client sends. */
   running: Running | undefined
   /** Absent on a node without a data directory, and if the socket could not be opened. */
@@ -131,7 +136,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #onConnection = (): void => { this.running?.node.health?.onConnection() }
 
   constructor (
-    private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean
+    private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean,
+    private readonly relays?: Relays
   ) {
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
@@ -419,6 +425,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       })
     })
     this.#hosts.set(namespace, host)
+    this.relays?.onKeys()
     this.#deleted.delete(namespace)
     this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
     try {
@@ -500,18 +507,27 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       onClose: () => { this.#clients.delete(client) }
     })
     this.#clients.add(client)
+    this.#clientKeys.set(client, resolved.keys)
+    this.relays?.onKeys()
     return client
+  }
+
+  keys (): NodeKeys {
+    const joined = [...this.#hosts.values()].map(({ options }) => options.keys)
+    return { joined, clients: [...this.#clients].map(client => this.#clientKeys.get(client)) }
   }
 
   stats (): NodeStats {
     if (this.running === undefined) throw notRunning()
     const { node, server, links, partial } = this.running
     const [commands, linked] = [server.stats(), links.stats()]
+    const relay = this.relays?.stats()
     return {
       commands,
       links: linked,
       ...(node.space === undefined ? {} : { disk: node.space.stats() }),
       ...(node.health?.isStalled === true ? { diskStalled: true } : {}),
+      ...(relay === undefined ? {} : { relay }),
       used: {
         partialBytes: partial.bytes,
         partialEvicted: partial.evicted,
@@ -593,10 +609,13 @@ export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft
  * node's logger, given that of libp2p.
  */
 export function raftService (
-  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger
+  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger, relays?: Relays
 ): (components: RaftComponents) => Raft {
-  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted)
+  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted, relays)
 }
+
+/** Returns the keys of a node's namespaces and clients. */
+export const nodeKeys = (raft: Raft | undefined): NodeKeys => raft instanceof RaftService ? raft.keys() : { joined: [], clients: [] }
 
 /** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
 export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftService && raft.running?.node.health?.isStalled === true

@@ -1,0 +1,128 @@
+import { limited, pause, untilSettled } from '../../base/async/signals.js'
+import { asError } from '../../errors.js'
+import { bytesReceived } from '../../libp2p/bytes-received.js'
+import { isDirect } from './circuit.js'
+import type { RelayContext } from './relay-context.js'
+import type { Connection, PeerId } from '@libp2p/interface'
+
+/**
+ * No node handles this protocol. The refusal is the cheapest response that every implementation of libp2p gives: a ping writes to the peer
+ * store on both sides, and counts against a limit of two streams.
+ */
+const PROBE_PROTOCOL = '/raft/probe/1.0.0'
+/** Time for the response to a probe, in ms. */
+const PROBE_MS = 1_500
+/** Time limit for a second connection, in ms. */
+const DIAL_MS = 4_000
+/** Number of times that a silent connection is compared with a second one. If the peer responds on neither, the connection is closed. */
+const ROUNDS = 8
+/** Number of looks at a connection in its quiet time. */
+const LOOKS = 3
+
+/**
+ * Finds direct connections that have gone silent, as they do when a machine changes its network, and replaces them.
+ *
+ * Silence alone proves nothing, because either process may be paused or busy. A connection counts as dead if it stays silent while the
+ * same peer responds on a newer one. The waits are counted in steps, so a pause of this process uses up only one of them.
+ */
+export class ConnectionWatch {
+  /** Time without received data after which a connection is probed, in ms, by peer. */
+  readonly #quietMs = new Map<string, number>()
+  readonly #watched = new WeakSet<Connection>()
+  readonly #checks = new WeakMap<Connection, Promise<void>>()
+
+  constructor (private readonly context: Pick<RelayContext, 'components' | 'clock' | 'log' | 'signal'>) {
+    const { components: { events }, signal } = context
+    events.addEventListener('connection:open', ({ detail }) => { this.#follow(detail) }, { signal })
+    events.addEventListener('peer:disconnect', ({ detail }) => { this.#quietMs.delete(detail.toString()) }, { signal })
+  }
+
+  /** Watches the connections to a peer until the last one closes. The probes also keep the connection in the table of a NAT router. */
+  watch (peer: PeerId, quietMs: number): void {
+    const connections = this.context.components.connectionManager.getConnections(peer)
+    if (connections.length === 0) return
+    this.#quietMs.set(peer.toString(), Math.min(quietMs, this.#quietMs.get(peer.toString()) ?? Infinity))
+    for (const connection of connections) this.#follow(connection)
+  }
+
+  /** Probes a connection now, and aborts it if it is dead. Never rejects. */
+  async check (connection: Connection): Promise<void> {
+    const check = this.#checks.get(connection) ??
+      this.#check(connection).catch(this.#onError).finally(() => this.#checks.delete(connection))
+    this.#checks.set(connection, check)
+    await check
+  }
+
+  readonly #onError = (error: unknown): void => {
+    if (!this.context.signal.aborted) this.context.log.error('could not check a connection: %e', error)
+  }
+
+  #follow (connection: Connection): void {
+    if (!isDirect(connection) || this.#watched.has(connection) || !this.#quietMs.has(connection.remotePeer.toString())) return
+    this.#watched.add(connection)
+    this.#watchUntilClosed(connection).catch(this.#onError)
+  }
+
+  async #watchUntilClosed (connection: Connection): Promise<void> {
+    const { clock, signal } = this.context
+    const peer = connection.remotePeer.toString()
+    for (let quietLooks = 0; connection.status === 'open';) {
+      const before = bytesReceived(connection)
+      await pause(clock, (this.#quietMs.get(peer) ?? PROBE_MS) / LOOKS, signal)
+      quietLooks = bytesReceived(connection) === before ? quietLooks + 1 : 0
+      if (quietLooks < LOOKS) continue
+      quietLooks = 0
+      await this.check(connection)
+    }
+  }
+
+  async #check (connection: Connection): Promise<void> {
+    const { clock, log, signal } = this.context
+    if (connection.status !== 'open') return
+    const before = bytesReceived(connection)
+    let hasResponded = false
+    const probing = probe(connection, signal).then(() => { hasResponded = true })
+    // On a slow line, the probe may wait behind megabytes. Any data from the peer is as good as the response.
+    const staysSilent = async (): Promise<boolean> => {
+      await untilSettled(clock, PROBE_MS, probing)
+      signal.throwIfAborted()
+      return !hasResponded && bytesReceived(connection) === before && connection.status === 'open'
+    }
+    let second: { connection: Connection, isDialed: boolean } | undefined
+    for (let round = 0; round < ROUNDS && second === undefined; round++) {
+      if (!await staysSilent()) return
+      second = await this.#secondConnection(connection)
+    }
+    if (await staysSilent()) {
+      log('the connection to %p has gone silent, and is closed', connection.remotePeer)
+      connection.abort(new Error('the connection has gone silent'))
+    } else if (second?.isDialed === true && connection.status === 'open') {
+      await second.connection.close()
+    }
+  }
+
+  /** Returns a newer connection on which the peer has just responded, or undefined if it does not respond. */
+  async #secondConnection (silent: Connection): Promise<{ connection: Connection, isDialed: boolean } | undefined> {
+    const { components: { connectionManager }, clock, log, signal } = this.context
+    const all = connectionManager.getConnections(silent.remotePeer)
+    const newer = all.slice(all.indexOf(silent) + 1).findLast(isDirect)
+    try {
+      return await limited(clock, DIAL_MS, signal, async limit => {
+        if (newer !== undefined) {
+          await probe(newer, limit)
+          return limit.aborted || newer.status !== 'open' ? undefined : { connection: newer, isDialed: false }
+        }
+        const target = silent.direction === 'outbound' ? silent.remoteAddr : silent.remotePeer
+        return { connection: await connectionManager.openConnection(target, { force: true, signal: limit }), isDialed: true }
+      })
+    } catch (error) {
+      log('%p is silent, and a second connection failed: %s', silent.remotePeer, asError(error).message)
+      return undefined
+    }
+  }
+}
+
+/** Resolves when the peer has responded in any way, the connection has closed, or `signal` aborts. */
+async function probe (connection: Connection, signal: AbortSignal): Promise<void> {
+  await connection.newStream(PROBE_PROTOCOL, { signal }).then(stream => { stream.abort(new Error('only a probe')) }, () => {})
+}
