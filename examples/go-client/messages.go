@@ -112,8 +112,6 @@ func revisionOf(result []byte) (uint64, error) {
 	switch {
 	case len(result) == 9 && result[0] == 0:
 		return binary.BigEndian.Uint64(result[1:]), nil
-	case bytes.HasPrefix(result, []byte{1, 18}):
-		return 0, &Failure{Name: "QuotaExceededError", Message: "the write would exceed the quota of the namespace"}
 	case len(result) >= 2 && result[0] == 1:
 		return 0, fmt.Errorf("the group refused the write for reason %d", result[1])
 	}

@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -9,11 +9,10 @@ import { hasWrk, measureHttp } from '../../../bench/support/http-load.js'
 import { ETCD_HTTP } from '../../../bench/systems/etcd-system.js'
 import { buildHttpLoad } from '../../../bench/systems/peers.js'
 import { programPath } from '../../../test/support/program.js'
+import { hasGo } from '../../support/go.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
 import type { GroupsResult } from '../../../bench/scenarios/groups.js'
 import type { AddressInfo } from 'node:net'
-
-const hasGo = spawnSync('go', ['version']).status === 0
 
 interface Report { readonly callers: CallerResult[], readonly groups: GroupsResult[] }
 
