@@ -18,7 +18,7 @@ export class Lane {
   #timer: NodeJS.Timeout | undefined
   #full = false
 
-  constructor (private readonly from: Socket, private readonly to: Socket, private readonly road: Road) {
+  constructor (private readonly from: Socket, private readonly to: Socket, private readonly road: Road, private readonly maxHeld = MAX_HELD) {
     from.on('data', (bytes: Buffer) => { this.#hold(bytes) })
     // This also happens after a reset, which causes 'error' and then 'close'.
     from.on('close', () => { this.#hold(undefined) })
@@ -26,6 +26,8 @@ export class Lane {
     to.on('drain', () => { this.#full = false; this.pump() })
     to.on('close', () => { clearTimeout(this.#timer) })
   }
+
+  get heldBytes (): number { return this.#bytes }
 
   /** Forwards everything that is due. Call this after a change of the road. */
   pump (): void {
@@ -41,13 +43,13 @@ export class Lane {
       this.#held.shift()
       this.#pass(head.bytes)
     }
-    if (this.#bytes < MAX_HELD && this.from.isPaused()) this.from.resume()
+    if (this.#bytes < this.maxHeld && this.from.isPaused()) this.from.resume()
   }
 
   #hold (bytes: Buffer | undefined): void {
     this.#held.push({ dueAt: performance.now() + this.road.delayMs, bytes })
     this.#bytes += bytes?.length ?? 0
-    if (this.#bytes >= MAX_HELD) this.from.pause()
+    if (this.#bytes >= this.maxHeld) this.from.pause()
     this.pump()
   }
 

@@ -1,3 +1,4 @@
+import { RecentAmount } from '../base/recent-amount.js'
 import { decodeKvSnapshot } from '../machine/kv/store/kv-snapshot.js'
 import { decompress } from '../storage/group/chunks.js'
 import { encodeBackup } from './backup-file.js'
@@ -10,6 +11,8 @@ export interface SnapshotReader {
   readonly clusterId: string
   readonly manifest: BackupManifest
   readonly chunk: (position: number) => Promise<Uint8Array>
+  /** Round trip to the member in ms. Absent or 0 if it is near. */
+  readonly roundTripMs?: number
   readonly close?: () => void
 }
 
@@ -22,18 +25,39 @@ export interface BackupInit {
 
 /** Takes a backup of a namespace. Returns the file as a stream. */
 export async function * backupStream ({ namespace, keys, takeSnapshot }: BackupInit): AsyncGenerator<Uint8Array> {
-  const { clusterId, manifest, chunk, close } = await takeSnapshot()
+  const { clusterId, manifest, chunk, roundTripMs = 0, close } = await takeSnapshot()
   try {
     const first = manifest.chunks === 0 ? undefined : await chunk(0)
     const revision = first === undefined ? undefined : await revisionIn(first)
     const chunks = async function * (): AsyncGenerator<Uint8Array> {
       if (first !== undefined) yield first
-      for (let position = 1; position < manifest.chunks; position++) yield await chunk(position)
+      yield * readAhead(chunk, { from: 1, to: manifest.chunks, roundTripMs })
     }
     const createdAt = new Date().toISOString()
     yield * encodeBackup({ namespace, clusterId, createdAt, ...(revision === undefined ? {} : { revision }) }, manifest, chunks(), keys)
   } finally {
     close?.()
+  }
+}
+
+/** Number of chunks that are requested at a time from a distant member: at first, and at most. */
+const FIRST_AHEAD = 4
+const MAX_AHEAD = 24
+
+/** Returns chunks in order. It requests as many more at a time as the caller has taken in the last round trip. */
+async function * readAhead (
+  chunk: SnapshotReader['chunk'], { from, to, roundTripMs }: { from: number, to: number, roundTripMs: number }
+): AsyncGenerator<Uint8Array> {
+  const taken = new RecentAmount()
+  const requests: Array<Promise<Uint8Array>> = []
+  for (let position = from; position < to; position++) {
+    const ahead = roundTripMs === 0 ? 1 : Math.min(FIRST_AHEAD + taken.add(1, performance.now(), roundTripMs), MAX_AHEAD)
+    while (requests.length < Math.min(ahead, to - position)) {
+      const request = chunk(position + requests.length)
+      request.catch(() => { /* The error is thrown when it is this chunk's turn. */ })
+      requests.push(request)
+    }
+    yield await (requests.shift() as Promise<Uint8Array>)
   }
 }
 

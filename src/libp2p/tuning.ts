@@ -1,12 +1,12 @@
 import { Socket } from 'node:net'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
-import { StreamState } from '@chainsafe/libp2p-yamux/stream'
 import { free, isWorthFreeing } from '../base/memory/free.js'
 import { hasFields } from './known-object.js'
 import { addNoiseShortcuts } from './noise-shortcuts.js'
 import { addSendShortcut } from './shortcuts.js'
 import { addYamuxShortcuts } from './yamux-shortcuts.js'
+import { manageWindows, WindowBudget } from './yamux-windows.js'
 import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
@@ -17,7 +17,7 @@ import type { Uint8ArrayList } from 'uint8arraylist'
  *    end of the turn, so that everything leaves in one call.
  * 2. noise's decoder throws a new RangeError, with a stack trace, each time it has read all data. It now throws the same one every time.
  * 3. yamux answers each frame with a window update, which is another frame. It now waits until half of the window is used, as
- *    the Go implementation does.
+ *    the Go implementation does. Over long distances, the window grows with the data that the path holds.
  * 4. A socket reports a full buffer at 16 KiB, and libp2p then waits until everything is sent. So a noise message of 20 KB was
  *    sent in two parts. The second one, the 16 bytes of its tag, left a turn later, and the receiver needed it to read the first.
  *    The buffer is now larger.
@@ -61,9 +61,10 @@ export function tunedYamux (init?: TunedYamuxInit): () => StreamMuxerFactory {
   return () => {
     const factory = stock()
     const { createStreamMuxer } = factory
+    const budget = new WindowBudget()
     factory.createStreamMuxer = connection => {
       const muxer = createStreamMuxer.call(factory, connection)
-      reduceWindowUpdates(muxer)
+      manageWindows(muxer, budget)
       addYamuxShortcuts(connection, muxer)
       return muxer
     }
@@ -136,32 +137,4 @@ export function reuseDecoderError (stream: unknown): boolean {
     return decode(data)
   }
   return true
-}
-
-interface WindowedStream { state: StreamState, recvWindow: number, recvWindowCapacity: number, sendWindowUpdate: () => void }
-interface StreamMaker { _newStream: (...args: unknown[]) => unknown }
-
-/** Makes new streams of a yamux muxer send fewer window updates. Returns false if the object does not have the expected form. */
-export function reduceWindowUpdates (muxer: unknown): boolean {
-  if (!hasFields(muxer, { _newStream: 'function', decoder: 'object' })) return false
-  const maker = muxer as unknown as StreamMaker
-  const newStream = maker._newStream
-  maker._newStream = (...args) => {
-    const stream = newStream.apply(maker, args)
-    delayWindowUpdates(stream)
-    return stream
-  }
-  return true
-}
-
-function delayWindowUpdates (stream: unknown): void {
-  const numbers = { state: 'number', recvWindow: 'number', recvWindowCapacity: 'number' } as const
-  if (!hasFields(stream, { ...numbers, sendWindowUpdate: 'function', getSendFlags: 'function' })) return
-  const known = stream as unknown as WindowedStream
-  const { sendWindowUpdate } = known
-  known.sendWindowUpdate = () => {
-    // In other states, leave the decision to yamux. An update then has a flag that opens the stream, or must not be sent at all.
-    if (known.state === StreamState.Established && known.recvWindowCapacity > known.recvWindow / 2) return
-    sendWindowUpdate.call(known)
-  }
 }

@@ -139,7 +139,7 @@ describe('a snapshot from a peer', () => {
       const from = async function * (next: number): AsyncGenerator<SnapshotChunk> { yield * chunks.slice(next) }
       const offer = decodeLinkFrame(frames[0]).offer
       expect(offer).toBeDefined()
-      const sent = sendSnapshot(on.asStream, { clusterId: new Uint8Array(32), from: 'a.1', to: 'b.1', term: 1, manifest }, from, { signal: new AbortController().signal, maxFrameBytes: MAX_FRAME })
+      const sent = sendSnapshot(on.asStream, { clusterId: new Uint8Array(32), from: 'a.1', to: 'b.1', term: 1, manifest }, from, { signal: new AbortController().signal, clock: new ManualClock(), maxFrameBytes: MAX_FRAME })
       const outcome = sent.then(() => undefined, (error: unknown) => error)
       for (const frame of answers) {
         await settle()

@@ -1,7 +1,8 @@
 import { Socket } from 'node:net'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it, vi } from 'vitest'
-import { corkSocket, reuseDecoderError, reduceWindowUpdates } from '../../src/libp2p/tuning.js'
+import { corkSocket, reuseDecoderError } from '../../src/libp2p/tuning.js'
+import { manageWindows, WindowBudget } from '../../src/libp2p/yamux-windows.js'
 
 describe('tuning does not change', () => {
   const strangers = [undefined, null, 5, 'text', {}, { socket: {}, sendData: () => 1 }, { socket: null, sendData: () => 1 }, { decoder: {} }, { decoder: { lengthDecoder: () => 0, maxDataLength: 5 } }, { _newStream: 5 }]
@@ -9,15 +10,15 @@ describe('tuning does not change', () => {
   it('an unknown object', () => {
     for (const stranger of strangers) {
       const before = stranger !== null && typeof stranger === 'object' ? { ...stranger } : stranger
-      expect([corkSocket(stranger), reuseDecoderError(stranger), reduceWindowUpdates(stranger)]).toEqual([false, false, false])
+      expect([corkSocket(stranger), reuseDecoderError(stranger), manageWindows(stranger, new WindowBudget())]).toEqual([false, false, false])
       expect(stranger).toEqual(before)
     }
   })
 
   it('an unknown stream of a known muxer', () => {
     const stream = { sendWindowUpdate: () => 'stock' }
-    const muxer = { _newStream: () => stream, decoder: {} }
-    expect(reduceWindowUpdates(muxer)).toBe(true)
+    const muxer = { _newStream: () => stream, ping: async () => 0, decoder: {} }
+    expect(manageWindows(muxer, new WindowBudget())).toBe(true)
     expect(muxer._newStream()).toBe(stream)
     expect(stream.sendWindowUpdate()).toBe('stock')
   })
@@ -76,11 +77,14 @@ describe('tuning', () => {
 
   it('sends a window update when half of the window is used, or if it carries a flag', () => {
     let updates = 0
-    const stream = { state: 3, recvWindow: 1_000, recvWindowCapacity: 1_000, sendWindowUpdate: () => { updates++ }, getSendFlags: () => 0 }
-    const muxer = { _newStream: () => stream, decoder: {} }
-    reduceWindowUpdates(muxer)
+    const stream = {
+      state: 3, status: 'open', readStatus: 'readable', recvWindow: 1_000, recvWindowCapacity: 1_000, maxStreamWindowSize: 1_000,
+      maxReadBufferLength: 4_000, sendWindowUpdate: () => { updates++ }, getSendFlags: () => 0
+    }
+    const muxer = { _newStream: () => stream, ping: async () => 0, decoder: {} }
+    manageWindows(muxer, new WindowBudget())
     const tuned = muxer._newStream()
-    for (const [state, capacity, expected] of [[3, 900, 0], [3, 501, 0], [3, 500, 1], [3, 0, 2], [0, 1_000, 3], [2, 1_000, 4], [5, 1_000, 5]]) {
+    for (const [state, capacity, expected] of [[3, 900, 0], [3, 501, 0], [3, 500, 1], [3, 0, 2], [0, 1_000, 3], [2, 1_000, 4], [5, 1_000, 4]]) {
       tuned.state = state
       tuned.recvWindowCapacity = capacity
       tuned.sendWindowUpdate()

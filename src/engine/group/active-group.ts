@@ -438,6 +438,7 @@ export class ActiveGroup {
     // A member that does not lead any more must refuse its queued writes at once.
     const unapplied = this.isLeading ? this.#uncommittedBytes + this.#applies.bytes : 0
     this.#counters.proposals += this.#proposals.submit(this.#core, this.#host.clock.wall(), { now, unapplied })
+    if (this.#proposals.queued > 0) this.#proposals.followDistance(this.#members.majorityRoundTripMs(this.#host.network))
   }
 
   #step (): void {
@@ -511,7 +512,7 @@ export class ActiveGroup {
     this.#core.applied(index)
     // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.
     this.#core.dropSent()
-    this.#proposals.applied(entries, results)
+    this.#proposals.applied(entries, results, this.#host.clock.now())
     if (this.#proposals.queued > 0) this.requestTurn()
     this.#counters.reads += this.#reads.applied(index)
     // Report the new leader only now. Before, its state may lack writes that the previous leader acknowledged, and programs that learn who

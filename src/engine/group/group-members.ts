@@ -1,6 +1,7 @@
 import { peerOf } from '../../wire/link/member-id.js'
 import { LazyMap, LazySet } from '../../base/memory/lazy-collections.js'
 import type { Configuration, MemberId } from '../../raft/types.js'
+import type { Network } from '../../wire/link/types.js'
 
 /** Maximum number of unknown members whose messages are accepted because a member vouched for them. */
 const MAX_VOUCHED = 1_024
@@ -49,6 +50,13 @@ export class GroupMembers {
     const peers = new Set([...this.#possible.members, ...this.#vouched.keys()].map(peerOf))
     peers.delete(this.#ownPeer)
     return peers
+  }
+
+  /** Returns the round trip in which this node reaches a majority of the voters, in ms. 0 if it is short or unknown. */
+  majorityRoundTripMs (network: Pick<Network, 'isUp' | 'roundTripMs'>): number {
+    const peers = this.#configuration.voters.map(peerOf)
+    const reached = peers.filter(peer => peer === this.#ownPeer || network.isUp(peer)).map(peer => network.roundTripMs?.(peer) ?? 0)
+    return reached.sort((a, b) => a - b)[Math.floor(peers.length / 2)] ?? 0
   }
 
   accepts (member: MemberId): boolean { return this.#possible.members.has(member) || this.#vouched.has(member) }

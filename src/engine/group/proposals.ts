@@ -1,5 +1,6 @@
 import { BusyError, ClosedError, NotLeaderError, UnknownOutcomeError } from '../../errors.js'
 import { Fifo } from '../../base/async/fifo.js'
+import { RecentAmount } from '../../base/recent-amount.js'
 import { refusalError } from './refusals.js'
 import { abortReason } from '../../base/async/signals.js'
 import { dataBytes } from '../../raft/window.js'
@@ -16,6 +17,8 @@ const MAX_BATCH_ENTRIES = 4_096
  * its place. And a write that times out in the log has an unknown outcome, while one in the queue is refused.
  */
 const WINDOW_BYTES = 4 << 20
+/** Largest window, if the majority is far away. The additional entries are on their way, and keep nothing busy. */
+const MAX_WINDOW_BYTES = 16 << 20
 
 /**
  * One write of a caller. It is queued, then appended to the log at the indexes `first` to `last` in `term`, then settled exactly once. It
@@ -89,8 +92,9 @@ export class Proposals {
   readonly #namespace: string
   readonly #maxQueued: number
   readonly #maxQueuedBytes: number
-  /** Never more than the limit on uncommitted bytes, so the core does not refuse a write as busy. */
-  readonly #windowBytes: number
+  /** Bytes of the writes that were applied in the last round trip. Kept from a full window until no write waits any more. */
+  #recent: RecentAmount | undefined
+  #roundTripMs = 0
   #queuedBytes = 0
   readonly #queue = new Fifo<Proposal>()
   /** Writes appended since this node last became leader, ascending by index. */
@@ -102,7 +106,6 @@ export class Proposals {
     this.#namespace = namespace
     this.#maxQueued = maxQueued
     this.#maxQueuedBytes = maxUncommittedBytes
-    this.#windowBytes = Math.min(WINDOW_BYTES, maxUncommittedBytes)
   }
 
   get queued (): number { return this.#queue.length }
@@ -138,9 +141,11 @@ export class Proposals {
    * @param unapplied - bytes of the log entries that are not applied yet
    */
   submit (core: Core, wallMs: number, { now, unapplied } = { now: 0, unapplied: 0 }): number {
+    // Never more than the limit on uncommitted bytes, so the core does not refuse a write as busy.
+    const windowBytes = Math.min(WINDOW_BYTES + (this.#recent?.sum(now, this.#roundTripMs) ?? 0), MAX_WINDOW_BYTES, this.#maxQueuedBytes)
     let appended = 0
     while (this.#queue.length > 0) {
-      const { batch, commands, bytes } = this.#nextBatch(now, unapplied)
+      const { batch, commands, bytes } = this.#nextBatch(now, unapplied, windowBytes)
       if (batch.length === 0) break
       const proposed = core.propose(commands, wallMs)
       if (proposed.ok) {
@@ -153,6 +158,12 @@ export class Proposals {
     return appended
   }
 
+  /** Lets the window grow by the writes that are applied within one round trip to the majority. 0: the majority is near. */
+  followDistance (roundTripMs: number): void {
+    this.#roundTripMs = roundTripMs
+    this.#recent = roundTripMs === 0 ? undefined : this.#recent ?? new RecentAmount()
+  }
+
   /** Refuses the queued writes that have waited too long, and drops the aborted ones. */
   expire (now: number): void {
     if (this.#queue.length === 0) return
@@ -163,15 +174,19 @@ export class Proposals {
   }
 
   /** Settles the writes that these applied entries decide. `results[i]` belongs to `entries[i]`. */
-  applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
+  applied (entries: readonly Entry[], results: readonly Uint8Array[], now = 0): void {
     const last = entries[entries.length - 1].index
+    let bytes = 0
     let head = this.#appended.first
     while (head !== undefined && head.first <= last) {
       this.#match(head, entries, results)
       if (!head.settled) break
+      bytes += head.bytes
       this.#appended.shift()
       head = this.#appended.first
     }
+    if (this.waiting === 0) this.#recent = undefined
+    this.#recent?.add(bytes, now, this.#roundTripMs)
     for (const proposal of this.#earlier) this.#match(proposal, entries, results)
     this.#committed(entries[entries.length - 1].term)
   }
@@ -197,7 +212,7 @@ export class Proposals {
     this.#queuedBytes = 0
   }
 
-  #nextBatch (now: number, unapplied: number): { batch: Proposal[], commands: readonly Uint8Array[], bytes: number } {
+  #nextBatch (now: number, unapplied: number, windowBytes: number): { batch: Proposal[], commands: readonly Uint8Array[], bytes: number } {
     const batch: Proposal[] = []
     const commands: Uint8Array[] = []
     let bytes = 0
@@ -205,7 +220,7 @@ export class Proposals {
       const proposal = this.#queue.first
       if (this.#isWanted(proposal, now)) {
         // A write of any size fits into an empty window. No later write overtakes it, so the window becomes empty.
-        if (unapplied + bytes > 0 && unapplied + bytes + proposal.bytes > this.#windowBytes) break
+        if (unapplied + bytes > 0 && unapplied + bytes + proposal.bytes > windowBytes) break
         const isFull = bytes + proposal.bytes > MAX_BATCH_BYTES || commands.length + proposal.commands.length > MAX_BATCH_ENTRIES
         if (batch.length > 0 && isFull) break
         bytes += proposal.bytes

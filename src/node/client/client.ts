@@ -253,7 +253,8 @@ export class Client extends KvHandle implements ClientApi {
     }
     const { part: { manifest: text }, peer } = await read(0)
     const { clusterId, ...manifest } = readable('a snapshot', () => JSON.parse(text) as BackupManifest & { clusterId: string })
-    return { clusterId, manifest, chunk: async position => (await read(position, manifest.id, peer)).part.data }
+    const roundTripMs = this.init.port.roundTripMs?.(peer) ?? 0
+    return { clusterId, manifest, roundTripMs, chunk: async position => (await read(position, manifest.id, peer)).part.data }
   }
 
   /** Returns the changes of members. `at`: the only member that is asked. */

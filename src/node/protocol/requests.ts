@@ -11,6 +11,8 @@ import type { PeerId } from '@libp2p/interface'
  * node hosts the namespace, if it does.
  */
 export interface CommandPort {
+  /** Returns the round trip to a peer in ms, or 0 if it is short or unknown. */
+  roundTripMs?: (peer: PeerId) => number
   request: (peer: PeerId, body: RequestBody, options: SendOptions) => Promise<Response>
 }
 

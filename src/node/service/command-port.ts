@@ -30,11 +30,14 @@ export class CommandStreams implements CommandPort {
     const { clock } = this.deadlines
     const endsAt = clock.now() + options.timeoutMs
     const target = `${body.namespace} at peer ${peer.toString()}`
-    return this.#windows.run({ target, bytes, waitMs: options.timeoutMs * QUEUED_PART, signal: options.signal }, async () => {
+    const write = { target, bytes, roundTripMs: this.roundTripMs(peer), waitMs: options.timeoutMs * QUEUED_PART, signal: options.signal }
+    return this.#windows.run(write, async () => {
       const timeoutMs = endsAt - clock.now()
       return await this.#request(peer, { ...body, timeoutMs: peerTimeout(timeoutMs) }, { ...options, timeoutMs })
     })
   }
+
+  roundTripMs (peer: PeerId): number { return this.connections.opened(peer.toString())?.roundTripMs ?? 0 }
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options

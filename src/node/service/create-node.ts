@@ -171,7 +171,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
     ...(store === undefined ? {} : { datastore: store.datastore }),
     transports: [tcpByName()],
     connectionEncrypters: [patches.noise()],
-    // The window is the only backpressure for reads. If it grew beyond the 4 MiB that a paused stream buffers, the stream would be reset.
+    // Heartbeats wait behind a window of data, and a paused stream is reset at 4 MiB. The patch widens windows over long distances.
     streamMuxers: [patches.yamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
     ...(useMdns ? { peerDiscovery: [mdns()] } : {}),
     ...own,

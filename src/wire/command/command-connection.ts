@@ -99,6 +99,8 @@ export class CommandConnection implements AsyncDisposable {
   }
 
   get open (): boolean { return this.#closeReason === undefined }
+  /** Round trip to the peer in ms, or 0 if it is short or unknown. */
+  get roundTripMs (): number { return this.#framed.roundTripMs }
   get inflight (): number { return this.#pending.size }
 
   /**

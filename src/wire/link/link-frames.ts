@@ -14,7 +14,7 @@ import type { SnapshotChunk } from '../../storage/types.js'
  * kinds, which are ignored.
  */
 export const MAJOR = 1
-export const MINOR = 0
+export const MINOR = 1
 
 /**
  * The content of a stream: appends go on `log`, all other Raft messages on `control`, and each snapshot on a `snapshot` stream of its own.
@@ -66,7 +66,9 @@ export function encodeOffer (offer: SnapshotOffer): Uint8Array {
   })
 }
 
-export function encodeAccept (next: number): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], accept: { next } }) }
+export function encodeAccept (next: number, window?: number): Uint8Array {
+  return encodeFrame(LinkFrame.codec(), { batches: [], accept: { next, window } })
+}
 export function encodeChunk (chunk: SnapshotChunk): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], chunk }) }
 export function encodeAck (next: number): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], ack: { next } }) }
 export function encodeDone (): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], done: {} }) }

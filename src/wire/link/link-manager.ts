@@ -190,6 +190,8 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     return this.#links.get(peer)?.up === true
   }
 
+  roundTripMs (peer: string): number { return this.#links.get(peer)?.log.roundTripMs ?? 0 }
+
   async sendSnapshot (
     offer: SnapshotOffer, chunks: (from: number) => AsyncIterable<SnapshotChunk>, options: { signal: AbortSignal }
   ): Promise<void> {
@@ -200,7 +202,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     const signal = AbortSignal.any([options.signal, this.#closing.signal])
     const stream = await connection.newStream(TRANSPORT_PROTOCOL, { signal, runOnLimitedConnection: this.#host.runOnLimitedConnection })
     const sealing = this.#snapshotSealing(peer, offer)
-    await sendSnapshot(stream, offer, chunks, { signal, maxFrameBytes: this.#host.maxFrameBytes, sealing })
+    await sendSnapshot(stream, offer, chunks, { signal, clock: this.#host.clock, maxFrameBytes: this.#host.maxFrameBytes, sealing })
     this.#counters.snapshotsOut++
   }
 

@@ -52,6 +52,7 @@ export class OutLane {
   get attached (): boolean { return this.#framed !== undefined }
   get connection (): Connection | undefined { return this.#via }
   get queuedBytes (): number { return this.#queue.bytes }
+  get roundTripMs (): number { return this.#framed?.roundTripMs ?? 0 }
   get empty (): boolean { return this.#queue.empty }
 
   attach (stream: Stream, connection: Connection): void {

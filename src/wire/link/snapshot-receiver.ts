@@ -1,11 +1,15 @@
 import { BusyError, MalformedFrameError, RaftMeshError, UnavailableError, asError } from '../../errors.js'
 import { decodeOffer, encodeAccept, encodeAck, encodeDone, encodeRefusal } from './link-frames.js'
-import { CHUNK_WINDOW } from './snapshot-sender.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 import type { SnapshotChannel } from './snapshot-channel.js'
 import type { LinkFrame } from './pb/transport.js'
 import type { SnapshotOffer } from './types.js'
 import type { SnapshotChunk, SnapshotStaging } from '../../storage/types.js'
+
+/** Most chunks that may wait for the disk: 8 MiB. A sender uses that many only over a long distance. */
+const MAX_CHUNK_WINDOW = 32
+/** Before an offer is accepted, its sender may be anybody, and has no reason to send more. */
+const MAX_EARLY_STEPS = 4
 
 /** The part of the node that a {@link SnapshotReceiver} uses. */
 export interface ReceiverHost {
@@ -59,9 +63,8 @@ export class SnapshotReceiver {
   }
 
   #push (step: Step): void {
-    if (this.#steps.length > CHUNK_WINDOW) {
-      throw new MalformedFrameError(`the snapshot's sender has more than ${CHUNK_WINDOW} unacknowledged chunks`)
-    }
+    const most = this.#staging === undefined ? MAX_EARLY_STEPS : MAX_CHUNK_WINDOW
+    if (this.#steps.length > most) throw new MalformedFrameError(`the snapshot's sender has more than ${most} unacknowledged chunks`)
     this.#steps.push(step)
     if (!this.#working) void this.#work()
   }
@@ -84,7 +87,7 @@ export class SnapshotReceiver {
       const staging = await this.host.offered(step.offer)
       if (staging === undefined) throw new BusyError('this member does not need a snapshot of that group, or is installing another one')
       this.#staging = staging
-      this.channel.send(encodeAccept(staging.next))
+      this.channel.send(encodeAccept(staging.next, MAX_CHUNK_WINDOW))
       return
     }
     if (this.#offer === undefined || this.#staging === undefined) {

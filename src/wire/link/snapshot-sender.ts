@@ -1,4 +1,5 @@
 import { pipe } from 'it-pipe'
+import { RecentAmount } from '../../base/recent-amount.js'
 import { MalformedFrameError, TooLargeError, UnavailableError, errorFromWire, asError } from '../../errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import {
@@ -8,11 +9,12 @@ import type { SealedGroup } from './group-key-rings.js'
 import type { LinkSeal } from './link-seal.js'
 import type { LinkFrame } from './pb/transport.js'
 import type { SnapshotOffer } from './types.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { SnapshotChunk } from '../../storage/types.js'
 import type { Stream } from '@libp2p/interface'
 
-/** Maximum number of chunks that the receiver has not stored yet. Keeps both disks busy, and limits what waits in memory. */
-export const CHUNK_WINDOW = 4
+/** Number of chunks that a near receiver has not stored yet. Keeps both disks busy, and limits what waits in memory. */
+const CHUNK_WINDOW = 4
 /** The most bytes that a frame needs besides a chunk's data: tags, sequence number and hash. */
 const CHUNK_OVERHEAD = 128
 
@@ -25,14 +27,19 @@ export interface SnapshotSealing {
   readonly createSeal: (receiverSalt: Uint8Array) => LinkSeal
 }
 
-interface SendOptions { readonly signal: AbortSignal, readonly maxFrameBytes: number, readonly sealing?: SnapshotSealing }
+interface SendOptions {
+  readonly signal: AbortSignal
+  readonly clock: Clock
+  readonly maxFrameBytes: number
+  readonly sealing?: SnapshotSealing
+}
 
 /**
  * Sends a snapshot over its own stream:
  *
  * 1. The sender offers the snapshot.
- * 2. The receiver accepts, and says which chunk it needs first.
- * 3. The sender sends the chunks, at most {@link CHUNK_WINDOW} ahead of the receiver's acknowledgements.
+ * 2. The receiver accepts, and says which chunk it needs first and how many may be unacknowledged.
+ * 3. The sender sends the chunks. It is ahead of the acknowledgements by {@link CHUNK_WINDOW}, plus those of the last round trip.
  * 4. Both sides say that they are done.
  *
  * Rejects if the receiver refuses, the stream breaks or the signal aborts. A later attempt continues after the last chunk
@@ -57,6 +64,10 @@ class Sender {
   readonly #framed: FramedStream
   readonly #description: string
   #acked: number | undefined
+  readonly #recentlyAcked = new RecentAmount()
+  /** The receiver's limit for unacknowledged chunks. */
+  #maxWindow = CHUNK_WINDOW
+  readonly #clock: Clock
   #done = false
   #failure: Error | undefined
   #wake: (() => void) | undefined
@@ -64,7 +75,8 @@ class Sender {
   readonly #maxFrameBytes: number
   readonly #sealing: SnapshotSealing | undefined
 
-  constructor (stream: Stream, private readonly offer: SnapshotOffer, { maxFrameBytes, sealing }: SendOptions) {
+  constructor (stream: Stream, private readonly offer: SnapshotOffer, { clock, maxFrameBytes, sealing }: SendOptions) {
+    this.#clock = clock
     this.#maxFrameBytes = maxFrameBytes
     this.#sealing = sealing
     this.#description = `snapshot ${offer.manifest.id} (index ${offer.manifest.meta.index}) to ${offer.to}`
@@ -138,9 +150,13 @@ class Sender {
   /** Seals and sends each chunk when the receiver's window and the stream have room for it. */
   async #sendChunks (chunks: AsyncIterable<SnapshotChunk>): Promise<void> {
     for await (const chunk of chunks) {
-      await this.#waitUntil(() => chunk.seq - (this.#acked ?? 0) < CHUNK_WINDOW && this.#framed.writable)
+      await this.#waitUntil(() => chunk.seq - (this.#acked ?? 0) < this.#window && this.#framed.writable)
       this.#send(encodeChunk(chunk))
     }
+  }
+
+  get #window (): number {
+    return Math.min(CHUNK_WINDOW + this.#recentlyAcked.sum(this.#clock.now(), this.#framed.roundTripMs), this.#maxWindow)
   }
 
   #send (frame: Uint8Array): void {
@@ -178,8 +194,12 @@ class Sender {
         throw new MalformedFrameError(
           `the receiver of ${this.#description} acknowledged chunks up to ${next} of ${chunks}, after ${this.#acked ?? 0}`)
       }
+      if (this.#acked !== undefined && next > this.#acked) {
+        this.#recentlyAcked.add(next - this.#acked, this.#clock.now(), this.#framed.roundTripMs)
+      }
       this.#acked = next
     }
+    if (accept?.window !== undefined) this.#maxWindow = Math.max(accept.window, 1)
     if (done !== undefined) this.#done = true
     this.#wake?.()
   }

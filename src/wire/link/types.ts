@@ -54,6 +54,8 @@ export interface Network {
   /** Sets the peers to keep a link to, which are the members of all groups. They are dialled with a back-off until they can be reached. */
   setPeers: (peers: ReadonlySet<string>) => void
   isUp: (peer: string) => boolean
+  /** Returns the round trip to a peer in ms, or 0 if it is short or unknown. */
+  roundTripMs?: (peer: string) => number
   /**
    * Sends a snapshot, starting with the first chunk that the receiver lacks. Rejects if the receiver refuses, the signal aborts or the
    * stream breaks. After a broken stream, the next attempt continues where this one stopped.

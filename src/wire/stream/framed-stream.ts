@@ -1,6 +1,7 @@
 import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
 import { readDirectly } from '../../libp2p/shortcuts.js'
+import { allowWideWindow, roundTripOf } from '../../libp2p/yamux-windows.js'
 import type { PartialFrames } from './partial-frames.js'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 
@@ -43,6 +44,9 @@ export class FramedStream {
   }
 
   get closed (): boolean { return this.#over }
+
+  /** Round trip to the peer in ms, or 0 if it is short or unknown. */
+  get roundTripMs (): number { return roundTripOf(this.stream) }
 
   /** False if the stream's buffer is full. Wait for `onDrain` then. */
   get writable (): boolean {
@@ -103,6 +107,7 @@ export class FramedStream {
     stream.addEventListener('end', this.#onEnd)
     // Add this listener last, because it immediately gets the data that has been read already.
     stream.addEventListener('message', this.#onMessage)
+    allowWideWindow(stream)
     readDirectly(stream, data => {
       // The decoder may free the data.
       const { byteLength } = data

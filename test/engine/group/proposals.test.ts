@@ -12,6 +12,25 @@ async function outcome (promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('proposals', () => {
+  it.each([
+    { what: 'stay at 4 MiB if the majority is near', roundTripMs: 0, limit: 1e9, expected: [4, 4, 4, 4, 4] },
+    { what: 'grow with each round trip to a distant majority, up to 16 MiB', roundTripMs: 200, limit: 1e9, expected: [4, 8, 12, 16, 16] },
+    { what: 'never exceed the limit on uncommitted bytes', roundTripMs: 200, limit: 6.5 * 2 ** 20, expected: [4, 6, 6, 6, 6] }
+  ])('in the log $what', ({ roundTripMs, limit, expected }) => {
+    const proposals = made(100, limit)
+    const core = new FakeCore()
+    const command = data(1, 2 ** 20 - 1_024)
+    const appended = expected.map((_, round) => {
+      while (proposals.queued < Math.min(20, limit / 2 ** 20)) void proposals.enqueue(command, undefined)
+      const count = proposals.submit(core.core, 0, { now: round * 210, unapplied: 0 })
+      proposals.followDistance(roundTripMs)
+      const entries = Array.from({ length: count }, (_, i) => entry(core.last - count + 1 + i, 1))
+      proposals.applied(entries, entries.map(({ index }) => result(index)), (round + 1) * 210)
+      return count
+    })
+    expect(appended).toEqual(expected)
+  })
+
   it('are passed to the core together, and each gets its own indexes and results', async () => {
     const proposals = made()
     const core = new FakeCore()

@@ -71,6 +71,24 @@ describe('CommandStreams', () => {
     expect(sent[2].timeoutMs).toBeLessThan(sent[0].timeoutMs)
   })
 
+  it.each([
+    { roundTripMs: 0, expected: [4, 4, 4, 4, 4] },
+    { roundTripMs: 45, expected: [4, 8, 12, 16, 16] }
+  ])('sends $expected MiB of writes at a time with a round trip of $roundTripMs ms', async ({ roundTripMs, expected }) => {
+    const { clock, streams, connection, opened } = setup()
+    opened.connection = Object.assign(connection, { roundTripMs })
+    const request = write(1 << 20)
+    const all = Promise.all(Array.from({ length: 60 }, async () => await streams.request(other, request, { timeoutMs: 10_000 })))
+    await clock.advance(50)
+    for (const count of expected) {
+      expect(connection.request).toHaveBeenCalledTimes(count)
+      connection.request.mockClear()
+      await clock.advance(100)
+    }
+    await clock.advance(2_000)
+    await all
+  })
+
   it('does not send a write that has waited too long or is aborted, and other namespaces do not wait', async () => {
     const { clock, streams, connection } = setup()
     const abort = new AbortController()

@@ -1103,6 +1103,7 @@ export namespace Offer {
 
 export interface Accept {
   next: number
+  window?: number
 }
 
 export namespace Accept {
@@ -1118,6 +1119,11 @@ export namespace Accept {
         if ((obj.next != null && obj.next !== 0)) {
           w.uint32(8)
           w.uint32(obj.next)
+        }
+
+        if (obj.window != null) {
+          w.uint32(16)
+          w.uint32(obj.window)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1136,6 +1142,10 @@ export namespace Accept {
           switch (tag >>> 3) {
             case 1: {
               obj.next = reader.uint32()
+              break
+            }
+            case 2: {
+              obj.window = reader.uint32()
               break
             }
             default: {
