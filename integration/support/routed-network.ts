@@ -31,6 +31,8 @@ export interface HomeOptions {
 export class RoutedNetwork implements AsyncDisposable {
   readonly #namespaces: Namespace[] = []
   readonly #machines = new Map<Host, Namespace>()
+  /** The router of each machine in a home, and the machine's address there. */
+  readonly #routers = new Map<Namespace, { readonly router: Namespace, readonly address: string }>()
   readonly #nodes: CliNode[] = []
   #lastNumber = 0
 
@@ -73,6 +75,13 @@ export class RoutedNetwork implements AsyncDisposable {
     host.publicAddress = await this.#addRouter(machine, options)
   }
 
+  /** Has the router of a home forward `PORT` from now on. */
+  async forward (host: Host): Promise<void> {
+    const home = this.#routers.get(this.#machines.get(host) as Namespace)
+    if (home === undefined) throw new Error(`${host.name} is behind no router`)
+    await home.router.run(['nft', '--file', '-'], `add rule ip router inward iifname eth0 tcp dport ${PORT} dnat to ${home.address}:${PORT}\n`)
+  }
+
   /** Runs `raftmesh start` on a machine. A second call for that machine uses the same data directory. */
   start (host: Host, ...args: string[]): CliNode {
     const node = new CliNode(join(this.directory, host.name), ['--name', host.name, '--listen', `0.0.0.0:${PORT}`, ...args], host)
@@ -112,6 +121,7 @@ export class RoutedNetwork implements AsyncDisposable {
 
   async #addRouter (machine: Namespace, { forward, subnet = '192.168.1' }: HomeOptions): Promise<string> {
     const router = await this.#create()
+    this.#routers.set(machine, { router, address: `${subnet}.2` })
     const publicAddress = await this.#plugIn(router)
     await router.run(['ip', '-batch', '-'], `link add lan type veth peer name eth0 netns ${machine.pid}\naddress add ${subnet}.1/24 dev lan\nlink set lan up\n`)
     await router.run(['sysctl', '--quiet', 'net.ipv4.ip_forward=1'])

@@ -73,12 +73,14 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   async guest ({ timeoutMs, signal }: ClientInit): Promise<RaftNode> {
     if (this.#guest !== undefined) return this.#guest
-    const [{ createNode }, { multiaddr }] = await Promise.all([import('../node/service/create-node.js'), import('@multiformats/multiaddr')])
+    const [{ createNode }, { dialPeer }, { multiaddr }] = await Promise.all([
+      import('../node/service/create-node.js'), import('../node/service/raft-service.js'), import('@multiformats/multiaddr')
+    ])
     const guest = this.#guest = await createNode({ signal, logger: commandLogger() })
     const { addresses } = this.greeting
     try {
       const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
-      await guest.libp2p.dial(addresses.map(address => multiaddr(address)), { signal: limit })
+      await dialPeer(guest.raft, this.peerId, { addresses: addresses.map(address => multiaddr(address)), signal: limit })
     } catch (cause) {
       throw new UnavailableError(`The node on ${this.dataDir} does not respond at ${addresses.join(', ')}: use --peer`, { cause })
     }

@@ -5,7 +5,7 @@ import {
 import { hex } from '../../base/bytes.js'
 import { rendezvousCids } from '../../formation/index.js'
 import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../../wire/index.js'
-import { peerIdOrNone } from '../peers/addresses.js'
+import { namedPeer, peerIdOrNone } from '../peers/addresses.js'
 import { MAX_PEERS_EXCHANGED } from '../peers/peer-exchange.js'
 import { MemberTracker } from './member-tracker.js'
 import { SearchSteps } from './search-steps.js'
@@ -34,6 +34,8 @@ const EXCHANGE_MS = 2_000
 /** Shortest time between two requests for the members, in ms. */
 const REFRESH_MS = 10_000
 
+type FinderNode = Pick<NodeContext, 'components' | 'dialer' | 'introductions' | 'addresses' | 'port' | 'self' | 'logger' | 'clock'>
+
 /**
  * Finds peers that serve a namespace, among those that are connected, those in the client's options and those that the DHT names. It tries
  * all of them at the same time, and adds the ones that respond to the client's routing.
@@ -43,6 +45,7 @@ export class ClientFinder implements PeerFinder {
   readonly #steps: SearchSteps
   readonly #topologies: Promise<string[]>
   readonly #log: Log
+  readonly #endBelief: (() => void) | undefined
   #refreshedAt = -Infinity
   #tracker: MemberTracker | undefined
   /** The members, as the last peer that follows a leader has named them. */
@@ -55,7 +58,7 @@ export class ClientFinder implements PeerFinder {
     private readonly namespace: string,
     /** Peers in the client's options. */
     private readonly named: ReadonlyArray<PeerId | Multiaddr>,
-    private readonly node: Pick<NodeContext, 'components' | 'dialer' | 'addresses' | 'port' | 'self' | 'logger' | 'clock'>,
+    private readonly node: FinderNode,
     private readonly routing: ClientRouting,
     private readonly group: ClientGroup,
     private readonly keys: () => KeyRing | undefined,
@@ -66,6 +69,7 @@ export class ClientFinder implements PeerFinder {
   ) {
     this.#log = node.logger.forComponent('raft:client')
     this.#steps = new SearchSteps(node.clock)
+    this.#endBelief = node.introductions?.believe(peer => this.#isNamed(peer) || this.#members.some(member => member.equals(peer)))
     this.#addSelf()
     const { registrar, events } = node.components
     // The topologies below report only peers whose identify succeeds from now on. It can fail, or take seconds if a peer is busy.
@@ -137,11 +141,14 @@ export class ClientFinder implements PeerFinder {
   close (): void {
     this.#closing.abort()
     this.#tracker?.close()
+    this.#endBelief?.()
     this.node.components.events.removeEventListener('peer:connect', this.#onConnect)
     this.#topologies.then(ids => { for (const id of ids) this.node.components.registrar.unregister(id) }, () => { /* logged above */ })
   }
 
   #isConnected (peer: PeerId): boolean { return this.node.components.connectionManager.getConnections(peer).length > 0 }
+
+  #isNamed (peer: PeerId): boolean { return this.named.some(target => peer.equals(isMultiaddr(target) ? namedPeer(target) : target)) }
 
   async #track (peer: PeerId): Promise<void> {
     if (!this.group.trusts(peer)) throw new Error(`${peer.toString()} is not trusted any more`)
@@ -185,7 +192,12 @@ export class ClientFinder implements PeerFinder {
   #dial (address: Multiaddr): void {
     this.#steps.start(address.toString(), async () => {
       try {
-        this.#tryPeer((await this.node.components.connectionManager.openConnection(address, { signal: this.#limit(STEP_MS) })).remotePeer)
+        const { components: { connectionManager }, dialer } = this.node
+        const [peer, signal] = [namedPeer(address), this.#limit(STEP_MS)]
+        const { remotePeer } = peer === undefined || dialer === undefined
+          ? await connectionManager.openConnection(address, { signal })
+          : await dialer.openConnection(peer, { signal, addresses: [address] })
+        this.#tryPeer(remotePeer)
       } catch (error) {
         throw new Error(`could not be dialled: ${reason(error)}`)
       }

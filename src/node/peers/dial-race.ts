@@ -118,7 +118,7 @@ export class DialRace {
     }
     attempt.limit.cancel()
     if (this.#hasEnded) return
-    if (this.#waiting.length > 0) this.#startNext()
-    else if (this.isExhausted) this.onExhausted()
+    if (this.isExhausted) this.onExhausted()
+    else if (attempt === this.#attempts.at(-1)) this.#startNext()
   }
 }

@@ -3,6 +3,7 @@ import type { AddressNotes } from './address-notes.js'
 import type { ClientOptions } from '../../api/api.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
 import type { FormingNotice } from './forming-notice.js'
+import type { Introductions } from './introductions.js'
 import type { JoinLimit } from './join-limit.js'
 import type { NodeNames } from './node-names.js'
 import type { DialFailure, PeerDialer } from './peer-dialer.js'
@@ -123,6 +124,8 @@ export interface NodeContext {
   readonly dialer?: PeerDialer
   /** Returns why the last dial of a peer failed. Undefined if none has failed since the peer was last connected. */
   readonly lastDialFailure?: (peer: string) => DialFailure | undefined
+  /** Connects peers that cannot dial each other at their signed addresses. Absent in simulations. */
+  readonly introductions?: Introductions
   /** Exchanges with other nodes who hosts which namespace. */
   readonly exchange: PeerExchange
   readonly joins: JoinLimit

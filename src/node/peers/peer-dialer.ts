@@ -1,10 +1,11 @@
 import { CODE_P2P } from '@multiformats/multiaddr'
 import { defer } from '../../base/async/deferred.js'
-import { abortReason, pause, whenAborted } from '../../base/async/signals.js'
+import { abortReason, pause, untilSettled, whenAborted } from '../../base/async/signals.js'
 import { asError, ClosedError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { usableConnections } from '../../wire/index.js'
-import { isCircuit } from './addresses.js'
+import { relaysOf } from '../health/relays.js'
+import { isCircuit, isLoopback } from './addresses.js'
 import { DialRace } from './dial-race.js'
 import { MAX_ADDRESSES } from './peer-record.js'
 import type { Path } from './dial-race.js'
@@ -18,7 +19,10 @@ import type { TransportManager } from '@libp2p/interface-internal'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** The order in which paths are tried. */
-const RANK = { pending: 0, signed: 1, unsigned: 3, circuit: 5 }
+const RANK = { pending: 0, signed: 1, observed: 2, question: 3, unsigned: 4, dialBack: 5, circuit: 6, usedCircuit: 7 }
+/** How long a dial whose paths have all failed waits for other nodes to say where they see the peer, in ms. */
+const QUESTION_MS = 1_000
+const DIAL_BACK = 'dial back'
 /** How long a dial that libp2p has begun for another service runs alone, in ms. */
 const PENDING_MS = 250
 /** Maximum number of paths in one dial. Peers of the DHT can invent addresses without end. */
@@ -44,9 +48,24 @@ export interface DialOptions extends AbortOptions {
   readonly addresses?: readonly Multiaddr[]
 }
 
-/** A running dial, which all callers for one peer share. */
+/** Gets help from nodes that are connected to both this node and a peer. */
+export interface Introducer {
+  /** Whether this node has an address that a peer could dial back. */
+  readonly canBeDialled: boolean
+  /** Returns the addresses at which a peer was observed. */
+  observed: (peer: PeerId) => Multiaddr[]
+  /** Asks other nodes where they see a peer. Calls `onConnected` for each one that is connected to it. Never rejects. */
+  ask: (peer: PeerId, onConnected: (middle: PeerId) => void) => Promise<void>
+  askToDialBack: (peer: PeerId, middle: PeerId, signal: AbortSignal) => Promise<void>
+}
+
+/** `any`: a connection on any path. `direct`: one without a relay. `back`: a direct one, at given and observed addresses only. */
+type Goal = 'any' | 'direct' | 'back'
+
+/** A running dial, which all callers with the same peer and goal share. */
 interface Dial {
   readonly peer: PeerId
+  readonly goal: Goal
   readonly race: DialRace
   readonly result: Deferred<Connection>
   /** Ends the search of the DHT. */
@@ -62,21 +81,22 @@ interface Dial {
  * that dial, even if they bring a better address. It also stores every address that worked. So this class uses the transports directly.
  */
 export class PeerDialer implements Dialer {
+  /** Set after the constructor, because it sends its requests through this dialer. */
+  introducer: Introducer | undefined
   readonly #dials = new Map<string, Dial>()
   readonly #failures = new Map<string, DialFailure>()
   #isStopped = false
 
   readonly #onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => {
-    const dial = this.#dials.size === 0 ? undefined : this.#dials.get(peer.id.toString())
-    if (dial !== undefined && dial.race.size < MAX_PATHS) dial.race.add(this.#pathsTo(dial.peer, peer.addresses))
+    if (this.#dials.size === 0) return
+    for (const dial of this.#dialsOf(peer.id, ['any', 'direct'])) this.#add(dial, peer.addresses)
   }
 
   readonly #onConnection = ({ detail: connection }: Libp2pEvents['connection:open']): void => {
     if (usableConnections([connection]).length === 0) return
-    const peer = connection.remotePeer.toString()
-    this.#failures.delete(peer)
-    const dial = this.#dials.get(peer)
-    if (dial !== undefined) this.#end(dial, connection)
+    const peer = connection.remotePeer
+    this.#failures.delete(peer.toString())
+    for (const dial of this.#dialsOf(peer, connection.direct ? ['any', 'direct', 'back'] : ['any'])) this.#end(dial, connection)
   }
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {
@@ -97,22 +117,33 @@ export class PeerDialer implements Dialer {
   getConnections (peer: PeerId): Connection[] { return this.components.connectionManager.getConnections(peer) }
 
   /** Returns the best connection to a peer, and dials if there is none. Rejects with UnavailableError if no path works. */
-  async openConnection (peer: PeerId, { signal, addresses = [] }: DialOptions = {}): Promise<Connection> {
-    signal?.throwIfAborted()
-    const [connection] = usableConnections(this.getConnections(peer))
-    if (connection !== undefined) return connection
-    if (this.#isStopped) throw stopped()
-    if (peer.equals(this.components.peerId)) throw new UnavailableError(`Cannot dial ${peer.toString()}: it is this node`)
-    const dial = this.#dials.get(peer.toString()) ?? this.#begin(peer)
-    dial.race.add(this.#pathsTo(peer, addresses.map(multiaddr => ({ multiaddr, isCertified: true }))))
-    return await this.#join(dial, signal)
+  async openConnection (peer: PeerId, options: DialOptions = {}): Promise<Connection> {
+    options.signal?.throwIfAborted()
+    return usableConnections(this.getConnections(peer)).at(0) ?? await this.#dial(peer, 'any', options)
+  }
+
+  async openAnother (peer: PeerId, options: AbortOptions = {}): Promise<Connection> { return await this.#dial(peer, 'any', options) }
+
+  /** Opens a new connection without a relay. */
+  async dialDirect (peer: PeerId): Promise<Connection> { return await this.#dial(peer, 'direct', {}) }
+
+  /** Opens a new connection at these addresses or at observed ones, and asks no other node for help. */
+  async dialBack (peer: PeerId, addresses: readonly Multiaddr[]): Promise<Connection> {
+    return await this.#dial(peer, 'back', { addresses })
   }
 
   async openStream (peer: PeerId, protocol: string, options?: Parameters<Dialer['openStream']>[2]): Promise<Stream> {
     return await (await this.openConnection(peer, options)).newStream(protocol, options)
   }
 
-  async #join (dial: Dial, signal: AbortSignal | undefined): Promise<Connection> {
+  #dialsOf (peer: PeerId, goals: readonly Goal[]): Dial[] { return goals.flatMap(goal => this.#dials.get(keyOf(peer, goal)) ?? []) }
+
+  async #dial (peer: PeerId, goal: Goal, { signal, addresses = [] }: DialOptions): Promise<Connection> {
+    signal?.throwIfAborted()
+    if (this.#isStopped) throw stopped()
+    if (peer.equals(this.components.peerId)) throw new UnavailableError(`Cannot dial ${peer.toString()}: it is this node`)
+    const dial = this.#dials.get(keyOf(peer, goal)) ?? this.#begin(peer, goal)
+    this.#add(dial, addresses.map(multiaddr => ({ multiaddr, isCertified: true })))
     dial.callers++
     return await new Promise((resolve, reject) => {
       const forget = signal === undefined
@@ -125,10 +156,10 @@ export class PeerDialer implements Dialer {
     })
   }
 
-  #begin (peer: PeerId): Dial {
+  #begin (peer: PeerId, goal: Goal): Dial {
     const race = new DialRace(this.clock, () => { if (!dial.isSearching) this.#fail(dial) })
-    const dial: Dial = { peer, race, result: defer(), ended: new AbortController(), isSearching: true, callers: 0 }
-    this.#dials.set(peer.toString(), dial)
+    const dial: Dial = { peer, goal, race, result: defer(), ended: new AbortController(), isSearching: true, callers: 0 }
+    this.#dials.set(keyOf(peer, goal), dial)
     this.#search(dial).then(() => {
       dial.isSearching = false
       if (race.isExhausted) this.#fail(dial)
@@ -137,35 +168,64 @@ export class PeerDialer implements Dialer {
   }
 
   /** Adds the known addresses to a dial. Searches the DHT if there are none, while addresses from other sources are tried at once. */
-  async #search ({ peer, race, ended }: Dial): Promise<void> {
+  async #search (dial: Dial): Promise<void> {
     const { connectionManager, peerRouting, peerStore } = this.components
-    const stored = await peerStore.get(peer).then(({ addresses }) => addresses, () => [])
-    const paths = this.#pathsTo(peer, stored)
-    if (paths.length > 0 && connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId))) paths.push(this.#pendingPath())
-    race.add(paths)
-    if (race.size > 0 || ended.signal.aborted) return
+    const { peer, goal, race, ended } = dial
+    const stored = goal === 'back' ? [] : await peerStore.get(peer).then(({ addresses }) => addresses, () => [])
+    const isPending = stored.length > 0 && connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId))
+    this.#add(dial, stored, isPending ? [this.#pendingPath()] : [])
+    if (race.size > 0 || goal !== 'any' || ended.signal.aborted) return
     const found = peerRouting.findPeer(peer, { signal: ended.signal })
     // As soon as another source names an address, the dial no longer waits for the DHT.
     const { multiaddrs } = await Promise.race([found, race.started.then(() => ({ multiaddrs: [] }))])
-    race.add(this.#pathsTo(peer, multiaddrs.map(multiaddr => ({ multiaddr, isCertified: false }))))
+    this.#add(dial, multiaddrs.map(multiaddr => ({ multiaddr, isCertified: false })))
+  }
+
+  /** Adds the paths that these addresses of the peer offer. */
+  #add (dial: Dial, addresses: readonly Address[], more: readonly Path[] = []): void {
+    if (dial.race.size >= MAX_PATHS) return
+    const paths = addresses.toSorted(signedAddressesFirst).flatMap(({ multiaddr, isCertified }) => {
+      return this.#pathTo(dial, multiaddr, isCertified ? RANK.signed : RANK.unsigned)
+    })
+    // A peer that listens only on loopback is on this machine or nowhere.
+    const mayBeHidden = addresses.some(({ multiaddr }) => !isLoopback(multiaddr) || isCircuit(multiaddr))
+    dial.race.add([...more, ...paths.slice(0, MAX_ADDRESSES), ...mayBeHidden ? this.#introducedPaths(dial) : []])
+  }
+
+  #introducedPaths (dial: Dial): Path[] {
+    const { introducer } = this
+    if (introducer === undefined) return []
+    const { peer, goal, race } = dial
+    const observed = (): Path[] => introducer.observed(peer).flatMap(address => this.#pathTo(dial, address, RANK.observed))
+    const onConnected = (middle: PeerId): void => {
+      const open = async (signal: AbortSignal): Promise<void> => { await introducer.askToDialBack(peer, middle, signal) }
+      // A relayed peer tries direct dials by itself.
+      race.add([...observed(), ...goal === 'any' && introducer.canBeDialled ? [{ name: DIAL_BACK, rank: RANK.dialBack, open }] : []])
+    }
+    const ask = async (): Promise<void> => { await untilSettled(this.clock, QUESTION_MS, introducer.ask(peer, onConnected)) }
+    return goal === 'back' ? observed() : [...observed(), { name: 'question', rank: RANK.question, open: ask }]
   }
 
   /** Gives the dial of another service a head start, so that there is only one connection if it works. */
   #pendingPath (): Path {
-    return { name: '', rank: RANK.pending, open: async signal => { await pause(this.clock, PENDING_MS, signal) } }
+    return { name: 'pending', rank: RANK.pending, open: async signal => { await pause(this.clock, PENDING_MS, signal) } }
   }
 
-  #pathsTo (peer: PeerId, addresses: readonly Address[]): Path[] {
-    const paths = addresses.toSorted(signedAddressesFirst).flatMap(({ multiaddr, isCertified }): Path[] => {
-      const last = multiaddr.getComponents().at(-1)
-      if (last?.code === CODE_P2P && last.value !== peer.toString()) return []
-      const address = last?.code === CODE_P2P ? multiaddr.decapsulateCode(CODE_P2P) : multiaddr
-      if (address.getComponents().length === 0) return []
-      const rank = isCircuit(address) ? RANK.circuit : isCertified ? RANK.signed : RANK.unsigned
-      const name = address.toString()
-      return [{ name, rank, address: name, open: async (signal, onAnswer) => { await this.#open(peer, address, signal, onAnswer) } }]
-    })
-    return paths.slice(0, MAX_ADDRESSES)
+  /** Returns the path for an address, or none if it is of no use. `directRank` applies unless it leads through a relay. */
+  #pathTo ({ peer, goal }: Dial, multiaddr: Multiaddr, directRank: number): Path[] {
+    const last = multiaddr.getComponents().at(-1)
+    if (last?.code === CODE_P2P && last.value !== peer.toString()) return []
+    const address = last?.code === CODE_P2P ? multiaddr.decapsulateCode(CODE_P2P) : multiaddr
+    if (address.getComponents().length === 0 || (goal !== 'any' && isCircuit(address))) return []
+    const name = address.toString()
+    const rank = isCircuit(address) ? this.#circuitRank(peer, address) : directRank
+    return [{ name, rank, address: name, open: async (signal, onAnswer) => { await this.#open(peer, address, signal, onAnswer) } }]
+  }
+
+  /** A peer that is connected is dialled because its connection is silent. Then the relay of that connection is the last choice. */
+  #circuitRank (peer: PeerId, address: Multiaddr): number {
+    const used = relaysOf(this.getConnections(peer).map(({ remoteAddr }) => remoteAddr))
+    return relaysOf([address]).some(relay => used.includes(relay)) ? RANK.usedCircuit : RANK.circuit
   }
 
   async #open (peer: PeerId, address: Multiaddr, signal: AbortSignal, onAnswer: () => void): Promise<void> {
@@ -191,24 +251,28 @@ export class PeerDialer implements Dialer {
   #fail (dial: Dial, searchError?: Error): void {
     if (dial.ended.signal.aborted) return
     const peer = dial.peer.toString()
-    const tried = dial.race.failures().filter(({ path }) => path.name !== '')
+    const tried = dial.race.failures().filter(({ path }) => path.address !== undefined || path.name === DIAL_BACK)
     const reason = tried.length > 0
       ? tried.map(({ path, error }) => `${path.name}: ${error.message}`).join('; ')
       : `no address is known, and the DHT has none${searchError === undefined ? '' : `: ${asError(searchError).message}`}`
-    this.#failures.delete(peer)
-    this.#failures.set(peer, { addresses: tried.flatMap(({ path }) => path.address ?? []), reason })
-    if (this.#failures.size > MAX_FAILURES) this.#failures.delete(this.#failures.keys().next().value as string)
+    if (dial.goal === 'any' && usableConnections(this.getConnections(dial.peer)).length === 0) {
+      this.#failures.delete(peer)
+      this.#failures.set(peer, { addresses: tried.flatMap(({ path }) => path.address ?? []), reason })
+      if (this.#failures.size > MAX_FAILURES) this.#failures.delete(this.#failures.keys().next().value as string)
+    }
     const cause = tried.length === 1 ? tried[0].error : searchError
     this.#end(dial, new UnavailableError(`Cannot dial ${peer}: ${reason}`, { cause }))
   }
 
   #end (dial: Dial, result: Connection | Error): void {
-    this.#dials.delete(dial.peer.toString())
+    this.#dials.delete(keyOf(dial.peer, dial.goal))
     dial.ended.abort()
     dial.race.end({ spareHandshakes: !(result instanceof Error) })
     if (result instanceof Error) dial.result.reject(result)
     else dial.result.resolve(result)
   }
 }
+
+const keyOf = (peer: PeerId, goal: Goal): string => `${goal} ${peer.toString()}`
 
 const stopped = (): ClosedError => new ClosedError('This node has stopped, and dials no more peers')

@@ -38,6 +38,8 @@ import { NodeLogger, withLogger } from './node-logger.js'
 import { NodeNames } from '../peers/node-names.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
+import { DirectPaths } from '../peers/direct-paths.js'
+import { Introductions } from '../peers/introductions.js'
 import { PeerDialer } from '../peers/peer-dialer.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
@@ -103,6 +105,7 @@ interface Running {
   readonly server: CommandServer
   readonly advertised: AdvertisedNamespaces
   readonly connections: CommandConnections
+  readonly directPaths: DirectPaths
   readonly partial: PartialFrames
   readonly rendezvous: Rendezvous
   /** Carries out a request with the rights of its sender. */
@@ -195,6 +198,12 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       const port = new CommandStreams(connections, deadlines, components.peerId, serveSelf, keys.ringOf)
       const addresses = new AddressNotes(components, clock)
       const log = this.#log
+      const introductions = dialer.introducer = new Introductions({
+        components, addresses, dialer, port, clock, random, log,
+        bootstrapPeers: () => this.#init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? [],
+        isMember: peer => links.isMember(peer)
+      })
+      const directPaths = new DirectPaths({ components, dialer, clock, random, log, leave: relayed => { connections.leave(relayed) } })
       const exchange = new PeerExchange({ components, addresses, port, clock, store: store?.store, log })
       const deletions = store === undefined ? undefined : new Deletions(store.store, log)
       const rendezvous = new Rendezvous({ routing: components.contentRouting, events, clock, deadlines, random, log })
@@ -284,6 +293,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         addresses,
         addressBook,
         dialer,
+        introductions,
         lastDialFailure: peer => dialer.lastFailure(peer),
         exchange,
         joins: new JoinLimit(clock, limits.joins),
@@ -298,7 +308,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       const server = new CommandServer(components, handle, { ...requests, partial, keys, maxStreams: limits.streams })
       const advertised = new AdvertisedNamespaces(this.#init.advertise, [server, links])
       const ownStore = this.#init.store === undefined
-      this.running = { node, balancer, store, ownStore, links, connections, server, advertised, partial, rendezvous, serve: handle }
+      this.running = {
+        node, balancer, store, ownStore, links, connections, server, advertised, partial, rendezvous, directPaths, serve: handle
+      }
       // The protocols are registered here, so that identify includes them from the beginning. Streams are opened only after the start,
       // because the other services are starting now, too.
       if (store !== undefined) {
@@ -318,6 +330,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       if (this.#init.store === undefined) await store?.close()
       throw error
     }
+    this.running.node.introductions?.start()
+    this.running.directPaths.start()
     components.events.addEventListener('peer:disconnect', this.#onDisconnect)
     for (const event of CONNECTION_EVENTS) components.events.addEventListener(event, this.#onConnection)
     if (components.metrics === undefined || this.#hasMetrics) return
@@ -362,6 +376,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.#control = undefined
     rendezvous.stop()
     node.exchange.stop()
+    node.introductions?.stop()
+    running.directPaths.stop()
     node.names?.stop()
     node.health?.stop()
     await node.addressBook?.stop()

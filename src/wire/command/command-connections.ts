@@ -11,8 +11,11 @@ import { LogLimit } from '../stream/log-limit.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { UnreachableError } from '../stream/errors.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { ComponentLogger, Logger, PeerId } from '@libp2p/interface'
+import type { ComponentLogger, Connection, Logger, PeerId, Stream } from '@libp2p/interface'
 import type { Dialer } from '../stream/dialer.js'
+
+/** Time between two checks whether a stream that was left is idle, in ms. */
+const IDLE_CHECK_MS = 500
 
 /** Options of the command service, for its client and its server. */
 export interface CommandOptions {
@@ -44,6 +47,9 @@ interface ConnectionComponents {
 export class CommandConnections implements AsyncDisposable {
   readonly #opening = new Map<string, Promise<CommandConnection>>()
   readonly #open = new Map<string, CommandConnection>()
+  readonly #streams = new WeakMap<CommandConnection, Stream>()
+  /** Streams that take no new requests, and wait for their last responses. */
+  readonly #leaving = new Set<CommandConnection>()
   readonly #closing = new AbortController()
   readonly #clock: Clock
   readonly #log: Logger
@@ -78,12 +84,28 @@ export class CommandConnections implements AsyncDisposable {
     return await raceSignal(opening, signal)
   }
 
+  /** Sends no new requests over the stream on this libp2p connection, and closes the stream after its last response. */
+  leave ({ remotePeer, streams }: Pick<Connection, 'remotePeer' | 'streams'>): void {
+    const connection = this.#open.get(remotePeer.toString())
+    if (connection === undefined || !streams.some(stream => stream === this.#streams.get(connection))) return
+    this.#open.delete(connection.peer)
+    this.#leaving.add(connection)
+    this.#closeWhenIdle(connection)
+  }
+
+  #closeWhenIdle (connection: CommandConnection): void {
+    this.#clock.setTimer(IDLE_CHECK_MS, () => {
+      if (connection.inflight > 0) this.#closeWhenIdle(connection)
+      else if (connection.open) connection.close().catch((error: unknown) => { connection.abort(asError(error)) })
+    })
+  }
+
   /** Number of responses that were dropped because they were not sealed with the right key. */
   get dropped (): number { return this.#droppedResponses }
 
   async close (): Promise<void> {
     this.#closing.abort(new ClosedError('the command connections are closed'))
-    await Promise.all([...this.#open.values()].map(async connection => { await connection.close() }))
+    await Promise.all([...this.#open.values(), ...this.#leaving].map(async connection => { await connection.close() }))
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
@@ -111,10 +133,12 @@ export class CommandConnections implements AsyncDisposable {
           if (held !== undefined) this.#log.error('%s (and %d more like it)', text, held)
         },
         onClose: () => {
+          this.#leaving.delete(connection)
           if (this.#open.get(peer) === connection) this.#open.delete(peer)
         }
       })
       this.#open.set(peer, connection)
+      this.#streams.set(connection, stream)
       if (this.#closing.signal.aborted) {
         await connection.close()
         throw asError(this.#closing.signal.reason)

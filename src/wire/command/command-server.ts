@@ -203,7 +203,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
 /** Fills in the namespace of a request that arrived on the protocol of that namespace. Returns an error if it concerns other ones. */
 function restrict (request: Request, namespace: string): InvalidArgumentError | undefined {
   if (request.namespace === '') request.namespace = namespace
-  const isForNode = request.leaderLoad !== undefined || request.meet !== undefined
+  const isForNode = (request.leaderLoad ?? request.meet ?? request.introduce ?? request.dialBack) !== undefined
   if (request.namespace === namespace && !isForNode) return undefined
   const subject = isForNode ? 'the whole node' : request.namespace.slice(0, 255)
   return new InvalidArgumentError(`a request for ${subject} arrived on the protocol of ${namespace}: use ${COMMAND_PROTOCOL}`)

@@ -11,7 +11,7 @@ import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 4
+export const COMMAND_MINOR = 5
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384
@@ -149,6 +149,8 @@ export function requestBytes (r: Request): number {
   if (r.transfer?.peer !== undefined) size += textBytes(r.transfer.peer)
   if (r.changePolicy !== undefined) size += r.changePolicy.prefix.byteLength + textBytes(r.changePolicy.peer, r.changePolicy.role)
   if (r.changeMembers !== undefined) for (const c of r.changeMembers.changes) size += textBytes(c.peer, c.incarnation)
+  if (r.introduce !== undefined) size += textBytes(r.introduce.peer) + (r.introduce.record?.byteLength ?? 0)
+  if (r.dialBack !== undefined) size += textBytes(r.dialBack.peer, r.dialBack.observed ?? '') + r.dialBack.record.byteLength
   if (r.meet !== undefined) {
     size += r.meet.record.byteLength
     for (const bytes of [...r.meet.places, ...r.meet.reports]) size += bytes.byteLength + ELEMENT_BYTES
@@ -178,6 +180,7 @@ export function responseBytes (r: Response): number {
   if (r.leaseState !== undefined) for (const k of r.leaseState.keys) size += k.byteLength + ELEMENT_BYTES
   if (r.messageList !== undefined) for (const { data, publisher } of r.messageList.messages) size += data.byteLength + textBytes(publisher)
   if (r.policy !== undefined) size += textBytes(r.policy.text)
+  if (r.introduction !== undefined) size += textBytes(r.introduction.observed ?? '')
   if (r.readiness !== undefined) size += textBytes(r.readiness.why)
   for (const m of [...r.memberList?.members ?? [], ...r.joined?.members?.members ?? []]) {
     size += textBytes(m.peer, m.incarnation, m.name ?? '', ...m.addresses)

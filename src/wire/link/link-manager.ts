@@ -92,6 +92,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
       salt,
       connections: peer => this.#connections(peer),
       dial: async (peer, signal) => this.components.connectionManager.openConnection(peer, { signal }),
+      dialAnother: async (peer, signal) => this.components.connectionManager.openAnother?.(peer, { signal }),
       schedule: lane => { this.#schedule(lane) },
       onReply: (link, lane, frame) => { this.#onReply(link, lane, frame) },
       onUp: peer => {

@@ -37,6 +37,8 @@ export interface LinkHost {
   /** Returns the open connections to the peer that lanes may use, the best first. */
   connections: (peer: PeerId) => Connection[]
   dial: (peer: PeerId, signal: AbortSignal) => Promise<Connection>
+  /** Opens one more connection to the peer. Resolves with undefined if the dialer cannot do that. */
+  dialAnother: (peer: PeerId, signal: AbortSignal) => Promise<Connection | undefined>
   /** Flushes this lane at the end of the turn. */
   schedule: (lane: OutLane) => void
   /** Handles a frame that the peer sent on one of this node's lanes. */
@@ -79,6 +81,8 @@ export class Link {
   /** Set while this node is dialling. Called if a connection from the peer arrives first. */
   #onConnectionArrived: ((connection: Connection) => void) | undefined
   #retry: Timer | undefined
+  /** Set while this node looks for a path in place of a silent relay. */
+  #detour: AbortController | undefined
 
   constructor (readonly peer: string, readonly peerId: PeerId, private readonly host: LinkHost) {
     this.#backoff = new Backoff({ minMs: host.timings.redialMinMs, maxMs: host.timings.redialMaxMs }, host.random)
@@ -127,7 +131,7 @@ export class Link {
       // The peer has moved its lane to another connection. Most likely, the old connection is dead and only this node has not
       // noticed, so move this node's lanes too. Do so only in this case. Otherwise, two nodes that dialled each other would move
       // their lanes back and forth forever.
-      if (last.connection !== connection) this.#moveTo(connection)
+      if (last.connection !== connection) this.#follow(last.connection, connection)
     }
     this.heard()
     this.#connect()
@@ -154,7 +158,7 @@ export class Link {
 
   /** Uses a new connection to the peer at once, no matter which side dialled. */
   onConnection (connection: Connection): void {
-    if (this.#closed || this.#complete) return
+    if (this.#closed || (this.#complete && !this.#isRelayed)) return
     this.#backoff.reset()
     this.#retry?.cancel()
     this.#retry = undefined
@@ -190,6 +194,7 @@ export class Link {
       const heard = this.#heardAt
       this.#down(`nothing heard for ${Math.round(now - (this.#heardAt ?? 0))} ms`)
       this.#attachedAt = Math.max(this.#attachedAt, heard ?? 0)
+      if (this.#isRelayed) this.#bypassRelay()
     }
     const silentMs = now - Math.max(this.#attachedAt, this.#heardAt ?? 0)
     if (!this.#isUp && this.control.attached && silentMs > timings.abandonMs) this.#abortSilentConnections()
@@ -199,7 +204,7 @@ export class Link {
     if (this.#closed) return
     this.#closed = true
     this.#retry?.cancel()
-    this.#attempt?.abort(new Error('the link is closing'))
+    for (const dial of [this.#attempt, this.#detour]) dial?.abort(new Error('the link is closing'))
     this.#down('the link is closed')
     const inbound = [...this.#inbound.values()]
     this.#inbound.clear()
@@ -212,8 +217,26 @@ export class Link {
     this.host.warn(`abandon ${this.peer}`,
       `${this.peer} has sent nothing for ${this.host.timings.abandonMs} ms: closing the connection and dialling again`)
     // Close every connection that a lane uses. If both sides dialled, there may be two. A newer connection without a lane may still work.
-    const silent = new Set([this.control.connection, this.log.connection, ...[...this.#inbound.values()].map(i => i.connection)])
-    for (const connection of silent) connection?.abort(new Error('the peer is silent'))
+    for (const connection of this.#usedConnections()) connection?.abort(new Error('the peer is silent'))
+  }
+
+  #usedConnections (): Set<Connection | undefined> {
+    return new Set([this.control.connection, this.log.connection, ...[...this.#inbound.values()].map(i => i.connection)])
+  }
+
+  /** Dials a silent peer on another path. If that works, the relay is at fault and not the peer, and the link need not wait any longer. */
+  #bypassRelay (): void {
+    if (this.#detour !== undefined) return
+    const { signal } = this.#detour = new AbortController()
+    const silent = this.#usedConnections()
+    void this.host.dialAnother(this.peerId, signal)
+      .then(another => {
+        if (another === undefined || this.#isUp) return
+        for (const connection of silent) if (connection?.direct === false) connection.abort(new Error('the relay is silent'))
+      }, (err: unknown) => {
+        if (!this.#closed) this.host.warn(`connect ${this.peer}`, `no other path leads to ${this.peer}: ${asError(err).message}`)
+      })
+      .finally(() => { this.#detour = undefined })
   }
 
   #createLane (lane: Lane, maxQueueBytes: number): OutLane {
@@ -239,6 +262,14 @@ export class Link {
 
   get #complete (): boolean { return this.control.attached && this.log.attached }
 
+  get #isRelayed (): boolean { return this.control.connection?.direct === false || this.log.connection?.direct === false }
+
+  /** Returns the lanes that are closed, or that run through a relay although there is a direct connection. */
+  #lanesToOpen (): OutLane[] {
+    const canBeDirect = this.#isRelayed && this.host.connections(this.peerId).at(0)?.direct === true
+    return [this.control, this.log].filter(lane => !lane.attached || (canBeDirect && lane.connection?.direct === false))
+  }
+
   /** Declares the peer up if both outgoing lanes are open and the peer has sent something. */
   #comeUpIfReady (): void {
     if (this.#closed || this.#isUp || this.#heardAt === undefined || !this.#complete) return
@@ -254,7 +285,11 @@ export class Link {
     this.host.onDown(this.peer, reason)
   }
 
-  #moveTo (connection: Connection): void {
+  #follow (left: Connection, connection: Connection): void {
+    // A peer moves to a new relayed connection only if it has lost the other one. Requests and snapshots must not choose that any more.
+    if (!connection.direct && connection.timeline.open > left.timeline.open) left.abort(new Error('the peer has left this connection'))
+    // Between a relay and a direct path, this node makes the same choice as the peer by itself.
+    else if (left.direct !== connection.direct) return
     const moved = new Error('moving to the connection that the peer uses')
     for (const lane of [this.control, this.log]) {
       if (lane.attached && lane.connection !== connection) lane.detach(moved)
@@ -280,7 +315,7 @@ export class Link {
 
   /** Opens the missing lanes, and dials if there is no connection. Makes one attempt at a time. */
   #connect (): void {
-    if (this.#closed || this.#complete || this.#attempt !== undefined || this.#retry !== undefined) return
+    if (this.#closed || this.#attempt !== undefined || this.#retry !== undefined || this.#lanesToOpen().length === 0) return
     const attempt = this.#attempt = new AbortController()
     const limit = this.host.clock.setTimer(this.host.timings.dialTimeoutMs, () => {
       attempt.abort(new Error(`no link to ${this.peer} within ${this.host.timings.dialTimeoutMs} ms`))
@@ -291,20 +326,20 @@ export class Link {
         this.host.counters.dialFailures++
         this.host.warn(`connect ${this.peer}`, `cannot open a link to ${this.peer}, will try again: ${asError(err).message}`)
         for (const lane of [this.control, this.log]) if (!lane.attached) lane.drop()
-        this.#down('its lanes cannot be opened')
+        if (!this.#complete) this.#down('its lanes cannot be opened')
       })
       .finally(() => {
         limit.cancel()
         this.#attempt = undefined
-        if (!this.#complete) this.#retryLater()
+        if (this.#lanesToOpen().length > 0) this.#retryLater()
       })
   }
 
   async #openLanes (signal: AbortSignal): Promise<void> {
     const open = this.host.connections(this.peerId)
     const theirs = this.#inbound.get('control')?.connection
-    const connection = open.find(c => c === theirs) ?? open[0] ?? await this.#dial(signal)
-    const opened = await Promise.allSettled([this.control, this.log].filter(lane => !lane.attached).map(async lane => {
+    const connection = open.find(c => c === theirs && c.direct === open[0].direct) ?? open[0] ?? await this.#dial(signal)
+    const opened = await Promise.allSettled(this.#lanesToOpen().map(async lane => {
       const stream = await connection.newStream(TRANSPORT_PROTOCOL, { signal, runOnLimitedConnection: this.host.runOnLimitedConnection })
       if (this.#closed) {
         stream.abort(new Error('the link is closed'))

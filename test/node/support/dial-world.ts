@@ -23,7 +23,6 @@ export interface MockDial {
 
 /** The libp2p components that a dialer uses, without any socket. */
 export class DialWorld {
-  readonly clock = new ManualClock()
   readonly events = new TypedEventEmitter<Libp2pEvents>()
   readonly dials: MockDial[] = []
   readonly gater: ConnectionGater = {}
@@ -32,11 +31,13 @@ export class DialWorld {
   readonly queued: PeerId[] = []
   /** Searches of the DHT, which hang until the test ends them. */
   readonly searches: Array<PromiseWithResolvers<{ multiaddrs: Multiaddr[] }>> = []
+  /** Signed records in the peer store, by peer id. */
+  readonly records = new Map<string, Uint8Array>()
   connections: Connection[] = []
   readonly #stored = new Map<string, Address[]>()
-  readonly #start = this.clock.now()
+  readonly #start: number
 
-  constructor (readonly self: PeerId) {}
+  constructor (readonly self: PeerId, readonly clock = new ManualClock()) { this.#start = clock.now() }
 
   get components (): DialComponents {
     return {
@@ -47,7 +48,7 @@ export class DialWorld {
         getConnections: (peer?: PeerId) => this.connections.filter(({ remotePeer }) => peer?.equals(remotePeer) ?? true),
         getDialQueue: () => this.queued.map(peerId => ({ peerId }))
       },
-      peerStore: { get: async (peer: PeerId) => ({ addresses: this.#stored.get(peer.toString()) ?? [] }) },
+      peerStore: { get: async (peer: PeerId) => ({ addresses: this.#stored.get(peer.toString()) ?? [], peerRecordEnvelope: this.records.get(peer.toString()) }) },
       peerRouting: { findPeer: async () => await this.searches[this.searches.push(Promise.withResolvers()) - 1].promise },
       transportManager: { getAddrs: () => this.listening, dialTransportForMultiaddr: () => ({}), dial: this.#dial }
     } as never
@@ -56,8 +57,9 @@ export class DialWorld {
   /** Replaces the addresses of a peer in the peer store. */
   store (id: PeerId, signed: readonly string[], unsigned: readonly string[] = []): void {
     const addresses = [...unsigned, ...signed].map(address => ({ multiaddr: multiaddr(address), isCertified: signed.includes(address) }))
+    const previous = { addresses: this.#stored.get(id.toString()) ?? [] }
     this.#stored.set(id.toString(), addresses)
-    this.events.safeDispatchEvent('peer:update', { detail: { peer: { id, addresses } } as never })
+    this.events.safeDispatchEvent('peer:update', { detail: { peer: { id, addresses }, previous } as never })
   }
 
   connect (peer: PeerId | string, address: string, more: object = {}): Connection {

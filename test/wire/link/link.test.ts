@@ -1,24 +1,26 @@
 import { streamPair } from '@libp2p/utils'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { GroupKeyRings } from '../../../src/wire/link/group-key-rings.js'
 import { Link } from '../../../src/wire/link/link.js'
 import { linkCounters } from '../../../src/wire/link/link-stats.js'
+import { usableConnections } from '../../../src/wire/stream/dialer.js'
 import { ManualClock, settle } from '../../node/support/manual-clock.js'
 import type { LinkHost } from '../../../src/wire/link/link.js'
+import type { FramedStream } from '../../../src/wire/stream/framed-stream.js'
 import type { Connection, Stream } from '@libp2p/interface'
 
 const PEER = '12D3KooWQoMLsHpq7qkqAWqJDZxJVHVDFpxVNMEzUMZSZqGE2Kwk'
 const timings = { livenessMs: 100, deadMs: 400, abandonMs: 2_000, dialTimeoutMs: 60_000, redialMinMs: 10, redialMaxMs: 100 }
 
-function held (clock: ManualClock, connection: Connection): { link: Link, counters: ReturnType<typeof linkCounters> } {
+function held (clock: ManualClock, connection: Connection, own: Partial<LinkHost> = {}): { link: Link, counters: ReturnType<typeof linkCounters> } {
   const counters = linkCounters()
   const nothing = (): void => {}
   const host: LinkHost = {
     clock, counters, timings, random: () => 0.5, maxFrameBytes: 1 << 20, maxControlQueueBytes: 1 << 20, maxLogQueueBytes: 1 << 20,
     runOnLimitedConnection: false, self: 'me', groups: new GroupKeyRings(), salt: () => new Uint8Array(32),
-    connections: () => [connection], dial: async () => connection, schedule: lane => { lane.flush() },
-    onReply: nothing, onUp: nothing, onDown: nothing, onIdle: nothing, warn: nothing
+    connections: () => [connection], dial: async () => connection, dialAnother: async () => undefined, schedule: lane => { lane.flush() },
+    onReply: nothing, onUp: nothing, onDown: nothing, onIdle: nothing, warn: nothing, ...own
   }
   const link = new Link(PEER, peerIdFromString(PEER), host)
   link.hold(true)
@@ -74,4 +76,82 @@ it('a link notices a silent peer in the usual time right after this process was 
   link.tick(0)
   expect(link.up).toBe(false)
   await link.close(AbortSignal.timeout(1_000))
+})
+
+describe('a link with relayed connections', () => {
+  const theirLane = (): FramedStream => ({ abort: () => {}, close: async () => {} }) as unknown as FramedStream
+
+  async function linked (direct: boolean, dialAnother?: LinkHost['dialAnother']) {
+    const clock = new ManualClock()
+    const all: Connection[] = []
+    const downs: string[] = []
+    const connect = (isDirect: boolean): Connection => {
+      const streams: Stream[] = []
+      const connection = {
+        direct: isDirect,
+        status: 'open',
+        timeline: { open: all.length },
+        newStream: async () => streams[streams.push((await streamPair())[0]) - 1],
+        abort: (error: Error) => {
+          connection.status = 'aborted'
+          for (const stream of streams) stream.abort(error)
+        }
+      } as unknown as Connection
+      all.push(connection)
+      return connection
+    }
+    const first = connect(direct)
+    const { link } = held(clock, first, {
+      connections: () => usableConnections(all), onDown: (_, reason) => { downs.push(reason) }, ...dialAnother === undefined ? {} : { dialAnother }
+    })
+    const runsOn = async (connection: Connection): Promise<void> => {
+      await vi.waitFor(async () => {
+        await clock.advance(timings.redialMaxMs)
+        expect([link.control.connection, link.log.connection].map(used => all.indexOf(used as Connection))).toEqual([0, 1].map(() => all.indexOf(connection)))
+      }, { interval: 5 })
+    }
+    await runsOn(first)
+    link.accept('control', theirLane(), first)
+    return { clock, link, first, connect, runsOn, downs, [Symbol.asyncDispose]: async () => { await link.close(AbortSignal.timeout(10)) } }
+  }
+
+  it('moves its lanes to a new direct connection, and stays up', async () => {
+    await using test = await linked(false)
+    const direct = test.connect(true)
+    test.link.onConnection(direct)
+    await test.runsOn(direct)
+    // A lane that the peer opened earlier may arrive later, because the relay is slower.
+    test.link.accept('control', theirLane(), direct)
+    test.link.accept('control', theirLane(), test.first)
+    await test.runsOn(direct)
+    expect([test.link.up, test.downs, direct.status, test.first.status]).toEqual([true, [], 'open', 'open'])
+  })
+
+  it('gives up a direct connection that the peer has left for a relay', async () => {
+    await using test = await linked(true)
+    const relayed = test.connect(false)
+    test.link.accept('control', theirLane(), relayed)
+    await test.runsOn(relayed)
+    expect(test.first.status).toBe('aborted')
+  })
+
+  it('takes another relay as soon as the peer is silent', async () => {
+    let second: Connection | undefined
+    await using test = await linked(false, async () => second = test.connect(false))
+    await test.clock.advance(timings.deadMs + 1)
+    test.link.tick(0)
+    await test.runsOn(second as Connection)
+    expect(test.first.status).toBe('aborted')
+  })
+
+  it('keeps its relay if the silent peer was only busy', async () => {
+    await using test = await linked(false, async () => {
+      test.link.heard()
+      return test.connect(false)
+    })
+    await test.clock.advance(timings.deadMs + 1)
+    test.link.tick(0)
+    await settle()
+    expect([test.downs.length, test.link.up, test.first.status]).toEqual([1, true, 'open'])
+  })
 })

@@ -47,13 +47,13 @@ type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: 
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> &
-  Partial<Pick<NodeContext, 'health' | 'isOperator' | 'self' | 'space'>>
+  Partial<Pick<NodeContext, 'health' | 'introductions' | 'isOperator' | 'self' | 'space'>>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
   hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Omit<Request, 'id'>, from: RequestSender
 ): Promise<Answer> {
-  const { exchange, balancer, deletions } = node
+  const { exchange, balancer, deletions, introductions } = node
   if (request.diskReport !== undefined) {
     node.space?.reports.heard(from.peer, request.diskReport)
     return {}
@@ -68,6 +68,13 @@ export async function serve (
     return { leaderLoad: balancer.answer(from.peer, request.leaderLoad) }
   }
   if (request.meet !== undefined) return { met: await exchange.answer(from.peer, { namespace: request.namespace, meet: request.meet }) }
+  if (request.introduce !== undefined && introductions !== undefined) {
+    return { introduction: await introductions.introduce(from.peer, request.introduce) }
+  }
+  if (request.dialBack !== undefined && introductions !== undefined) {
+    await introductions.dialBack(from.peer, request.dialBack)
+    return {}
+  }
   if (request.readDeletion !== undefined) {
     return request.clusterId?.length === 32 && await deletions?.has(request.clusterId) === true ? { deleted: {} } : {}
   }

@@ -540,6 +540,8 @@ export interface Request {
   stopping?: Stopping
   memberClocks?: MemberClocks
   healthReport?: HealthReport
+  introduce?: Introduce
+  dialBack?: DialBack
 }
 
 export namespace Request {
@@ -795,6 +797,16 @@ export namespace Request {
         if (obj.healthReport != null) {
           w.uint32(602)
           HealthReport.codec().encode(obj.healthReport, w)
+        }
+
+        if (obj.introduce != null) {
+          w.uint32(722)
+          Introduce.codec().encode(obj.introduce, w)
+        }
+
+        if (obj.dialBack != null) {
+          w.uint32(730)
+          DialBack.codec().encode(obj.dialBack, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1090,6 +1102,18 @@ export namespace Request {
               })
               break
             }
+            case 90: {
+              obj.introduce = Introduce.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.introduce
+              })
+              break
+            }
+            case 91: {
+              obj.dialBack = DialBack.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.dialBack
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1138,6 +1162,7 @@ export interface Response {
   groupFacts?: GroupFacts
   leaderLoad?: LeaderLoad
   gotMany?: GotMany
+  introduction?: Introduction
   snapshotPart?: SnapshotPart
   stateDigest?: StateDigest
   verified?: Verified
@@ -1276,6 +1301,11 @@ export namespace Response {
         if (obj.gotMany != null) {
           w.uint32(282)
           GotMany.codec().encode(obj.gotMany, w)
+        }
+
+        if (obj.introduction != null) {
+          w.uint32(722)
+          Introduction.codec().encode(obj.introduction, w)
         }
 
         if (obj.snapshotPart != null) {
@@ -1469,6 +1499,12 @@ export namespace Response {
             case 35: {
               obj.gotMany = GotMany.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.gotMany
+              })
+              break
+            }
+            case 90: {
+              obj.introduction = Introduction.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.introduction
               })
               break
             }
@@ -6003,6 +6039,227 @@ export namespace Place {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Place>): Place {
     return decodeMessage(buf, Place.codec(), opts)
+  }
+}
+
+export interface Introduce {
+  peer: string
+  record?: Uint8Array
+}
+
+export namespace Introduce {
+  let _codec: Codec<Introduce>
+
+  export const codec = (): Codec<Introduce> => {
+    if (_codec == null) {
+      _codec = message<Introduce>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.peer != null && obj.peer !== '')) {
+          w.uint32(10)
+          w.string(obj.peer)
+        }
+
+        if (obj.record != null) {
+          w.uint32(18)
+          w.bytes(obj.record)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          peer: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.peer = reader.string()
+              break
+            }
+            case 2: {
+              obj.record = reader.bytes()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Introduce>): Uint8Array {
+    return encodeMessage(obj, Introduce.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Introduce>): Introduce {
+    return decodeMessage(buf, Introduce.codec(), opts)
+  }
+}
+
+export interface Introduction {
+  connected: boolean
+  observed?: string
+}
+
+export namespace Introduction {
+  let _codec: Codec<Introduction>
+
+  export const codec = (): Codec<Introduction> => {
+    if (_codec == null) {
+      _codec = message<Introduction>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.connected != null && obj.connected !== false)) {
+          w.uint32(8)
+          w.bool(obj.connected)
+        }
+
+        if (obj.observed != null) {
+          w.uint32(18)
+          w.string(obj.observed)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          connected: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.connected = reader.bool()
+              break
+            }
+            case 2: {
+              obj.observed = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Introduction>): Uint8Array {
+    return encodeMessage(obj, Introduction.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Introduction>): Introduction {
+    return decodeMessage(buf, Introduction.codec(), opts)
+  }
+}
+
+export interface DialBack {
+  peer: string
+  record: Uint8Array
+  observed?: string
+}
+
+export namespace DialBack {
+  let _codec: Codec<DialBack>
+
+  export const codec = (): Codec<DialBack> => {
+    if (_codec == null) {
+      _codec = message<DialBack>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.peer != null && obj.peer !== '')) {
+          w.uint32(10)
+          w.string(obj.peer)
+        }
+
+        if ((obj.record != null && obj.record.byteLength > 0)) {
+          w.uint32(18)
+          w.bytes(obj.record)
+        }
+
+        if (obj.observed != null) {
+          w.uint32(26)
+          w.string(obj.observed)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          peer: '',
+          record: noBytes
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.peer = reader.string()
+              break
+            }
+            case 2: {
+              obj.record = reader.bytes()
+              break
+            }
+            case 3: {
+              obj.observed = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<DialBack>): Uint8Array {
+    return encodeMessage(obj, DialBack.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<DialBack>): DialBack {
+    return decodeMessage(buf, DialBack.codec(), opts)
   }
 }
 

@@ -1,0 +1,49 @@
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { describe, expect, it } from 'vitest'
+import { programPath } from '../../../test/support/program.js'
+import { PORT, RoutedNetwork } from '../../support/routed-network.js'
+import type { CliNode } from '../../support/cli-process.js'
+import type { HomeOptions, Host } from '../../support/routed-network.js'
+
+const NAMESPACE = '/raft/demo'
+const OTHER_GROUP = ['--namespace', '/raft/other', '--bootstrap-mode', 'force']
+const missing = await RoutedNetwork.whyMissing()
+
+/** Starts a node in each home. They know only the server, which is no member. Resolves when they are one group. */
+async function formGroup (network: RoutedNetwork, server: Host, homes: readonly HomeOptions[]): Promise<{ hosts: Host[], nodes: CliNode[] }> {
+  const hosts: Host[] = []
+  for (const [i, options] of homes.entries()) hosts.push(await network.home(`home-${i}`, options))
+  const args = ['--namespace', NAMESPACE, '--expect', String(homes.length), '--join', `${server.publicAddress}:${PORT}`]
+  const nodes = hosts.map(host => network.start(host, ...args))
+  await Promise.all(nodes.map(async node => await node.until(({ event }) => event === 'leader')))
+  return { hosts, nodes }
+}
+
+async function expectAgreement (writer: CliNode, reader: CliNode, value: string): Promise<void> {
+  expect(await writer.run('set', NAMESPACE, 'key', value, '--timeout', '40s')).toMatchObject({ code: 0 })
+  expect(await reader.run('get', NAMESPACE, 'key', '--timeout', '40s')).toMatchObject({ code: 0, out: value })
+}
+
+describe.skipIf(missing !== undefined)(`direct paths between homes${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
+  it('lead through forwarded ports, for members and for a client, and outlast the bootstrap node', async () => {
+    await using network = await RoutedNetwork.open()
+    const server = await network.server('server')
+    const bootstrap = network.start(server, ...OTHER_GROUP)
+    await bootstrap.addresses()
+    const { nodes } = await formGroup(network, server, [{ forward: PORT }, { forward: PORT }, { forward: PORT, subnet: '10.0.0' }])
+    await expectAgreement(nodes[0], nodes[1], 'first')
+    const visit = [programPath('integration/long/networks/visitor-process.js'), `/ip4/${server.publicAddress}/tcp/${PORT}`, NAMESPACE, 'key']
+    expect((await promisify(execFile)((await network.home('visitor')).execPath, visit)).stdout).toBe('first\n')
+    await bootstrap.kill()
+    await expectAgreement(nodes[1], nodes[2], 'second')
+  }, 120_000)
+
+  it('lead from a closed home to one with a forwarded port', async () => {
+    await using network = await RoutedNetwork.open()
+    const server = await network.server('server')
+    await network.start(server, ...OTHER_GROUP).addresses()
+    const { nodes } = await formGroup(network, server, [{ forward: PORT }, { subnet: '10.0.0' }])
+    await expectAgreement(nodes[0], nodes[1], 'first')
+  }, 120_000)
+})
