@@ -89,6 +89,9 @@ export class RoutedNetwork implements AsyncDisposable {
     return node
   }
 
+  /** Returns the prefix that runs any command on a machine. */
+  entranceOf (host: Host): Namespace['entrance'] { return (this.#machines.get(host) as Namespace).entrance }
+
   async [Symbol.asyncDispose] (): Promise<void> {
     await Promise.all(this.#nodes.map(async node => { await node.kill() }))
     await Promise.all([...this.#namespaces, this.hub].map(async namespace => { await namespace[Symbol.asyncDispose]() }))
