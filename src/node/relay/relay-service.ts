@@ -38,6 +38,8 @@ interface Running {
 /** The libp2p service that lets a node use relays, and be one. */
 export class RelayService implements Startable {
   readonly [Symbol.toStringTag] = '@raftmesh/relays'
+  /** Called when {@link places} has changed. */
+  onPlaces: (() => void) | undefined
   readonly #warned = new Set<string>()
   #running: Running | undefined
 
@@ -61,7 +63,9 @@ export class RelayService implements Startable {
     } else {
       running.transport = new CircuitTransport(context, connections)
       transportManager.add(running.transport)
-      if (isDialed && relay === undefined) running.reservations = new Reservations(context, connections, running.transport)
+      if (isDialed && relay === undefined) {
+        running.reservations = new Reservations(context, connections, running.transport, () => { this.onPlaces?.() })
+      }
     }
     if (relay === undefined) return
     running.server = new (await import('./relay-server.js')).RelayServer(context, relay, watch)
@@ -80,6 +84,9 @@ export class RelayService implements Startable {
 
   /** The addresses of this node at its relays. */
   get addresses (): readonly Multiaddr[] { return this.#running?.reservations?.addresses ?? [] }
+
+  /** Peer ids of the relays at which this node has a place. Undefined if this service makes no reservations. */
+  get places (): readonly string[] | undefined { return this.#running?.reservations?.places }
 
   /** Undefined unless this node is a relay. */
   stats (): RelayStats | undefined { return this.#running?.server?.stats() }

@@ -53,7 +53,9 @@ export class Reservations {
   #addresses: Multiaddr[] = []
 
   constructor (
-    private readonly context: RelayContext, private readonly connections: RelayConnections, private readonly transport: CircuitTransport
+    private readonly context: RelayContext, private readonly connections: RelayConnections, private readonly transport: CircuitTransport,
+    /** Called when this node has gained or lost a place. */
+    private readonly onChange: () => void
   ) {
     const { components: { events }, signal } = context
     events.addEventListener('peer:identify', ({ detail }) => { this.#onIdentify(detail) }, { signal })
@@ -63,6 +65,9 @@ export class Reservations {
 
   /** The addresses of this node at its relays. */
   get addresses (): readonly Multiaddr[] { return this.#addresses }
+
+  /** Peer ids of the relays at which this node has a place now. The addresses also name those that are away. */
+  get places (): string[] { return [...this.#relays].flatMap(([peer, { held }]) => held === undefined ? [] : [peer]).sort() }
 
   /** Asks the relays again that have refused this node. */
   onKeys (): void { for (const relay of this.#relays.values()) if (relay.isRefusing) relay.repeater.kick() }
@@ -165,6 +170,7 @@ export class Reservations {
     if (relay.held === undefined) log('reserved a place at the relay %p', peer)
     const addresses = relayAddresses(connection, reservation.addrs)
     Object.assign(relay, { held: connection, failures: 0, dialAt: [...addresses] })
+    this.onChange()
     this.connections.keep(connection)
     this.#publish(relay, addresses)
     return Math.min(RENEW.maxMs, Math.max(RENEW.minMs, (Number(reservation.expire) * 1_000 - clock.wall()) / 2))
@@ -175,6 +181,7 @@ export class Reservations {
   #release (relay: Relay): void {
     if (relay.held === undefined) return
     relay.held = undefined
+    this.onChange()
     relay.since = this.context.clock.now()
   }
 

@@ -93,7 +93,7 @@ const MEMBER_CHECK_MS = 9 * 60 * 60_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
-type Relays = Pick<RelayService, 'onKeys' | 'stats'>
+type Relays = Pick<RelayService, 'onKeys' | 'onPlaces' | 'places' | 'stats'>
 
 /** Everything that runs while the service is started. */
 interface Running {
@@ -145,6 +145,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
     this.#log = components.logger.forComponent('raft')
+    if (relays !== undefined) relays.onPlaces = this.#onConnection
     const patches = libp2pPatches(this.#init.patchLibp2p)
     // Before there are any connections, because the guard changes only new muxers.
     patches.guardMuxers(components.upgrader.getStreamMuxers().values())
@@ -246,7 +247,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         : engine.observer = new NodeHealth({
           self: peerId, clock, port, engine, log: components.logger.forComponent('raft:health'),
           relayTo: peer => carryingRelay(components.connectionManager.getConnections(peerIdOf(peer))),
-          ownRelays: () => relaysOf(components.addressManager.getAddresses()),
+          ownRelays: () => this.relays?.places ?? relaysOf(components.addressManager.getAddresses()),
           describe: names.describe,
           shortages: () => space?.reports.shortages,
           warn: message => { logger.warn(message, 'stall') }
