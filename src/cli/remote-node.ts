@@ -5,6 +5,7 @@ import { UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../node/service/create-node.js'
 import { namedPeer, peerOfAddress } from '../node/peers/addresses.js'
 import { nameResolver } from '../node/peers/dns-names.js'
+import { HOP_PROTOCOL } from '../node/relay/circuit.js'
 import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
 import { commandLogger } from './logger.js'
 import { notHosted } from './local-node.js'
@@ -92,24 +93,24 @@ export class RemoteNode implements ReachedNode {
       }
     }))
     if (found.includes(true)) return
-    const others = await this.#hostedNamespaces(init.signal)
+    const protocols = await this.#protocols(init.signal)
+    const others = hostedNamespaces(protocols)
+    // The members behind a relay have no address that a user could name. The client finds them through the relay's DHT.
+    if (others.length === 0 && protocols.includes(HOP_PROTOCOL)) return
     throw new UnknownNamespaceError(`${notHosted(`The node ${this.peerId.toString()}`, namespace, others)}, ` +
       'and perhaps others that have an encryption key')
   }
 
-  /** Asks the named nodes which protocols they support. There is one for each namespace without an encryption key. */
-  async #hostedNamespaces (signal: AbortSignal): Promise<string[]> {
+  /** Asks the named nodes which protocols they support. */
+  async #protocols (signal: AbortSignal): Promise<string[]> {
     const { libp2p } = this.node
     // The peer store may not have the protocols yet, because libp2p only learns them a moment after it has connected.
     const identify = libp2p.services['identify'] as Identify
-    const own = namespaceProtocol('/raft/')
     const protocols = await Promise.all(this.peers.map(async address => {
       const connection = await libp2p.dial(address, { signal })
       return (await identify.identify(connection, { signal })).protocols
     }))
-    const names = [...new Set(protocols.flat())].filter(name => name.startsWith(own)).map(name => name.slice(own.length - '/raft/'.length))
-    // The other names are those of transport protocols.
-    return names.filter(canAdvertise).sort()
+    return [...new Set(protocols.flat())]
   }
 
   async #hosts (address: Multiaddr, namespace: string, { encryptionKey, timeoutMs, signal }: ClientInit): Promise<boolean> {
@@ -125,6 +126,14 @@ export class RemoteNode implements ReachedNode {
       return !(error instanceof UnknownNamespaceError)
     }
   }
+}
+
+/** Returns the namespaces that have a protocol of their own, which are those without an encryption key. */
+function hostedNamespaces (protocols: readonly string[]): string[] {
+  const own = namespaceProtocol('/raft/')
+  const names = protocols.filter(name => name.startsWith(own)).map(name => name.slice(own.length - '/raft/'.length))
+  // The other names are those of transport protocols.
+  return names.filter(canAdvertise).sort()
 }
 
 /** Adds the peer id to each address that has none, by connecting to it. A name stands for all nodes that respond at its addresses. */

@@ -46,7 +46,7 @@ export class CircuitTransport implements Transport {
       return await stock.dial(address, { ...options, maxOutboundStreams: MAX_CIRCUIT_STREAMS } as DialTransportOptions)
     } catch (cause) {
       const status = /via relay with status (\w+)/.exec(asError(cause).message)?.[1] ?? ''
-      if (status === 'PERMISSION_DENIED') throw new UnavailableError(this.relays.refused(relay.peer), { cause })
+      if (status === 'PERMISSION_DENIED') throw new UnavailableError(await this.relays.onRefusal(connection), { cause })
       if (!(status in REASONS)) throw cause
       throw new UnavailableError(`The relay ${relay.peer.toString()} made no connection: ${REASONS[status]}`, { cause })
     }

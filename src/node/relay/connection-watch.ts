@@ -1,3 +1,4 @@
+import { nextTurn } from '../../base/async/clock.js'
 import { limited, pause, untilSettled } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
 import { bytesReceived } from '../../libp2p/bytes-received.js'
@@ -13,11 +14,13 @@ const PROBE_PROTOCOL = '/raft/probe/1.0.0'
 /** Time for the response to a probe, in ms. */
 const PROBE_MS = 1_500
 /** Time limit for a second connection, in ms. */
-const DIAL_MS = 4_000
+const DIAL_MS = 3_000
 /** Number of times that a silent connection is compared with a second one. If the peer responds on neither, the connection is closed. */
-const ROUNDS = 8
+const ROUNDS = 5
 /** Number of looks at a connection in its quiet time. */
 const LOOKS = 3
+
+interface Second { readonly connection: Connection, readonly isDialed: boolean }
 
 /**
  * Finds direct connections that have gone silent, as they do when a machine changes its network, and replaces them.
@@ -28,12 +31,13 @@ const LOOKS = 3
 export class ConnectionWatch {
   /** Time without received data after which a connection is probed, in ms, by peer. */
   readonly #quietMs = new Map<string, number>()
-  readonly #watched = new WeakSet<Connection>()
+  readonly #watched = new Set<Connection>()
   readonly #checks = new WeakMap<Connection, Promise<void>>()
 
   constructor (private readonly context: Pick<RelayContext, 'components' | 'clock' | 'log' | 'signal'>) {
     const { components: { events }, signal } = context
     events.addEventListener('connection:open', ({ detail }) => { this.#follow(detail) }, { signal })
+    events.addEventListener('connection:close', ({ detail }) => { this.#onClose(detail) }, { signal })
     events.addEventListener('peer:disconnect', ({ detail }) => { this.#quietMs.delete(detail.toString()) }, { signal })
   }
 
@@ -57,6 +61,12 @@ export class ConnectionWatch {
     if (!this.context.signal.aborted) this.context.log.error('could not check a connection: %e', error)
   }
 
+  /** A change of network ends all connections, so one that has failed makes the others suspect. */
+  #onClose (closed: Connection): void {
+    this.#watched.delete(closed)
+    if (closed.direct && closed.status === 'aborted') for (const connection of this.#watched) void this.check(connection)
+  }
+
   #follow (connection: Connection): void {
     if (!isDirect(connection) || this.#watched.has(connection) || !this.#quietMs.has(connection.remotePeer.toString())) return
     this.#watched.add(connection)
@@ -74,24 +84,27 @@ export class ConnectionWatch {
       quietLooks = 0
       await this.check(connection)
     }
+    this.#watched.delete(connection)
   }
 
   async #check (connection: Connection): Promise<void> {
     const { clock, log, signal } = this.context
     if (connection.status !== 'open') return
     const before = bytesReceived(connection)
-    let hasResponded = false
-    const probing = probe(connection, signal).then(() => { hasResponded = true })
+    const responded = new AbortController()
+    const probing = probe(connection, signal).then(() => { responded.abort() })
     // On a slow line, the probe may wait behind megabytes. Any data from the peer is as good as the response.
     const staysSilent = async (): Promise<boolean> => {
       await untilSettled(clock, PROBE_MS, probing)
+      // After a pause of this process, timers fire before the sockets are read.
+      await nextTurn(clock)
       signal.throwIfAborted()
-      return !hasResponded && bytesReceived(connection) === before && connection.status === 'open'
+      return !responded.signal.aborted && bytesReceived(connection) === before && connection.status === 'open'
     }
-    let second: { connection: Connection, isDialed: boolean } | undefined
+    let second: Second | undefined
     for (let round = 0; round < ROUNDS && second === undefined; round++) {
       if (!await staysSilent()) return
-      second = await this.#secondConnection(connection)
+      second = await this.#secondConnection(connection, responded.signal)
     }
     if (await staysSilent()) {
       log('the connection to %p has gone silent, and is closed', connection.remotePeer)
@@ -102,8 +115,8 @@ export class ConnectionWatch {
   }
 
   /** Returns a newer connection on which the peer has just responded, or undefined if it does not respond. */
-  async #secondConnection (silent: Connection): Promise<{ connection: Connection, isDialed: boolean } | undefined> {
-    const { components: { connectionManager }, clock, log, signal } = this.context
+  async #secondConnection (silent: Connection, signal: AbortSignal): Promise<Second | undefined> {
+    const { components: { connectionManager }, clock, log } = this.context
     const all = connectionManager.getConnections(silent.remotePeer)
     const newer = all.slice(all.indexOf(silent) + 1).findLast(isDirect)
     try {

@@ -39,7 +39,6 @@ export class KeyProver {
     const keys = [...keysOf([this.own, ...joined, ...clients]).values()].slice(0, MAX_PROOFS)
     const ids = keys.map(({ id }) => id).join()
     const last = this.#sent.get(connection)
-    // A client that has closed may leave circuits behind, so proofs are not withdrawn.
     if (keys.length === 0 || last?.ids === ids) {
       await last?.done
       return false

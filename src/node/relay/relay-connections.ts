@@ -16,7 +16,7 @@ const KEYS_MS = 1_000
 export class RelayConnections {
   readonly #used = new WeakSet<Connection>()
 
-  constructor (private readonly context: RelayContext, private readonly watch: ConnectionWatch, readonly prover: KeyProver) {}
+  constructor (private readonly context: RelayContext, private readonly watch: ConnectionWatch, private readonly prover: KeyProver) {}
 
   /** Returns a direct connection on which the relay has the proofs of this node's keys. */
   async open (relay: PeerId, address: Multiaddr | undefined, signal: AbortSignal): Promise<Connection> {
@@ -36,12 +36,13 @@ export class RelayConnections {
   }
 
   /** Warns that a relay has refused this node, and returns the message. */
-  refused (relay: PeerId): string {
-    const message = `The relay ${relay.toString()} refuses this node, which has none of its keys. Nodes that depend on this relay are ` +
+  async onRefusal (connection: Connection): Promise<string> {
+    const relay = connection.remotePeer.toString()
+    const message = `The relay ${relay} refuses this node, which has none of its keys. Nodes that depend on this relay are ` +
       'out of reach: use the same encryptionKey or --key-file as the relay, or add this key to the relay\'s'
     const { joined, clients } = this.context.keys()
-    // Otherwise, the program is about to bring its key.
-    if (joined.length + clients.length > 0) this.context.warnOnce(`refused ${relay.toString()}`, message)
+    // No warning if the program has yet to bring its key, or has brought it since the request.
+    if (joined.length + clients.length > 0 && !await this.prover.prove(connection)) this.context.warnOnce(`refused ${relay}`, message)
     return message
   }
 

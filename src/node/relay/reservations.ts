@@ -19,7 +19,7 @@ const MAX_USELESS = 1_024
 /** Pauses between the attempts at one relay. Short, so that a relay that restarts is used again within seconds. */
 const RETRY = { minMs: 250, maxMs: 4_000 }
 /** The same for a relay that refuses this node, or that has been away for long. */
-const SLOW_RETRY = { minMs: 250, maxMs: 30_000 }
+const SLOW_RETRY = { minMs: 250, maxMs: 10_000 }
 /**
  * Time for which the addresses at a lost relay stay in this node's record, in ms. Peers can then dial as soon as the relay is back, and
  * need no new record, which might have no way to reach them.
@@ -94,9 +94,7 @@ export class Reservations {
 
   #onClose (connection: Connection): void {
     const relay = this.#relays.get(connection.remotePeer.toString())
-    if (relay?.held?.id !== connection.id) return
-    this.#release(relay)
-    for (const each of this.#relays.values()) if (each.held === undefined) each.repeater.kick()
+    if (relay?.held?.id === connection.id) this.#release(relay)
   }
 
   #add (peer: PeerId, dialAt: Multiaddr[]): void {
@@ -151,7 +149,7 @@ export class Reservations {
     })
     relay.isRefusing = status === Status.PERMISSION_DENIED
     if (status !== Status.OK || reservation === undefined) {
-      if (relay.isRefusing) this.connections.refused(peer)
+      if (relay.isRefusing) await this.connections.onRefusal(connection)
       else {
         warnOnce(`full ${peer.toString()}`, `The relay ${peer.toString()} has no place for this node (${status ?? 'no status'}): ` +
           'raise relay.maxReservations or --relay-reservations there, or add a relay')
@@ -183,6 +181,7 @@ export class Reservations {
     relay.held = undefined
     this.onChange()
     relay.since = this.context.clock.now()
+    for (const each of this.#relays.values()) if (each.held === undefined) each.repeater.kick()
   }
 
   #forget (relay: Relay): void {
