@@ -95,10 +95,11 @@ export class RemoteNode implements ReachedNode {
     if (found.includes(true)) return
     const protocols = await this.#protocols(init.signal)
     const others = hostedNamespaces(protocols)
-    // The members behind a relay have no address that a user could name. The client finds them through the relay's DHT.
-    if (others.length === 0 && protocols.includes(HOP_PROTOCOL)) return
+    const advice = protocols.includes(HOP_PROTOCOL)
+      ? `. It is a relay: reach a member behind it with --peer ${String(this.peers[0])}/p2p-circuit/p2p/<peer id of the member>`
+      : ''
     throw new UnknownNamespaceError(`${notHosted(`The node ${this.peerId.toString()}`, namespace, others)}, ` +
-      'and perhaps others that have an encryption key')
+      `and perhaps others that have an encryption key${advice}`)
   }
 
   /** Asks the named nodes which protocols they support. */

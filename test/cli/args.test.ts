@@ -109,6 +109,7 @@ describe('start', () => {
     [['-n', '/raft/a', '--bootstrap-mode', 'expect'], /bootstrap\.expect/], [['-n', '/raft/a', '--join', '/ip4/10.0.0.1/tcp/1'], /add --listen/],
     [['-n', '/raft/a', '--min-voters', '6'], /^--min-voters must be an integer from 1 to 5/],
     [['-n', '/raft/a', '--heartbeat', '100', '--election', '200'], /^--election \(200 ms\) must be at least 3 × --heartbeat/],
+    [['-n', '/raft/a', '--relay-circuits', '5'], /^--relay-circuits needs --relay/], [['--relay', '--relay-reservations', '0'], /^--relay-reservations must/],
     [['--pool', '/raft/a', '--repair-after', '0'], /^--repair-after must/]
   ])('refuses %j, and creates no files', async (argv, message) => {
     const dataDir = join(tmpdir(), `raftmesh-args-${process.pid}`)
