@@ -81,6 +81,7 @@ describe.skipIf(missing !== undefined)(`homes with a relay of go-libp2p${missing
     const flags = ['--join', await addressAt(relay, first), '--expect', '3']
     const [second, third] = [await startHome(network, 'second', ...flags), await startHome(network, 'third', ...flags)]
     await expectOneGroup([first, second, third])
+    expect([first, second, third].map(({ errors }) => errors.includes('relays that do not run raftmesh'))).toEqual([true, false, false])
     await replicate(second, first, 'x')
     await first.kill()
     await replicate(second, third, 'y')

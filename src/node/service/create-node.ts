@@ -11,6 +11,7 @@ import { loadNodeKey, openNodeStore } from '../../storage/index.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { BootstrapDialer, parseBootstrap } from './bootstrap-dialer.js'
+import { foreignRelayCheck } from './foreign-relays.js'
 import { delayedIdentifyPush } from '../../libp2p/delayed-identify-push.js'
 import { isLoopback } from '../peers/addresses.js'
 import { nameResolver } from '../peers/dns-names.js'
@@ -243,6 +244,10 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     this.raft.addEventListener('failed', ({ detail }) => { this.safeDispatchEvent('failed', { detail }) })
     this.raft.addEventListener('name', ({ detail }) => { this.safeDispatchEvent('name', { detail }) })
     if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.#onDiscovery)
+    const checkRelay = foreignRelayCheck({
+      dhtProtocol: DHT_PROTOCOL, entryPoints: () => this.entryPoints(), warn: message => { logger.warn(message, 'relay') }
+    })
+    if (store !== undefined) libp2p.addEventListener('peer:identify', ({ detail }) => { checkRelay(detail) })
     this.#dialer.start()
   }
 
