@@ -9,7 +9,11 @@ import type { NodeStats } from '../../src/index.js'
 
 const text = page('reference/metrics.md')
 /** The series that a real node serves. `integration/api/public-api.test.ts` compares this record with one. */
-const series = JSON.parse(readFileSync(`${root}api/metrics.json`, 'utf8')) as string[]
+const recorded = JSON.parse(readFileSync(`${root}api/metrics.json`, 'utf8')) as string[]
+/** The recorded node is not a relay. */
+const relay: NodeStats['relay'] = { circuits: 0, reservations: 0, bytes: 0, refusedForKey: 0, refusedAtLimit: 0 }
+const writeRelay = prometheusMetrics({ stats: () => ({ relay }) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
+const series = [...recorded, ...(await writeRelay(() => true)).match(/^raft_relay\{.*\}/mg) ?? []]
 const metrics = rowsOf(text, 'metric', 'type').map(([name, type, label]) => ({ name: namesIn(name)[0], type, labels: namesIn(label) }))
 
 const ofPools = rowsOf(text, 'metric of a pool', 'type').map(([name, , label]) => [namesIn(name)[0], ...namesIn(label)])

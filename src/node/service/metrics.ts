@@ -68,13 +68,14 @@ export interface RaftMetric {
 
 /** Returns all metrics of a node. */
 export function raftMetrics (source: MetricSource): RaftMetric[] {
-  const ofNode = (name: string, label: string, part: 'commands' | 'links' | 'used', help: string): RaftMetric => {
+  const ofNode = (name: string, label: string, part: 'commands' | 'links' | 'used' | 'relay', help: string): RaftMetric => {
     return { name, label, help, isCounter: false, read: () => numbers(source.node()?.[part] ?? {}) }
   }
   return [
     ofNode('raft_commands', 'what', 'commands', 'Requests from peers: open streams, running requests, and refusals since the start'),
     ofNode('raft_links', 'what', 'links', 'Links between nodes: number, queued bytes, frames, and messages that were dropped or refused'),
     ofNode('raft_limits', 'limit', 'used', 'How much of each limit of the node is in use'),
+    ofNode('raft_relay', 'what', 'relay', 'A relay: its circuits and reservations, and bytes and refusals since the start'),
     {
       name: 'raft_disk',
       label: 'what',
