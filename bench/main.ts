@@ -8,6 +8,7 @@ import { join, relative } from 'node:path'
 import { Bench, TIMEOUTS } from './scenarios/bench.js'
 import { compareCallers } from './scenarios/callers.js'
 import { callersReport } from './scenarios/callers-report.js'
+import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
@@ -70,6 +71,8 @@ async function run (options: BenchOptions): Promise<void> {
   const queues = options.parts.includes('queues') ? await compareQueues(options, say) : []
   if (locks.length > 0) console.log(`\nLock and release per second, ${method}\n\n${recipeTable(locks)}`)
   if (queues.length > 0) console.log(`\nJobs of ${options.valueBytes} B pushed and done per second, ${method}\n\n${recipeTable(queues)}`)
+  const distance = options.parts.includes('distance') ? await compareDistances(options, say) : []
+  if (distance.length > 0) console.log(`\nLong distances, ${machine.cores} cores for everything\n\n${distanceReport(distance)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -86,7 +89,8 @@ async function run (options: BenchOptions): Promise<void> {
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)
   const { loads, failovers } = bench
   const report = {
-    startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues
+    startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
+    distance
   }
   await writeFile(path, JSON.stringify(report, null, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

@@ -37,7 +37,8 @@ export interface BenchOptions {
 }
 
 const PARTS = [
-  'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues'
+  'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
+  'distance'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -63,6 +64,7 @@ export const help = `npm run bench [-- OPTIONS]
                         endurance   long load
                         locks       against etcd
                         queues      against BullMQ
+                        distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
                       nats-server from 2.10, on the PATH is used as it is. bullmq needs redis-server on the PATH

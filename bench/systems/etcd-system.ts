@@ -1,6 +1,6 @@
 import { askServer, ServerCluster } from './server-cluster.js'
 import type { HttpApi } from '../support/http-load.js'
-import type { ServerKind } from './server-cluster.js'
+import type { ServerKind, ServerPlan } from './server-cluster.js'
 import type { PeerProgram } from './peers.js'
 import type { Timeouts } from './system.js'
 
@@ -17,22 +17,30 @@ interface Status { readonly header: { readonly member_id: string }, readonly lea
 
 /** Starts three etcd members, with fsync on, which is the default, and the same timeouts as raftmesh. */
 export async function startEtcd (program: PeerProgram, timeouts: Timeouts): Promise<ServerCluster> {
-  return await ServerCluster.start({
+  return await ServerCluster.start(etcdKind(program, timeouts))
+}
+
+/** `announced` returns the address at which the other members reach the one with this number. */
+export function etcdKind (
+  program: PeerProgram, timeouts: Timeouts, announced: (plan: ServerPlan, i: number) => string = ({ peer }) => peer
+): ServerKind {
+  return {
     name: 'etcd',
     sync: 'fdatasync of a log file for each batch of entries',
     program,
     argumentsOf: ({ name, client, peer, data }, all) => [
       '--name', name, '--data-dir', data, '--log-level', 'error', '--logger', 'zap',
       '--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`,
-      '--listen-peer-urls', `http://${peer}`, '--initial-advertise-peer-urls', `http://${peer}`,
-      '--initial-cluster', all.map(({ name, peer }) => `${name}=http://${peer}`).join(','),
+      '--listen-peer-urls', `http://${peer}`,
+      '--initial-advertise-peer-urls', `http://${all.map(announced)[all.findIndex(plan => plan.name === name)]}`,
+      '--initial-cluster', all.map((plan, i) => `${plan.name}=http://${announced(plan, i)}`).join(','),
       '--initial-cluster-state', 'new', '--initial-cluster-token', 'raftmesh-bench',
       '--heartbeat-interval', String(timeouts.heartbeat), '--election-timeout', String(timeouts.election),
       // With the default, etcd refuses writes after 2 GB, which is not enough for long runs.
       '--quota-backend-bytes', String(8 * 2 ** 30)
     ],
     findLeader
-  })
+  }
 }
 
 /** Returns the leader if all members that respond agree on it. */

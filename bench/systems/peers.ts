@@ -18,8 +18,12 @@ type Say = (text: string) => void
 export function findEtcd (say: Say): PeerPrograms | undefined {
   const client = build('etcd-load', 'etcd', './load', 'comparison with etcd', say)
   if (client === undefined) return undefined
-  const server = installed('etcd', /etcd Version: (\S+)/) ?? buildServer('etcd', 'etcd', 'go.etcd.io/etcd/server/v3', say)
+  const server = findEtcdServer(say)
   return server === undefined ? undefined : { server, client }
+}
+
+export function findEtcdServer (say: Say): PeerProgram | undefined {
+  return installed('etcd', /etcd Version: (\S+)/) ?? buildServer('etcd', 'etcd', 'go.etcd.io/etcd/server/v3', say)
 }
 
 export function findNats (say: Say): PeerPrograms | undefined {

@@ -75,6 +75,8 @@ export class ServerCluster implements System {
     }
   }
 
+  get members (): readonly ServerMember[] { return this.#members }
+
   processes (): ServerProcess[] { return this.#members.map(({ process }) => process).filter(({ running }) => running) }
 
   async target (): Promise<ServerTarget> {
