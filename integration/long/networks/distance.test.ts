@@ -52,7 +52,7 @@ describe('over a long distance', { timeout: 120_000 }, () => {
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'raftmesh-distance-'))
     firstPort = await findFreePorts()
-    const node = await start()
+    const node = await start({ relay: true })
     leader = await node.join(NAMESPACE, { preset: 'global', bootstrap: { mode: 'force' }, snapshots: { trailing: 1 }, history: { revisions: 1 } })
     client = (await start()).client(NAMESPACE, { preset: 'global', peers: node.addresses() })
     await client.barrier()
@@ -90,6 +90,18 @@ describe('over a long distance', { timeout: 120_000 }, () => {
   it('a new member gets several MiB of a snapshot at a time', async () => {
     expect(await mostInFlight(addLearner)).toBeGreaterThan(3)
     expect(nodes.at(-1)?.raft.stats().links.snapshotsIn).toBe(1)
+  })
+
+  it('a connection through a relay has several MiB in flight', async () => {
+    const hidden = await createNode({ dataDir: join(directory, 'hidden'), listen: [], bootstrap: nodes[0].addresses() })
+    const visitor = await createNode({ bootstrap: nodes[0].addresses() })
+    nodes.push(hidden, visitor)
+    await hidden.join(`${NAMESPACE}/hidden`, { preset: 'global', bootstrap: { mode: 'force' } })
+    await vi.waitFor(() => { expect(hidden.addresses().join()).toContain('/p2p-circuit') }, { timeout: 30_000 })
+    const relayed = visitor.client(`${NAMESPACE}/hidden`, { peers: hidden.addresses(), timeouts: { request: 90_000 } })
+    await relayed.barrier()
+    expect(await mostInFlight(async () => await write(relayed, VALUES * 1.5))).toBeGreaterThan(2)
+    expect(nodes[0].raft.stats().relay?.bytes).toBeGreaterThan(VALUES * value.length)
   })
 
   it('a node without the patches keeps its window of 1 MiB', async () => {
