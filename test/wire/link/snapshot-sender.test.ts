@@ -8,7 +8,7 @@ import { ManualClock, settle } from '../../node/support/manual-clock.js'
 import { metaAt } from '../../storage/support.js'
 import type { SnapshotChunk } from '../../../src/storage/types.js'
 
-const manifest = { id: '00112233aabbccdd', chunks: 1_000, storedBytes: 1_000, bytes: 1_000, digest: new Uint8Array(32), meta: metaAt(9) }
+const manifest = { id: '00112233aabbccdd', chunks: 1_000, storedBytes: 1_000, bytes: 1_000, digest: new Uint8Array(32), meta: metaAt(9, 1) }
 
 async function * chunks (): AsyncGenerator<SnapshotChunk> {
   for (let seq = 0; seq < manifest.chunks; seq++) yield { seq, hash: new Uint8Array(32), data: new Uint8Array(1) }
