@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { resolveRelay } from '../../src/api/relay.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
 import { presets } from '../../src/api/presets.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
@@ -52,6 +53,8 @@ describe('the numbers in the manual are those of the code', () => {
     expect(listen?.at(-1)).toBe(0)
     expect(defaults).toEqual({
       advertise: [resolveInit().advertise],
+      'relay.maxCircuits': [resolveRelay(true)?.maxCircuits],
+      'relay.maxReservations': [resolveRelay(true)?.maxReservations],
       bootstrap: [bootstrap.timeout, bootstrap.threshold],
       diskReserve: [DEFAULT_RESERVE],
       maxVoters: [join.maxVoters],
@@ -78,6 +81,8 @@ describe('the numbers in the manual are those of the code', () => {
   it('for the defaults of raftmesh start', () => {
     const found = page('reference/command-line.md').matchAll(/^\| `--([\w-]+).*\(default ([\d.]+)\) \|$/mg)
     expect(Object.fromEntries([...found].map(([, flag, value]) => [flag, Number(value)]))).toEqual({
+      'relay-circuits': resolveRelay(true)?.maxCircuits,
+      'relay-reservations': resolveRelay(true)?.maxReservations,
       'repair-after': resolvePoolOptions({}, true).repairMs,
       'bootstrap-timeout': bootstrap.timeout,
       'bootstrap-threshold': bootstrap.threshold,
