@@ -94,6 +94,8 @@ export interface ClusterStats {
    * have no link to. Absent on a node that is no member or has failed.
    */
   readonly unreachable?: readonly string[] | undefined
+  /** Names running nodes that this one cannot reach while it has no leader, with their addresses and what helps. Absent otherwise. */
+  readonly missingPath?: string | undefined
   /** A decision that a person must make before this node can continue, and how to make it. Absent if there is none. */
   readonly needsDecision?: string | undefined
   /** The damage that has stopped this member, until it is repaired. Absent if there is none. */

@@ -103,7 +103,9 @@ export class Formation implements AsyncDisposable {
   /** Describes what formation waits for, for messages. */
   get waitingFor (): string {
     const obstacle = this.#core?.waitingFor ?? ''
-    return obstacle === '' ? describeGoal(this.options) : obstacle
+    if (obstacle !== '') return obstacle
+    const isHeldUp = this.options.mode === 'auto' && this.#core?.gap(this.ports.clock.now()) !== undefined
+    return isHeldUp ? 'it founds no group without the other nodes of the namespace' : describeGoal(this.options)
   }
 
   /**
@@ -244,6 +246,8 @@ export class Formation implements AsyncDisposable {
         for (const peer of effects.send) this.#send(peer, view, core.question)
         onView?.(view)
       }
+      for (const peer of effects.witnesses ?? []) this.#askWitness(peer, core.question)
+      if (this.#onOutcome !== undefined) this.ports.onGap(core.gap(this.ports.clock.now()))
       if (core.isGreeted && effects.outcome?.kind !== 'refused') this.#greeting.resolve()
       if (effects.outcome !== undefined) this.#onOutcome?.(effects.outcome)
     }).finally(() => {
@@ -338,6 +342,13 @@ export class Formation implements AsyncDisposable {
       this.#unanswered--
       this.#restIfIdle()
     }
+  }
+
+  #askWitness (peer: string, question: number): void {
+    this.ports.witness(peer, { timeoutMs: this.#timings.answer }).then(
+      peers => { this.#drive(core => core.witnessed(this.ports.clock.now(), peer, question, peers)) },
+      () => {} // The core asks again, and founds nothing meanwhile.
+    )
   }
 
   /** Reports a refusal, once for each peer and reason. */

@@ -1,5 +1,6 @@
-import type { Absence, FormationPhase } from './pure/core-types.js'
+import type { Absence, FormationPhase, Gap } from './pure/core-types.js'
 import type { EntryPoint } from './pure/entries.js'
+import type { WitnessedPeer } from './pure/witnesses.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Entry, MemberChange, MemberId, RaftStatus } from '../raft/types.js'
 
@@ -47,6 +48,8 @@ export interface FormationPorts {
   request: (peer: string, message: Uint8Array, options: RequestOptions) => Promise<Uint8Array>
   /** Asks a peer that doesn't host the namespace what it knows about it. */
   meet: (peer: string, options: RequestOptions) => Promise<Absence>
+  /** Asks an entry peer which other nodes are connected to it now and want the namespace. */
+  witness: (peer: string, options: RequestOptions) => Promise<readonly WitnessedPeer[]>
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   entryPoints: () => readonly EntryPoint[]
   /** Returns how much less often to contact peers that have had nothing new for a while. At least 1, and more if many namespaces form. */
@@ -57,6 +60,8 @@ export interface FormationPorts {
     save: (record: Uint8Array | undefined) => Promise<void>
   }
   readonly discovery: CandidateSource
+  /** Called after each step, with the missing path that keeps this node from forming a group. Must not throw. */
+  onGap: (gap: Gap | undefined) => void
   /** Reports progress as text for people. Must not throw. */
   onProgress: (phase: FormationPhase, detail: string) => void
 }

@@ -1,3 +1,4 @@
+import { fitAdvice } from '../api/advice.js'
 import { mainAddress } from '../node/peers/describe-node.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
@@ -33,6 +34,7 @@ export interface NamespaceView {
   readonly faults?: readonly string[] | undefined
   readonly relayed?: ClusterStats['relayed']
   readonly needsDecision?: string | undefined
+  readonly missingPath?: string | undefined
   readonly quota?: QuotaStatus | undefined
   /** Number of other groups under this name. */
   readonly otherGroups: number
@@ -102,6 +104,7 @@ export class MeshView {
     return {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
       relayed: own.relayed,
+      missingPath: own.missingPath === undefined ? undefined : fitAdvice(own.missingPath, 'cli'),
       quota: own.quota,
       otherGroups: otherGroups.length,
       members: cluster.members().map(member => {

@@ -272,9 +272,13 @@ describe('before it founds a group, a node', () => {
   const alone = (options: Partial<CoreOptions> = {}): FormationCore => core({ policy: 'auto', expect: undefined, ...options })
   const entry = (peer: string): EntryPoint => ({ address: `/dns4/${peer}/tcp/4001`, peer, tried: true })
   const absence = { dormant: false, peers: [] }
-  /** Ticks the node, and answers each of its requests at once. */
+  /** Ticks the node, and answers each of its requests at once. Its entry peers are connected to nobody else. */
   const play = (node: FormationCore, ms: number, answer: (peer: string) => void): void => {
-    for (const until = now + ms; now < until; now += 100) for (const peer of node.tick(now).send) answer(peer)
+    for (const until = now + ms; now < until; now += 100) {
+      const { send, witnesses = [] } = node.tick(now)
+      for (const peer of send) answer(peer)
+      for (const peer of witnesses) node.witnessed(now, peer, node.question, [])
+    }
   }
 
   it('must reach a majority of itself and its entry points, and names the missing ones', () => {
@@ -284,6 +288,54 @@ describe('before it founds a group, a node', () => {
     expect(node.waitingFor).toBe('reached 1 of 3 bootstrap addresses, too few to found a group; waiting for /dns4/Y/tcp/4001, /dns4/Z/tcp/4001')
     play(node, 80_000, peer => { if (peer !== 'Z') node.absent(now, peer, node.question, absence) })
     expect(node.outcome).toMatchObject({ kind: 'founded', founders: ['B.b'] })
+  })
+
+  describe('that cannot reach the peer P', () => {
+    /** Plays a node whose entry peer X and other peer Y both name P. Returns the peers that it has asked as witnesses. */
+    const among = (node: FormationCore, ms: number, statement: () => Array<{ peer: string }> | undefined, named = ['P']): string[] => {
+      const asked: string[] = []
+      const carryOut = ({ send, witnesses = [] }: Effects): void => {
+        for (const peer of send) carryOut(peer === 'P' ? node.failed(now, peer) : node.absent(now, peer, node.question, { dormant: false, peers: named }))
+        asked.push(...witnesses)
+        const peers = statement()
+        if (peers !== undefined) for (const peer of witnesses) carryOut(node.witnessed(now, peer, node.question, peers))
+      }
+      carryOut(node.candidate(now, 'Y'))
+      for (const until = now + ms; now < until; now += 250) carryOut(node.tick(now))
+      return [...new Set(asked)]
+    }
+    const entries = (): EntryPoint[] => [entry('X')]
+    const present = (): Array<{ peer: string }> => [{ peer: 'P' }]
+
+    it('waits for as long as its entry peer names P, and asks no other peer', () => {
+      const node = alone({ entries })
+      expect(among(node, 5_000, present)).toEqual(['X'])
+      expect(node.gap(now)).toEqual({ unreached: [{ peer: 'P' }] })
+      among(node, 200_000, present)
+      expect(node.outcome).toBeUndefined()
+      among(node, 15_000, () => [])
+      expect(node.outcome).toMatchObject({ kind: 'founded' })
+    })
+
+    it('does not take a failed request to its entry peer for a denial', () => {
+      const node = alone({ entries })
+      among(node, 200_000, () => undefined)
+      expect(node.outcome).toBeUndefined()
+    })
+
+    it.each<Partial<CoreOptions>>([
+      { policy: 'force' }, { policy: 'expect:1', expect: 1 }, { policy: 'founders:b', founders: ['B'] }
+    ])('keeps the rule of $policy', options => {
+      const node = alone({ entries, ...options })
+      among(node, 80_000, present)
+      expect(node.outcome).toMatchObject({ kind: 'founded' })
+    })
+
+    it('asks for no statement if nobody names P', () => {
+      const node = alone({ entries })
+      expect(among(node, 15_000, present, [])).toEqual([])
+      expect(node.outcome).toMatchObject({ kind: 'founded' })
+    })
   })
 
   it('counts an entry peer as reached that asks first, and says so in its response', () => {

@@ -55,6 +55,8 @@ class Node {
         return await new Promise(resolve => { mesh.clock.setTimer(mesh.delay, () => { resolve(response) }) })
       },
       meet: async () => ({ dormant: false, peers: [] }),
+      witness: async () => [],
+      onGap: () => {},
       entryPoints: () => [],
       load: () => 1,
       promises: {

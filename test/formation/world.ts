@@ -303,6 +303,7 @@ export class World {
       const view = encodeView(node.core!.view(this.now))
       for (const to of effects.send) this.#request(node, to, view, node.core!.question)
     }
+    for (const to of effects.witnesses ?? []) this.#askWitness(node, to, node.core!.question)
     const { outcome } = effects
     if (outcome === undefined || node.outcome !== undefined) return
     node.outcome = outcome
@@ -374,6 +375,12 @@ export class World {
         }
       })
     }
+  }
+
+  /** Entry peers name nobody, like those of older versions. So these runs show what the roll call achieves by itself. */
+  #askWitness (node: SimNode, to: string, question: number): void {
+    const { life } = node
+    this.at(this.now + 1, () => { if (node.life === life) this.#enqueue(node, () => node.core!.witnessed(this.now, to, question, [])) })
   }
 
   #answerAsHub (hub: SimNode, asker: string, answer: (peers: string[]) => void): void {

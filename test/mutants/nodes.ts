@@ -313,6 +313,16 @@ export const formation = [
       caughtBy: 'test/formation/core-rules.test.ts'
     }
   ]),
+  ...inFile('src/formation/pure/witnesses.ts', [
+    {
+      name: 'unreachable-is-absent',
+      bug: 'A node gives up on a peer that it cannot dial, although its bootstrap node is connected to that peer',
+      find: 'answered: question, peers })',
+      replace: 'answered: question, peers: [] })',
+      caughtBy: 'homes',
+      seeds: 10
+    }
+  ]),
   ...inFile('src/formation/pure/ballot.ts', [
     {
       name: 'two-promises',

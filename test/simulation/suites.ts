@@ -92,6 +92,17 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'homes',
+    // `npm test` runs a few stories in nodes/homes/homes.test.ts.
+    seeds: 0,
+    longSeeds: 300,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runHomes }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/homes/run.js')])
+      return await inMacrotask(() => runHomes(seed))
+    }
+  },
+  {
     name: 'pool',
     // `npm test` runs a few in nodes/pool/pool.test.ts.
     seeds: 0,

@@ -1,3 +1,4 @@
+import { fitAdvice } from '../../api/advice.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { printLines, table, toJson } from '../output.js'
@@ -90,6 +91,7 @@ function statusLines (stats: ClusterStats): string[] {
     ...stats.quota === undefined ? [] : quotaRows(stats.quota),
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
+  if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
   for (const other of pendingMerges) {
     lines.push('', `This group waits for cluster ${other} to give way to it. ` +

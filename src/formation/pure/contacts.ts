@@ -179,6 +179,16 @@ export class Contacts {
     return known !== undefined && (known.answered > 0 || known.contact !== undefined) && known.failures === 0
   }
 
+  /** Returns whether the peer is out of touch, and nothing has come from it for `ms` or more. */
+  isSilent (now: number, peer: string, ms: number): boolean {
+    const known = this.#known.get(peer)
+    return known !== undefined && !this.isInTouch(peer) && now - Math.max(known.heardAt, known.knownSince) >= ms
+  }
+
+  hasSilent (now: number, ms: number): boolean { return [...this.#known.keys()].some(peer => this.isSilent(now, peer, ms)) }
+
+  allAnswered (question: number): boolean { return [...this.#known.values()].every(known => known.answered >= question) }
+
   hasAnswered (peer: string, question: number): boolean { return (this.#known.get(peer)?.answered ?? 0) >= question }
 
   /**

@@ -1,6 +1,7 @@
 import type { EntryPoint } from './entries.js'
 import type { FormationRecord, Proposal } from './proposal.js'
 import type { FormationTimings } from './timings.js'
+import type { WitnessedPeer } from './witnesses.js'
 
 export interface CoreOptions extends FormationTimings {
   readonly namespace: string
@@ -27,6 +28,13 @@ export interface CoreOptions extends FormationTimings {
   readonly load: () => number
 }
 
+/** Nodes that exist, and between which there is no path. */
+export type Gap =
+  /** This node does not reach these peers. */
+  | { readonly unreached: readonly WitnessedPeer[] }
+  /** This node reaches both peers, but they do not reach each other. */
+  | { readonly apart: readonly [string, string] }
+
 /** The step that formation has reached, for progress reports. */
 export type FormationPhase = 'discovering' | 'agreeing' | 'promising' | 'founded' | 'joining' | 'conflict' | 'waiting'
 
@@ -41,12 +49,13 @@ export type CoreOutcome =
  * The effects of a step. The caller carries them out in this order:
  *
  * 1. If `save` is set, it writes `core.record` to disk.
- * 2. It responds, and sends `core.view()` to the peers in `send`.
+ * 2. It responds, and sends `core.view()` to the peers in `send`. It asks the entry peers in `witnesses` who is connected to them.
  * 3. It acts on the outcome.
  */
 export interface Effects {
   readonly save: boolean
   readonly send: readonly string[]
+  readonly witnesses?: readonly string[]
   readonly outcome?: CoreOutcome
   readonly progress: ReadonlyArray<readonly [FormationPhase, string]>
 }

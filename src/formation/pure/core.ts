@@ -6,18 +6,20 @@ import { AwakeClock } from './awake-clock.js'
 import { Ballot } from './ballot.js'
 import { Contacts, newContact } from './contacts.js'
 import { entryQuorum } from './entries.js'
-import { autoFounders, expectedFounders, namedFounders } from './founder-sets.js'
+import { autoFounders, expectedFounders, namedFounders, pairApart } from './founder-sets.js'
 import { clusterIdOf, MAX_ATTEMPT, sameList, sameProposal } from './proposal.js'
 import { RollCall } from './roll-call.js'
 import { GREETING_MS } from './timings.js'
 import { elapsed, names, shortId } from './wording.js'
 import { AUTO, FORCE, isFixed, JOIN } from './view.js'
+import { Witnesses } from './witnesses.js'
 import type { Contact } from './contacts.js'
-import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase } from './core-types.js'
+import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase, Gap } from './core-types.js'
 import type { EntryQuorum } from './entries.js'
 import type { FounderSet } from './founder-sets.js'
 import type { FormationRecord, Proposal } from './proposal.js'
 import type { View } from './view.js'
+import type { WitnessedPeer } from './witnesses.js'
 import type { MemberId } from '../../raft/types.js'
 
 /** An existing group, and peers that are its members. */
@@ -30,17 +32,19 @@ export const MAX_CONTACTS = 256
  * Decides how a node forms a group with others, or finds one to join. This class has no clock, randomness or I/O of its own: the caller
  * passes in events and carries out the returned effects.
  *
- * Two rules prevent a second group of the same namespace:
+ * Three rules prevent a second group of the same namespace:
  *
  * 1. **A majority of its founders decides whether a promised set is founded or abandoned.** Their promises and votes are on disk before any
  *    peer learns of them. So at most one of two sets that share a node is founded, even if messages are slow or lost and nodes die.
  * 2. **A node proposes a set only after all peers that it knows have answered once more**, and enough of its entry peers are among them. So
  *    two sets without a common node are possible only if their nodes could not hear of each other for `patience`.
+ * 3. **In `auto`, a node does not give up on a silent peer that is connected to one of its entry peers** and wants the namespace.
  */
 export class FormationCore {
   readonly #clock: AwakeClock
   readonly #contacts: Contacts
   readonly #rollCall: RollCall
+  readonly #witnesses: Witnesses
   readonly #member: MemberId
   #startedAt = 0
   #active = false
@@ -57,6 +61,7 @@ export class FormationCore {
   #waitingFor = ''
   // Collected during the current step.
   #send = new Set<string>()
+  #needsWitnesses = false
   #progress: Array<readonly [FormationPhase, string]> = []
 
   constructor (private readonly options: CoreOptions, now: number) {
@@ -65,6 +70,11 @@ export class FormationCore {
     this.#clock = new AwakeClock(now, longestPause + interval)
     this.#contacts = new Contacts(self, { ...options, maxBackoff: Math.max(interval, Math.min(5_000, timeout / 4)) })
     this.#rollCall = new RollCall(this.#contacts, patience)
+    this.#witnesses = new Witnesses(this.#contacts, {
+      entryPeers: () => options.entries().flatMap(({ peer }) => peer === undefined || peer === self ? [] : [peer]),
+      repeat: options.repeat,
+      pause: () => options.moment * options.load()
+    })
     this.#ballot = new Ballot({ self: this.#member, record, patience, recordOf: founder => this.#founder(founder)?.view.record })
   }
 
@@ -74,6 +84,18 @@ export class FormationCore {
   get question (): number { return this.#rollCall.question }
   /** Describes why formation is waiting, for messages. Empty if it only waits for its next step. */
   get waitingFor (): string { return this.#waitingFor }
+
+  /** Returns the missing path that keeps this node from forming a group, if there is one. */
+  gap (now: number): Gap | undefined {
+    if (!this.#isForming || this.#ballot.promise !== undefined) return undefined
+    const at = this.#clock.advance(now)
+    const { overdue, expect } = this.options
+    const unreached = this.#witnesses.unreached(at, overdue)
+    if (unreached.length > 0) return { unreached }
+    const alive = this.#contacts.alive(at)
+    const apart = expect === undefined || this.#founderSet(at, alive) !== undefined ? undefined : pairApart(alive, overdue)
+    return apart === undefined ? undefined : { apart }
+  }
 
   /** Returns this node's view, to be sent to peers. Call it only after the record of the last step is on disk. */
   view (now: number): View {
@@ -146,6 +168,12 @@ export class FormationCore {
     return this.#step(now)
   }
 
+  /** Call it with the response of a peer in `Effects.witnesses`. A peer that does not respond is asked again. */
+  witnessed (now: number, from: string, question: number, peers: readonly WitnessedPeer[]): Effects {
+    if (this.#isForming) this.#witnesses.heard(this.#clock.advance(now), from, peers, question)
+    return this.#step(now)
+  }
+
   tick (now: number): Effects { return this.#step(now) }
 
   /**
@@ -184,7 +212,10 @@ export class FormationCore {
     const effects: Effects = { save: this.#ballot.takeChange(), send: [...this.#send], outcome: this.#outcome, progress: this.#progress }
     this.#send = new Set()
     this.#progress = []
-    return effects
+    const hasDoubts = this.#isForming && (this.#needsWitnesses || this.#contacts.hasSilent(at, this.options.moment))
+    this.#needsWitnesses = false
+    const witnesses = hasDoubts ? this.#witnesses.due(at, this.question) : []
+    return witnesses.length === 0 ? effects : { ...effects, witnesses }
   }
 
   get #isForming (): boolean { return this.#active && this.#outcome === undefined && this.#formed === undefined }
@@ -328,17 +359,20 @@ export class FormationCore {
     if (policy === FORCE || policy === JOIN) return
     const quorum = this.#entryQuorum(peer => this.#contacts.isInTouch(peer))
     // Restarted whenever contact is lost: an entry peer that comes back must first hear of other nodes.
-    this.#readyAt = quorum.reached ? this.#readyAt ?? at : undefined
+    this.#readyAt = quorum.reached && !this.#standsBack(at, alive) ? this.#readyAt ?? at : undefined
     const obstacle = quorum.reached ? obstacleTo(policy, alive, this.#contacts) : describeMissingNodes(quorum)
     if (obstacle !== undefined) this.#wait(obstacle)
-    const set = obstacle === undefined ? this.#founderSet(at, alive) : undefined
+    const set = obstacle === undefined && this.#readyAt !== undefined ? this.#founderSet(at, alive) : undefined
     if (set?.proposer !== this.#member) {
       this.#rollCall.cancel()
+      if (obstacle === undefined) this.#waitingFor = ''
       return
     }
     const { peers, ms } = this.#rollCall.awaited(at)
     if (peers.length > 0) {
-      if (ms >= this.options.moment) {
+      // The limit does not hold for a peer that exists.
+      if (policy === AUTO && this.#witnesses.unreached(at, 0).length > 0) this.#waitingFor = ''
+      else if (ms >= this.options.moment) {
         const limit = elapsed(this.options.patience)
         this.#wait(`founding a group as soon as all known peers have answered, or after ${limit}; waiting for ${names(peers)}`)
       }
@@ -347,7 +381,19 @@ export class FormationCore {
     const hasAnswered = (peer: string): boolean => this.#rollCall.hasAnswered(peer)
     const answered = this.#founderSet(at, alive.filter(({ peer }) => hasAnswered(peer)))
     if (answered?.proposer !== this.#member || at < this.#proposeAfter || !this.#entryQuorum(hasAnswered).reached) return
+    this.#needsWitnesses = policy === AUTO && !this.#contacts.allAnswered(this.question)
+    if (this.#needsWitnesses && !this.#witnesses.confirmAbsence(this.question)) return
     this.#offer(at, answered.founders)
+  }
+
+  /**
+   * Returns whether this node leaves founding to others, because it has missed a peer that exists for a whole phase. If it stayed ready and
+   * had the lowest id, a node that reaches everybody would wait for its proposal for ever. Fixed policies still count on this node.
+   */
+  #standsBack (at: number, alive: readonly Contact[]): boolean {
+    const { policy, timeout, overdue } = this.options
+    if (policy !== AUTO || alive.some(({ view }) => isFixed(view.policy))) return false
+    return this.#witnesses.unreached(at, Math.max(timeout, overdue)).length > 0
   }
 
   /** Proposes the set with an attempt number above every one that this node or a founder is known to have promised or refused. */

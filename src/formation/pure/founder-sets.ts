@@ -62,6 +62,17 @@ export function namedFounders (
   return founders.length === names.length && founders.includes(self) ? { founders, proposer: proposerOf(self, founders, peers) } : undefined
 }
 
+/** Returns two contacts that have not heard from each other, although this node had known both for `ms` when they last said so. */
+export function pairApart (contacts: readonly Contact[], ms: number): [string, string] | undefined {
+  const misses = (one: Contact, other: Contact): boolean =>
+    isReady(one) && one.heardAt - Math.max(one.firstHeard, other.firstHeard) >= ms && !acknowledges(one, other.member)
+  for (const [i, one] of contacts.entries()) {
+    const other = contacts.slice(i + 1).find(other => misses(one, other) && misses(other, one))
+    if (other !== undefined) return [one.peer, other.peer]
+  }
+  return undefined
+}
+
 function takesPart (contact: Contact, policy: string): boolean {
   return isReady(contact) && (contact.view.policy === policy || contact.view.policy === AUTO)
 }

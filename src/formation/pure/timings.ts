@@ -8,6 +8,8 @@ export interface FormationTimings {
   readonly patience: number
   /** Time after which a repeated refusal counts as confirmed, and a peer that has not answered is reported. */
   readonly moment: number
+  /** Silence after which a peer that exists is reported as out of reach. */
+  readonly overdue: number
   /** Timeout of one request. It is long because a busy machine responds late, and a late response is better than none. */
   readonly answer: number
   /** Time after which a request without a response is sent again. The request or its response may be lost. */
@@ -20,10 +22,12 @@ export interface FormationTimings {
  */
 export const GREETING_MS = 5_000
 const MAX_PATIENCE = 60_000
+/** It does not depend on `bootstrap.timeout`, because connecting takes its time on a busy machine. */
+const OVERDUE_MS = 3_000
 
 export function timingsOf (timeout: number): FormationTimings {
   const interval = Math.min(250, Math.max(20, timeout / 50))
   const patience = Math.min(MAX_PATIENCE, 6 * timeout)
   const answer = Math.max(1_000, patience / 2)
-  return { interval, longestPause: 4 * interval, patience, moment: 4 * interval, answer, repeat: answer / 6 }
+  return { interval, longestPause: 4 * interval, patience, moment: 4 * interval, overdue: OVERDUE_MS, answer, repeat: answer / 6 }
 }

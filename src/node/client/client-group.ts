@@ -105,7 +105,7 @@ export class ClientGroup {
     const peerList = requireField((await this.#ask(peer, options)).peerList, 'its group', peer)
     if (peerList.clusterId.byteLength === 0) {
       throw new NotFormedError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
-        'it looks for other nodes of the namespace')
+        (peerList.missingPath ?? 'it looks for other nodes of the namespace'))
     }
     this.met(peerList, peer)
   }

@@ -305,6 +305,7 @@ export class Cluster extends KvHandle implements ClusterApi {
         needsDecision: stranded,
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
+    if (membership.missingPath !== undefined) Object.assign(stats, { missingPath: membership.missingPath })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
     const relayed = group === undefined ? [] : relayedLinks(stats.configuration, node.health?.facts.paths ?? [])

@@ -91,6 +91,9 @@ export class AddressNotes {
     return await found.record
   }
 
+  /** Returns the addresses in the newest record that `learn` has taken in from a peer. */
+  signedBy (peer: string): string[] | undefined { return this.#learned.get(peer)?.addresses.split(',') }
+
   /** Returns this node's own signed record. */
   async own (): Promise<Uint8Array> {
     const addresses = this.libp2p.addressManager.getAddresses()

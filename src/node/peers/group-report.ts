@@ -2,6 +2,8 @@ import { timingSafeEqual } from 'node:crypto'
 import type { EncryptionKey } from '../../crypto/index.js'
 
 const PROOF_BYTES = 32
+/** Size of a proof and a cluster id. */
+export const MAX_REPORT_BYTES = PROOF_BYTES + 32
 const NO_GROUP = new Uint8Array(0)
 
 /** Who reports its group: the namespace, and the peer id of the reporting node. */

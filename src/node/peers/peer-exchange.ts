@@ -1,20 +1,22 @@
 import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
+import { Staggerer } from '../../base/async/staggerer.js'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { KeyLayout } from '../../storage/index.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
-import { decodeReport, encodeReport } from './group-report.js'
+import { decodeReport, encodeReport, MAX_REPORT_BYTES } from './group-report.js'
+import { PresenceChecks } from './presence-checks.js'
 import { RendezvousTable } from './rendezvous-table.js'
-import { MAX_RECORD_BYTES } from './peer-record.js'
+import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
 import type { AddressNotes } from './address-notes.js'
 import type { RaftComponents } from './raft-components.js'
 import type { RendezvousKey } from './rendezvous-table.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Absence } from '../../formation/index.js'
+import type { Absence, WitnessedPeer } from '../../formation/index.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { Meet, Met, PeerInfo, Place, Request } from '../../wire/index.js'
@@ -30,6 +32,7 @@ const RETRY = { minMs: 500, maxMs: 5_000 }
 const REDIAL_MS = 15_000
 /** Maximum number of peers whose last failure is remembered. */
 const MAX_UNREACHABLE = 1_024
+const WITNESS_SPACING_MS = 250
 const DIGEST_BYTES = 32
 /** Maximum number of peers in one response. */
 const MAX_NAMED = 1_024
@@ -77,7 +80,10 @@ export interface PeerExchangeInit {
  * In a new mesh, the DHT alone takes seconds to find peers, and it may name a peer without an address.
  */
 export class PeerExchange {
+  /** Spreads the calls of `witness` that only serve messages. A node may have thousands of groups without a leader. */
+  readonly witnessTurns: Staggerer
   readonly #table: RendezvousTable
+  readonly #checks: PresenceChecks
   /** The rendezvous keys of each namespace. */
   readonly #presences = new Map<Presence, readonly RendezvousKey[]>()
   readonly #stands = new Map<RendezvousKey, Stand>()
@@ -97,6 +103,15 @@ export class PeerExchange {
 
   constructor (private readonly init: PeerExchangeInit) {
     this.#table = new RendezvousTable(init.clock, init.components.connectionManager)
+    this.witnessTurns = new Staggerer(init.clock, WITNESS_SPACING_MS)
+    this.#checks = new PresenceChecks({
+      clock: init.clock,
+      log: init.log,
+      signal: this.#stopping.signal,
+      isConnected: peer => this.#isConnected({ id: peerIdOf(peer) }),
+      ask: async (peer, keys) => await this.#hostedBy(peer, keys),
+      onLeft: (peer, key) => { this.#table.forget(key, peer) }
+    })
     // Each running exchange adds a listener.
     setMaxListeners(0, this.#stopping.signal)
   }
@@ -150,6 +165,12 @@ export class PeerExchange {
   /** Returns the connected raftmesh nodes. */
   peers (): string[] { return [...this.#contacts].filter(([, contact]) => this.#isConnected(contact)).map(([peer]) => peer) }
 
+  /** Returns the addresses that a peer has sent in its last request, for messages. */
+  addressesOf (peer: string): string[] | undefined {
+    const record = this.#table.recordOf(peer)
+    return record === undefined ? undefined : readRecord(peerIdOf(peer), record)?.addresses.map(String)
+  }
+
   /** Whether a peer that is named once more should be told again: it is not connected, and there was no failure a moment ago. */
   isApart (peer: string): boolean {
     return !this.#contacts.has(peer) && this.init.clock.now() - (this.#unreachable.get(peer) ?? -Infinity) >= REDIAL_MS
@@ -177,11 +198,32 @@ export class PeerExchange {
   async meet (
     peer: string, { namespace, keys }: Pick<Presence, 'namespace' | 'keys'>, options: SendOptions
   ): Promise<Absence> {
-    const meet: Meet = { places: rendezvousDigests(namespace, keys), reports: [], record: await this.init.addresses.own() }
+    // With the report, the peer is a witness of this node as soon as it has responded.
+    const reporter = { namespace, peer: this.init.components.peerId.toString() }
+    const reports = (keys?.keys ?? [undefined]).map(key => encodeReport(undefined, key, reporter))
+    const meet: Meet = { places: rendezvousDigests(namespace, keys), reports, record: await this.init.addresses.own() }
     // With a key, the name of the namespace is secret.
     const met = await this.#ask(peer, meet, keys === undefined ? namespace : '', options)
     const peers = await this.#learn(met?.peers ?? [])
     return { dormant: met?.dormant === true, peers: peers.flatMap(named => named === undefined ? [] : [named.peer]) }
+  }
+
+  /**
+   * Asks a peer which other nodes are connected to it now and want a namespace. Adds their addresses to the peer store. With an encryption
+   * key, it returns only nodes whose report proves that they hold it. The peer itself needs no key.
+   */
+  async witness (peer: string, presence: Presence, options: SendOptions): Promise<WitnessedPeer[]> {
+    const stands = standsOf(presence)
+    const met = await this.#ask(peer, { ...await this.#meetAt(stands), witness: true }, '', options)
+    const present = (met?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED).flatMap(info => {
+      const { report } = info
+      if (report === undefined) return []
+      const reporter = { namespace: presence.namespace, peer: info.peer }
+      const clusterId = stands.map(({ key }) => decodeReport(report, key, reporter)).find(id => id !== undefined)
+      return clusterId === undefined ? [] : [{ info, clusterId: clusterId.length === 0 ? undefined : Uint8Array.from(clusterId) }]
+    })
+    const named = await this.#learn(present.map(({ info }) => info))
+    return present.flatMap(({ info, clusterId }, i) => named[i] === undefined ? [] : [{ peer: info.peer, clusterId }])
   }
 
   /** Responds to the request of a peer: remembers where it was, and names the others that were there. */
@@ -191,12 +233,16 @@ export class PeerExchange {
     const peers = new Map<string, { readonly position: number, readonly info: PeerInfo }>()
     const places = meet.places.map((digest, i): Place => {
       if (digest.length !== DIGEST_BYTES) return { peers: [] }
-      const others = this.#table.enter(rendezvousKeyOf(digest), from, visit)
+      const key = rendezvousKeyOf(digest)
+      const report = meet.reports.at(i)?.subarray(0, MAX_REPORT_BYTES)
+      const others = this.#table.enter(key, from, visit, report)
+      if (report !== undefined) this.#checks.renewed(from, key)
       for (const { peer, record, at } of others) {
         if (peers.has(peer) || peers.size >= MAX_NAMED) continue
         peers.set(peer, { position: peers.size, info: { peer, record, ageMs: Math.round(visit.at - at), member: false } })
       }
-      const stand = this.#stands.get(rendezvousKeyOf(digest))
+      if (meet.witness === true) for (const { peer } of others) this.#testify(key, peers.get(peer)?.info)
+      const stand = this.#stands.get(key)
       this.#heard(stand, from, meet.reports[i])
       if (stand !== undefined && meet.askBack === true) this.tell(from, stand.presence)
       return {
@@ -205,6 +251,19 @@ export class PeerExchange {
       }
     })
     return { peers: [...peers.values()].map(({ info }) => info), places, dormant: namespace !== '' && await this.#hasGroup(namespace) }
+  }
+
+  /** Adds the peer's report if it is connected now. The peer is asked again meanwhile, so a later response shows whether it has left. */
+  #testify (key: RendezvousKey, info: PeerInfo | undefined): void {
+    if (info === undefined || info.report !== undefined || this.#checks.isSilent(info.peer)) return
+    info.report = this.#table.reportOf(key, info.peer)
+    if (info.report !== undefined) this.#checks.check(info.peer, key)
+  }
+
+  async #hostedBy (peer: string, keys: readonly RendezvousKey[]): Promise<boolean[]> {
+    const meet = { places: keys.map(key => Buffer.from(key, 'latin1')), reports: [], record: await this.init.addresses.own() }
+    const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
+    return keys.map((_key, i) => met?.places.at(i)?.report !== undefined)
   }
 
   /**
@@ -268,12 +327,8 @@ export class PeerExchange {
 
   async #exchange (peer: string, batch: readonly Presence[], askBack: boolean): Promise<void> {
     const stands = batch.flatMap(standsOf)
-    const met = await this.#ask(peer, {
-      places: stands.map(({ digest }) => digest),
-      reports: stands.map(stand => this.#report(stand)),
-      record: await this.init.addresses.own(),
-      ...(askBack ? { askBack } : {})
-    }, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
+    const meet = { ...await this.#meetAt(stands), ...(askBack ? { askBack } : {}) }
+    const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
     if (met === undefined) return
     const places = met.places.slice(0, stands.length)
     const isHere = (i: number): boolean => this.#presences.has(stands[i].presence)
@@ -285,6 +340,11 @@ export class PeerExchange {
       const { presence } = stands[i]
       for (const position of peers) if (named[position] !== undefined) presence.onNamed(named[position].peer, named[position].isNews)
     }
+  }
+
+  async #meetAt (stands: readonly StandWithDigest[]): Promise<Meet> {
+    const reports = stands.map(stand => this.#report(stand))
+    return { places: stands.map(({ digest }) => digest), reports, record: await this.init.addresses.own() }
   }
 
   #report ({ presence, key }: Stand): Uint8Array {
@@ -331,7 +391,7 @@ export class PeerExchange {
     return contact
   }
 
-  #isConnected ({ id }: Contact): boolean { return this.init.components.connectionManager.getConnections(id).length > 0 }
+  #isConnected ({ id }: Pick<Contact, 'id'>): boolean { return this.init.components.connectionManager.getConnections(id).length > 0 }
 
   async #hasGroup (namespace: string): Promise<boolean> {
     const isValid = namespace.startsWith('/') && namespace.length <= 255 && !namespace.includes('\0')

@@ -20,8 +20,11 @@ export interface Visitor extends Visit { readonly peer: string }
 interface Known {
   /** The last request of the peer. */
   visit: Visit
-  /** The keys that it has named, in the order of its last request for each. */
-  readonly keys: Set<RendezvousKey>
+  /**
+   * The keys that it has named, in the order of its last request for each, with its last report of a group there. Reports are kept as
+   * text, because a small array takes several times more memory.
+   */
+  readonly keys: Map<RendezvousKey, string | undefined>
   /** Set when it is first needed. Parsing it takes about 15 µs, and one request can be about 65,536 peers at their keys. */
   id?: PeerId
 }
@@ -41,13 +44,14 @@ export class RendezvousTable {
 
   constructor (private readonly clock: Clock, private readonly connections: Pick<ConnectionManager, 'getConnections'>) {}
 
-  /** Remembers that `peer` has named this key, and returns the others that have. */
-  enter (key: RendezvousKey, peer: string, visit: Visit): Visitor[] {
+  /** Remembers that `peer` has named this key, and returns the others that have. Without a `report`, its earlier one stays. */
+  enter (key: RendezvousKey, peer: string, visit: Visit, report?: Uint8Array): Visitor[] {
+    const text = report === undefined ? this.#peers.get(peer)?.keys.get(key) : Buffer.from(report).toString('latin1')
     this.#leave(key, peer)
     const others = this.at(key)
-    const known: Known = this.#peers.get(peer) ?? { visit, keys: new Set() }
+    const known: Known = this.#peers.get(peer) ?? { visit, keys: new Map() }
     known.visit = visit
-    known.keys.add(key)
+    known.keys.set(key, text)
     this.#peers.set(peer, known)
     const here = this.#peersByKey.get(key) ?? new Set<string>()
     here.add(peer)
@@ -70,14 +74,28 @@ export class RendezvousTable {
     return visitors
   }
 
+  /** Returns the report that a peer has made for this key, if that peer is connected now. */
+  reportOf (key: RendezvousKey, peer: string): Uint8Array | undefined {
+    const known = this.#peers.get(peer)
+    const text = known?.keys.get(key)
+    if (known === undefined || text === undefined || !this.#isConnected(known.id ??= peerIdFromString(peer))) return undefined
+    return Buffer.from(text, 'latin1')
+  }
+
+  /** Returns the signed addresses in a peer's last request. */
+  recordOf (peer: string): Uint8Array | undefined { return this.#peers.get(peer)?.visit.record }
+
+  /** Forgets that a peer has named this key. */
+  forget (key: RendezvousKey, peer: string): void { this.#leave(key, peer) }
+
   /**
    * Forgets the oldest visits of the peer that has named the most keys. So nobody can make this node forget the others by naming many keys.
    * It forgets an eighth at once, because each search for that peer takes time.
    */
   #makeRoom (): void {
-    let [busiest, most]: [string, ReadonlySet<RendezvousKey>] = ['', new Set()]
+    let [busiest, most]: [string, Known['keys']] = ['', new Map()]
     for (const [peer, { keys }] of this.#peers) if (keys.size > most.size) [busiest, most] = [peer, keys]
-    for (const key of [...most].slice(0, Math.ceil(most.size / 8))) this.#leave(key, busiest)
+    for (const key of [...most.keys()].slice(0, Math.ceil(most.size / 8))) this.#leave(key, busiest)
   }
 
   #leave (key: RendezvousKey, peer: string): void {

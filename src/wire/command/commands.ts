@@ -181,11 +181,14 @@ export function responseBytes (r: Response): number {
   if (r.messageList !== undefined) for (const { data, publisher } of r.messageList.messages) size += data.byteLength + textBytes(publisher)
   if (r.policy !== undefined) size += textBytes(r.policy.text)
   if (r.introduction !== undefined) size += textBytes(r.introduction.observed ?? '')
+  if (r.peerList?.missingPath !== undefined) size += textBytes(r.peerList.missingPath)
   if (r.readiness !== undefined) size += textBytes(r.readiness.why)
   for (const m of [...r.memberList?.members ?? [], ...r.joined?.members?.members ?? []]) {
     size += textBytes(m.peer, m.incarnation, m.name ?? '', ...m.addresses)
   }
-  for (const p of [...r.peerList?.peers ?? [], ...r.met?.peers ?? []]) size += textBytes(p.peer) + p.record.byteLength + 16
+  for (const p of [...r.peerList?.peers ?? [], ...r.met?.peers ?? []]) {
+    size += textBytes(p.peer) + p.record.byteLength + (p.report?.byteLength ?? 0) + 20
+  }
   for (const { peers, report } of r.met?.places ?? []) size += 2 * ELEMENT_BYTES + 4 * peers.length + (report?.byteLength ?? 0)
   if (r.leaderLoad !== undefined) size += groupsBytes(r.leaderLoad)
   return size + healthBytes(r)

@@ -1,8 +1,9 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { TypedEventEmitter } from 'main-event'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
+import { encodeReport } from '../../../src/node/peers/group-report.js'
 import { PeerExchange } from '../../../src/node/peers/peer-exchange.js'
 import { rendezvousDigests } from '../../../src/formation/index.js'
 import { MemoryOrderedStore, openGroupStorage } from '../../../src/storage/index.js'
@@ -398,4 +399,66 @@ it('a namespace that is forming is informed about every raftmesh node', async ()
   mesh.connect(a, c)
   expect(forming.contacts).toEqual([b.toString(), c.toString()])
   expect(formed.contacts).toEqual([])
+})
+
+describe('a witness', () => {
+  const [a, b, between] = ids
+  const limits = { timeoutMs: 1_000 }
+  const [key, newKey] = [generateEncryptionKey(), generateEncryptionKey()]
+
+  /** `a` and `b` are connected to a node that hosts nothing and has no key. */
+  async function setUp (mine: Presence, yours: Presence): Promise<{ other: PeerExchange, witness: PeerExchange, ask: () => Promise<unknown> }> {
+    const [one, other, witness] = [await mesh.add(a), await mesh.add(b), await mesh.add(between)]
+    other.enter(yours)
+    mesh.connect(b, between)
+    await mesh.clock.advance(100)
+    return { other, witness, ask: async () => await one.witness(between.toString(), mine, limits) }
+  }
+
+  it('names a peer with its group, for as long as that peer is connected', async () => {
+    const { ask } = await setUp(presence('/raft/x'), presence('/raft/x', { group: () => groupA }))
+    expect(await ask()).toEqual([{ peer: b.toString(), clusterId: groupA }])
+    mesh.disconnect(between, b)
+    expect(await ask()).toEqual([])
+  })
+
+  it('finds out that a peer has left the namespace, with one request however often it is asked', async () => {
+    const yours = presence('/raft/x')
+    const { other, ask } = await setUp(presence('/raft/x'), yours)
+    other.leave(yours)
+    const before = mesh.requests.length
+    await Promise.all([ask(), ask(), ask()])
+    await mesh.clock.advance(100)
+    expect(mesh.requests.length - before).toBe(3 + 1)
+    expect(await ask()).toEqual([])
+  })
+
+  it('names a connected peer that does not respond for a minute only, and again when it responds', async () => {
+    const { other, ask } = await setUp(presence('/raft/x'), presence('/raft/x'))
+    const answer = vi.spyOn(other, 'answer').mockRejectedValue(new Error('no response in time'))
+    for (const [ms, count] of [[0, 1], [50_000, 1], [15_000, 0]]) {
+      await mesh.clock.advance(ms)
+      expect(await ask()).toHaveLength(count)
+    }
+    answer.mockRestore()
+    await mesh.clock.advance(2_000)
+    expect(await ask()).toHaveLength(1)
+  })
+
+  it('passes on the proof of a key that it lacks, also during a rotation', async () => {
+    const { ask } = await setUp(presence('/raft/x', { keys: new KeyRing({ keys: [newKey, key] }) }), presence('/raft/x', { keys: new KeyRing(key) }))
+    expect(await ask()).toEqual([{ peer: b.toString(), clusterId: undefined }])
+  })
+
+  it('is not believed about a peer without a proof, or with the proof of another peer', async () => {
+    const keys = new KeyRing(key)
+    const { other, witness, ask } = await setUp(presence('/raft/x', { keys }), presence('/raft/y'))
+    const places = rendezvousDigests('/raft/x', keys)
+    const copied = encodeReport(undefined, keys.keys[0], { namespace: '/raft/x', peer: a.toString() })
+    vi.spyOn(other, 'answer').mockRejectedValue(new Error('no response in time'))
+    for (const report of [new Uint8Array(0), new Uint8Array(32), copied]) {
+      await witness.answer(b.toString(), { namespace: '', meet: { places, reports: [report], record: recordOf(b) } })
+      expect(await ask()).toEqual([])
+    }
+  })
 })

@@ -1,3 +1,4 @@
+import { Routers } from './routers.js'
 import type { SimNode } from './sim-node.js'
 import type { NetworkPlan } from './plan.js'
 import type { Random } from '../random.js'
@@ -15,6 +16,7 @@ interface Link {
 
 /** The network between all nodes. It can be cut in each direction separately. */
 export class Mesh {
+  readonly routers = new Routers(this)
   private readonly links = new Map<string, Link>()
   private readonly cut = new Map<string, 'quiet' | 'loud'>()
   private readonly slow = new Map<string, number>()
@@ -30,7 +32,7 @@ export class Mesh {
   open (a: SimNode, b: SimNode): boolean { return this.carries(a, b) && !this.apart(a, b) }
 
   /** Like `open`, but also for nodes that do not know each other's address yet. */
-  carries (a: SimNode, b: SimNode): boolean { return a.up && b.up && !this.cut.has(way(a, b)) }
+  carries (a: SimNode, b: SimNode): boolean { return a.up && b.up && !this.cut.has(way(a, b)) && this.routers.hasPath(a, b) }
 
   reachable (a: SimNode, b: SimNode): boolean { return this.open(a, b) && this.open(b, a) }
 
@@ -101,6 +103,7 @@ export class Mesh {
 
   /** Closes all connections of a process that has ended. */
   died (node: SimNode): void {
+    this.routers.died(node)
     for (const other of this.nodes()) {
       if (other === node) continue
       this.breakLink(node, other)
@@ -118,6 +121,7 @@ export class Mesh {
   refresh (a: SimNode, b: SimNode): void {
     if (!this.reachable(a, b)) return
     this.meet(a, b)
+    this.routers.connected(a, b)
     if (!a.wants(b) && !b.wants(a)) return
     const link = this.linkOf(a, b)
     if (link.up || link.dialling) return

@@ -130,10 +130,13 @@ export class SimNode {
     const addressBook = store === undefined ? undefined : new AddressBook({ store, peerStore, notes: addresses, events, clock, self: this.identity.peerId, log })
     const exchange = new PeerExchange({ components, addresses, port, clock, store, log })
     const deletions = store === undefined ? undefined : new Deletions(store, log)
+    const { routers } = world.mesh
+    const relayTo = (peer: string): string | undefined => routers.relayOf(this, world.nodeOf(peer) ?? this)?.peer
+    const ownRelays = (): string[] => routers.placesOf(this).map(({ peer }) => peer)
     // Older versions report nothing.
     const health = engine === undefined || this.commandSet < COMMAND_SET
       ? undefined
-      : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
+      : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, relayTo, ownRelays, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
     this.context = {
       health,
       self: this.identity.peerId,
@@ -173,6 +176,7 @@ export class SimNode {
     rendezvous.start()
     if (store !== undefined) for (const service of [deletions, addressBook, exchange]) service?.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
     for (const plan of this.wanted.values()) this.join(plan)
+    routers.started(this)
     world.mesh.refreshAll()
   }
 

@@ -8,6 +8,7 @@ import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-se
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
 import { GroupHealth } from './group-health.js'
+import { MissingPaths } from './missing-paths.js'
 import { memberPeers, NamespacePeers } from './namespace-peers.js'
 import { Access } from '../../access/access.js'
 import { membershipRecords } from '../../access/membership-records.js'
@@ -87,6 +88,8 @@ export class Membership {
   stranded: string | undefined
   /** Exists only until the group has a leader, and while a peer gets an answer. */
   #formation: Formation | undefined
+  /** Exists only while this node follows no leader. */
+  #missingPaths: MissingPaths | undefined
   /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
   #clusterId: Uint8Array | undefined
   #storage!: MembershipStorage
@@ -159,6 +162,7 @@ export class Membership {
     await this.merger.close()
     await this.#endIncarnation()
     if (this.#isReady) await this.#started.close()
+    this.#dropMissingPaths()
     this.peers.close()
   }
 
@@ -186,7 +190,19 @@ export class Membership {
   get notFormed (): string {
     if (this.init.member.damage !== undefined) return this.init.member.damage
     const waitingFor = this.#formation?.waitingFor ?? 'it looks for other nodes of the namespace'
-    return `${this.init.member.namespace} has not formed yet on this node (${this.#phase}): ${waitingFor}`
+    return `${this.init.member.namespace} has not formed yet on this node (${this.#phase}): ${this.withMissingPath(waitingFor)}`
+  }
+
+  /** Says which running nodes this one cannot reach while it has no leader, and what helps. Undefined if it knows of none. */
+  get missingPath (): string | undefined { return this.#missingPaths?.description }
+
+  /** The peers that {@link missingPath} names. */
+  get runningPeersApart (): readonly string[] { return this.#missingPaths?.unreached ?? [] }
+
+  /** Adds {@link missingPath} to the reason for a wait. */
+  withMissingPath (reason: string): string {
+    const { missingPath } = this
+    return missingPath === undefined ? reason : `${reason}, but ${missingPath}`
   }
 
   async form (signal: AbortSignal): Promise<FormationOutcome> {
@@ -235,6 +251,7 @@ export class Membership {
     group.addEventListener('liveness', () => { own.steward?.changed() })
     group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(detail) })
     this.onConfiguration()
+    this.#watchPaths()
   }
 
   /**
@@ -270,7 +287,11 @@ export class Membership {
 
   onLeader (leading: boolean): void {
     if (this.#current !== undefined) this.#followLeader(this.#current, leading)
-    if (this.init.member.leader === undefined) return
+    if (this.init.member.leader === undefined) {
+      this.#watchPaths()
+      return
+    }
+    this.#dropMissingPaths()
     this.#leaveSlot()
     this.#dropFormation()
   }
@@ -404,6 +425,7 @@ export class Membership {
   async #endIncarnation (): Promise<void> {
     const own = this.#current
     if (own === undefined) return
+    this.#dropMissingPaths()
     this.init.node.memberChecks.delete(this)
     this.init.node.health?.unwatch(this.#onNodeFacts)
     own.isStarted = false
@@ -419,6 +441,25 @@ export class Membership {
   #dropFormation (): void {
     const formation = this.#formation
     formation?.rest(() => { if (this.#formation === formation) this.#formation = undefined })
+  }
+
+  get #paths (): MissingPaths {
+    const { member, node, log } = this.init
+    return this.#missingPaths ??= new MissingPaths({
+      node, log,
+      peers: this.peers,
+      onChange: description => {
+        this.#report('waiting', description)
+        node.formingNotice?.missingPath(member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
+      }
+    })
+  }
+
+  #watchPaths (): void { if (!this.init.member.isStopping && this.init.member.leader === undefined) this.#paths.watch() }
+
+  #dropMissingPaths (): void {
+    this.#missingPaths?.close()
+    this.#missingPaths = undefined
   }
 
   readonly #onNodeFacts = (): void => { this.#current?.steward?.changed() }
@@ -467,6 +508,8 @@ export class Membership {
         return requireField(response.formation, 'its view of the formation', peerIdOf(peer)).message
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
+      witness: async (peer, limits) => await node.exchange.witness(peer, this.peers, limits),
+      onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       load: () => node.forming.load,
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },

@@ -402,6 +402,7 @@ const exchangePeers = async ({ member, membership }: RequestHost, sender: Reques
       peers: known,
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
+      missingPath: member.groupId === undefined ? membership.missingPath : undefined,
       ...(member.leader === undefined ? {} : { leader: member.leader.toString() })
     }
   }

@@ -19,6 +19,8 @@ export interface VoterFacts {
   readonly mayShrinkFurther: boolean
   /** Set if peers say that the group goes on without this member, and a person must decide: the text for that person. */
   readonly stranded: string | undefined
+  /** Peers that are known to run although this member does not reach them, and the text that says so. */
+  readonly apart?: { readonly peers: readonly string[], readonly description: string } | undefined
   /** Returns a peer's name and address. Undefined if the caller may not know the members. */
   readonly describe: ((peer: string) => string) | undefined
 }
@@ -31,7 +33,7 @@ const REJOIN_OR_RECOVER = 'If the group runs on other nodes now, run "raftmesh l
 
 /** Says why a group does not serve a call, and what to do. It blames the majority only if that is missing. */
 export function explainVoters (facts: VoterFacts): string {
-  const { configuration, unreachable, leader, self, isResuming, mayShrinkFurther, stranded, describe } = facts
+  const { configuration, unreachable, leader, self, isResuming, mayShrinkFurther, stranded, apart, describe } = facts
   // Links between followers say nothing about the majority of a leader.
   if (leader !== undefined && leader !== self) return `the leader, ${describe?.(leader) ?? leader}, has not responded in time. Try again`
   if (stranded !== undefined) return stranded
@@ -43,6 +45,9 @@ export function explainVoters (facts: VoterFacts): string {
   const others = voters.filter(peer => peer !== self)
   if (describe === undefined || others.length === 0) return 'a majority of its voters may be out of reach'
   const outdated = isResuming ? ' These are the voters that this node knew when it stopped, and the group may have others by now.' : ''
+  // Voters that are known to run need no start, and a recovery would split the group.
+  const mayRun = (peer: string): boolean => !missing.includes(peer) || apart?.peers.includes(peer) === true
+  if (apart !== undefined && halves.every(half => faultTolerance(half, mayRun) >= 0)) return apart.description
   if (isLost) {
     return `a majority of its voters is out of reach. Missing are ${missing.length} of ${voters.length}: ` +
       `${missing.map(describe).join(', ')}.${outdated} Start the missing voters. ` +
@@ -60,6 +65,7 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     const name = node.names?.nameOf(peer) ?? node.addressBook?.nameOf(peer)
     return describeNode({ peer, name, addresses: membership.addressesOf(peer) })
   }
+  const { missingPath, runningPeersApart } = membership
   return explainVoters({
     configuration: member.group?.status().configuration ?? { voters: [], outgoing: [] },
     unreachable: availabilityOf(parts).unreachable ?? [],
@@ -68,6 +74,7 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     isResuming: member.isResuming,
     mayShrinkFurther: options.minVoters > 1 && options.keepsVotes !== true,
     stranded: membership.stranded,
+    apart: missingPath === undefined ? undefined : { peers: runningPeersApart, description: missingPath },
     describe: origin === undefined || membership.access.mayRead(origin) ? describe : undefined
   })
 }

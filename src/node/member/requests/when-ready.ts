@@ -43,7 +43,7 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
       // The leader waits for a silent voter before it answers. If the end of this wait cuts that short, the error blames the wrong nodes.
       const { message } = error as Error
       const shortfall = knownShortfall(parts)
-      if (limitMs < requestMs) why = shortfall ?? reported ?? unreachedVoters(parts) ?? message
+      if (limitMs < requestMs) why = parts.membership.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
       else why = shortfall === undefined ? message : `${shortfall}. ${message}`
     }
     if (clock.now() >= endsAt) {
@@ -73,6 +73,7 @@ function unreachedVoters (parts: Parts): string | undefined {
 
 function whyJoining (parts: Parts): string {
   const joining = 'this node is joining the group'
+  if (parts.membership.missingPath !== undefined) return parts.membership.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
   if (shortfall !== undefined) return `${joining}, and ${shortfall}`
   return parts.member.leader === undefined ? `${joining}. It ${NOT_ADMITTED}` : joining
@@ -83,7 +84,7 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
   if (parts.node.health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
-  if (status === undefined) return notReady(member.damage ?? 'its group is forming')
+  if (status === undefined) return notReady(member.damage ?? parts.membership.withMissingPath('its group is forming'))
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)

@@ -5576,6 +5576,7 @@ export interface PeerInfo {
   ageMs: number
   record: Uint8Array
   member: boolean
+  report?: Uint8Array
 }
 
 export namespace PeerInfo {
@@ -5606,6 +5607,11 @@ export namespace PeerInfo {
         if ((obj.member != null && obj.member !== false)) {
           w.uint32(40)
           w.bool(obj.member)
+        }
+
+        if (obj.report != null) {
+          w.uint32(762)
+          w.bytes(obj.report)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -5641,6 +5647,10 @@ export namespace PeerInfo {
               obj.member = reader.bool()
               break
             }
+            case 95: {
+              obj.report = reader.bytes()
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -5669,6 +5679,7 @@ export interface PeerList {
   clusterId: Uint8Array
   leader?: string
   configurationIndex: number
+  missingPath?: string
 }
 
 export namespace PeerList {
@@ -5701,6 +5712,11 @@ export namespace PeerList {
         if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
           w.uint32(32)
           w.uint64Number(obj.configurationIndex)
+        }
+
+        if (obj.missingPath != null) {
+          w.uint32(762)
+          w.string(obj.missingPath)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -5741,6 +5757,10 @@ export namespace PeerList {
               obj.configurationIndex = reader.uint64Number()
               break
             }
+            case 95: {
+              obj.missingPath = reader.string()
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -5769,6 +5789,7 @@ export interface Meet {
   record: Uint8Array
   reports: Uint8Array[]
   askBack?: boolean
+  witness?: boolean
 }
 
 export namespace Meet {
@@ -5803,6 +5824,11 @@ export namespace Meet {
         if (obj.askBack != null) {
           w.uint32(40)
           w.bool(obj.askBack)
+        }
+
+        if (obj.witness != null) {
+          w.uint32(760)
+          w.bool(obj.witness)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -5843,6 +5869,10 @@ export namespace Meet {
             }
             case 5: {
               obj.askBack = reader.bool()
+              break
+            }
+            case 95: {
+              obj.witness = reader.bool()
               break
             }
             default: {

@@ -52,6 +52,7 @@ export class EverydayWorld extends World {
     this.voters = voters
     this.known = new KnownAddresses(this, this.random.fork())
     this.people = new People(this)
+    for (const home of story.setting.homes ?? []) this.mesh.routers.homes.add(this.nodes[home])
   }
 
   override knows (node: SimNode, other: SimNode): boolean { return this.known.has(node, other) }
@@ -112,7 +113,7 @@ export class EverydayWorld extends World {
     const { story: { setting }, plan: { namespaces } } = this
     this.watch.started(node)
     this.known.forget(node)
-    if (node.wanted.size === 0) for (const plan of namespaces) if (!node.wanted.has(plan.name)) node.wanted.set(plan.name, plan)
+    if (node.wanted.size === 0 && setting.plain?.includes(node.index) !== true) for (const plan of namespaces) if (!node.wanted.has(plan.name)) node.wanted.set(plan.name, plan)
     node.joinWith = join
     node.start()
     if (node.life !== undefined) node.life.cpu = this.cpus.get(node)

@@ -91,7 +91,7 @@ export class KnownAddresses {
     await node.alive.sleep(1 + mesh.delay(node, node))
     const other = nodes.find(({ up, machine, isClient }) => up && !isClient && addresses[machine].equals(address))
     if (other === node) throw new Error('Tried to dial self')
-    if (other === undefined || !mesh.carries(node, other) || !mesh.carries(other, node)) throw new Error(`nobody answers at ${address.toString()}`)
+    if (other === undefined || mesh.routers.homes.has(other) || !mesh.carries(node, other) || !mesh.carries(other, node)) throw new Error(`nobody answers at ${address.toString()}`)
     await new Promise<void>((resolve, reject) => {
       // The handshake needs both processes. A paused process accepts the connection but never responds.
       other.alive.after(mesh.delay(node, other), () => { node.life?.after(mesh.delay(other, node), resolve) })

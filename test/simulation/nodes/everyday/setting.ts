@@ -5,8 +5,8 @@ import type { FaultKind, NamespacePlan, Plan } from '../plan.js'
 const NAME = '/raft/n'
 
 /** Returns a plan without random faults. */
-export function planOf ({ nodes, later = 0, founded, namespaces = 1, thinkMs = 1_000, faults }: Setting): Plan {
-  const all = Array.from({ length: nodes }, (_, i) => i)
+export function planOf ({ nodes, later = 0, founded, namespaces = 1, thinkMs = 1_000, faults, plain = [] }: Setting): Plan {
+  const all = Array.from({ length: nodes }, (_, i) => i).filter(i => !plain.includes(i))
   return {
     nodes: nodes + later,
     clients: 1,

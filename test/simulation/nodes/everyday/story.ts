@@ -32,6 +32,10 @@ export interface Setting {
   readonly entries?: (machine: number) => readonly number[]
   /** If true, a node gets one DNS name for all of its `entries`. The name has its own address first. */
   readonly byName?: boolean
+  /** Nodes that can dial, but cannot be dialed. */
+  readonly homes?: readonly number[]
+  /** Nodes that join no namespace. */
+  readonly plain?: readonly number[]
   /** Options that programs pass to `join`. */
   readonly join?: JoinOptions
   /** Groups that are already on the disks, each with its founders. */

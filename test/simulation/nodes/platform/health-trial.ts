@@ -133,6 +133,6 @@ export class HealthTrial {
   }
 }
 
-function subsetsOf<T> (items: readonly T[], size: number): T[][] {
+export function subsetsOf<T> (items: readonly T[], size: number): T[][] {
   return size === 0 ? [[]] : items.flatMap((item, i) => subsetsOf(items.slice(i + 1), size - 1).map(rest => [item, ...rest]))
 }
