@@ -130,6 +130,7 @@ declare module 'raftmesh' {
     }) => Promise<Array<PeerId | Multiaddr | string>>) | undefined;
     clusterId?: string | undefined;
     trust?: 'named' | 'any' | undefined;
+    preset?: Preset | undefined;
     timeouts?: {
       request?: Duration | undefined;
       attempt?: Duration | undefined;
@@ -218,8 +219,10 @@ declare module 'raftmesh' {
     readonly pendingMerges?: readonly string[] | undefined;
     readonly faultTolerance?: number | undefined;
     readonly faults?: readonly string[] | undefined;
+    readonly relayed?: readonly RelayedLink[] | undefined;
     readonly diskStalled?: boolean | undefined;
     readonly unreachable?: readonly string[] | undefined;
+    readonly missingPath?: string | undefined;
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;
     readonly dispute?: string | undefined;
@@ -416,6 +419,7 @@ declare module 'raftmesh' {
     announce?: Array<string | Multiaddr> | undefined;
     bootstrap?: Array<string | Multiaddr> | undefined;
     privateKey?: PrivateKey | undefined;
+    relay?: boolean | RelayOptions | undefined;
     mdns?: boolean | undefined;
     advertise?: number | undefined;
     balanceLeaders?: boolean | undefined;
@@ -1075,6 +1079,7 @@ declare module 'raftmesh' {
     readonly links: LinkStats;
     readonly disk?: DiskStats | undefined;
     readonly diskStalled?: boolean | undefined;
+    readonly relay?: RelayStats | undefined;
     readonly used: {
       readonly partialBytes: number;
       readonly partialEvicted: number;
@@ -1170,7 +1175,7 @@ declare module 'raftmesh' {
     status: (options?: AbortOptions) => Promise<PoolStatus>;
     close: () => Promise<void>;
   }
-  export interface PoolClientOptions extends Pick<ClientOptions, 'timeouts' | 'accessToken'>, AbortOptions {
+  export interface PoolClientOptions extends Pick<ClientOptions, 'preset' | 'timeouts' | 'accessToken'>, AbortOptions {
   }
   export interface PoolDeleteOptions extends AbortOptions {
     force?: boolean | undefined;
@@ -1473,6 +1478,26 @@ declare module 'raftmesh' {
     eventLog: (name: string, options?: EventLogOptions) => EventLog;
     json: <T = unknown, Input = T>(schema?: StandardSchema<Input, T>) => JsonView<T, Input>;
     readonly cron: CronApi;
+  }
+  export interface RelayOptions {
+    encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
+    maxCircuits?: number | undefined;
+    maxReservations?: number | undefined;
+  }
+  export interface RelayStats {
+    readonly circuits: number;
+    readonly reservations: number;
+    readonly bytes: number;
+    readonly refusedForKey: number;
+    readonly refusedAtLimit: number;
+  }
+  export interface RelayedLink {
+    readonly between: readonly [
+      string,
+      string
+    ];
+    readonly relay: string;
+    readonly spares: readonly string[];
   }
   export interface ReleaseOptions extends AbortOptions {
     untried?: boolean | undefined;
