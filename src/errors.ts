@@ -157,7 +157,7 @@ const byName = new Map<string, new (message: string) => RaftMeshError>([
   UnknownOutcomeError, UnavailableError, UnknownNamespaceError, ClosedError, ForeignClusterError, ProtocolVersionError,
   MalformedFrameError, NotAuthorizedError, ConflictError, CompactedError, NotFoundError, LeaseNotFoundError, LeaseLostError, LockLostError,
   SessionExpiredError, EncryptionKeyError, FormationError, BootstrapError, StoreInUseError, StoreIdentityError, StoreCorruptError,
-  StorePoisonedError, GroupFailedError, BackupError
+  StorePoisonedError, GroupFailedError, BackupError, DiskFullError
 ].map(c => [c.name, c]))
 
 /** Begins the message of a NamespaceDeletedError on the wire. It is sent as an UnknownNamespaceError, which older versions know. */

@@ -3,16 +3,19 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../node/service/create-node.js'
-import { namedPeer, peerOfAddress } from '../node/peers/addresses.js'
+import { isCircuit, namedPeer, peerOfAddress } from '../node/peers/addresses.js'
 import { nameResolver } from '../node/peers/dns-names.js'
 import { HOP_PROTOCOL } from '../node/relay/circuit.js'
 import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
+import { keyRing } from './key-file.js'
 import { commandLogger } from './logger.js'
 import { notHosted } from './local-node.js'
 import { requestConnection } from '../node/client/request-connection.js'
 import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
 import type { Client, RaftNode } from '../api/api.js'
+import type { KeyRing } from '../crypto/index.js'
+import type { RelayService } from '../node/relay/relay-service.js'
 import type { Parsed } from './command.js'
 import type { ClientInit, ReachedNode } from './reach.js'
 import type { Identify } from '@libp2p/identify'
@@ -27,11 +30,13 @@ const OTHER_ADDRESSES_MS = 500
 /** Nodes that --peer names. The first one gets the requests that are for a single node. */
 export class RemoteNode implements ReachedNode {
   readonly peerId: PeerId
+  /** The keys of --key-file, once {@link ask} has needed them. */
+  #keys: Promise<KeyRing | undefined> | undefined
 
   private constructor (
     private readonly node: RaftNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined,
     /** The addresses that were given without a peer id. */
-    private readonly bare: readonly Multiaddr[]
+    private readonly bare: readonly Multiaddr[], private readonly parsed: Parsed
   ) {
     this.peerId = peerOfAddress(peers[0] as Multiaddr)
   }
@@ -44,7 +49,7 @@ export class RemoteNode implements ReachedNode {
     try {
       const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
       const bare = addresses.filter(address => namedPeer(address) === undefined)
-      return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken, bare)
+      return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken, bare, parsed)
     } catch (error) {
       await node.stop()
       throw error
@@ -55,6 +60,7 @@ export class RemoteNode implements ReachedNode {
 
   async client (namespace: string, init: ClientInit): Promise<Client> {
     const { operatorToken } = this
+    this.#relays.addKeys(init.encryptionKey)
     await this.#checkHosted(namespace, init)
     const { encryptionKey, timeoutMs } = init
     return this.node.client(namespace, {
@@ -67,6 +73,8 @@ export class RemoteNode implements ReachedNode {
   async guest (): Promise<RaftNode> { return this.node }
 
   readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
+    // The request needs no key, but a relay may.
+    if (isCircuit(this.peers[0] as Multiaddr)) this.#relays.addKeys(await (this.#keys ??= keyRing(this.parsed)))
     const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
@@ -75,6 +83,8 @@ export class RemoteNode implements ReachedNode {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.node.stop() }
+
+  get #relays (): RelayService { return this.node.libp2p.services['raftRelays'] as RelayService }
 
   /** Returns the nodes that respond at the bare addresses now. After a restore, a node with another peer id may be there. */
   async #presentPeers (signal: AbortSignal): Promise<Multiaddr[]> {

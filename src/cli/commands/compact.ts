@@ -48,6 +48,7 @@ export const compactCommands = {
     summary: 'free the disk space of deleted data on a running node now',
     options: {
       ...rights, data, peer, json,
+      'key-file': { ...reach['key-file'], help: 'with --peer through a relay: file with the key of that relay' },
       timeout: { ...reach.timeout, help: 'give up if the node does not respond for this many ms (default 10000)' }
     },
     run: compact

@@ -1,8 +1,7 @@
+import { relayOf } from '../../libp2p/relay-address.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-const RELAY = /\/p2p\/(\w+)\/p2p-circuit(?:\/|$)/
-
-const relayIn = (address: Multiaddr): string | undefined => RELAY.exec(address.toString())?.[1]
+const relayIn = (address: Multiaddr): string | undefined => relayOf(address)?.peer.toString()
 
 /** Returns the peer id of a relay that carries these connections. Undefined if one of them is direct. */
 export function carryingRelay (connections: ReadonlyArray<{ readonly remoteAddr: Multiaddr }>): string | undefined {

@@ -8,9 +8,9 @@ const STAGGER_MS = 250
 const SPREAD_MS = 1_000
 /** How long a path that has answered holds back the others, in ms. Most likely it works, and a second connection would be wasted. */
 const HANDSHAKE_HOLD_MS = 1_000
-/** Time limit of a path until its first answer, in ms. */
+/** Default time limit of a path until its first answer, in ms. */
 const ANSWER_MS = 5_000
-/** Time limit of a path after its first answer, in ms. */
+/** Shortest time limit of a path after its first answer, in ms. */
 const HANDSHAKE_MS = 10_000
 
 /** One way to get a connection to a peer. */
@@ -43,8 +43,8 @@ export class DialRace {
   #hasHeld = false
   #hasEnded = false
 
-  /** `onExhausted` is called when all paths have failed. */
-  constructor (private readonly clock: Clock, private readonly onExhausted: () => void) {}
+  /** `onExhausted` is called when all paths have failed. `answerMs`: time limit of a path until its first answer. */
+  constructor (private readonly clock: Clock, private readonly onExhausted: () => void, private readonly answerMs = ANSWER_MS) {}
 
   /** Number of paths that were added. */
   get size (): number { return this.#names.size }
@@ -99,13 +99,13 @@ export class DialRace {
   async #try (path: Path): Promise<void> {
     const abort = new AbortController()
     const limit = (ms: number, what: string): Timer => this.clock.setTimer(ms, () => { abort.abort(new Error(`${what} within ${ms} ms`)) })
-    const attempt: Attempt = { path, abort, limit: limit(ANSWER_MS, 'no answer'), hasAnswered: false }
+    const attempt: Attempt = { path, abort, limit: limit(this.answerMs, 'no answer'), hasAnswered: false }
     this.#attempts.push(attempt)
     const onAnswer = (): void => {
       if (attempt.hasAnswered) return
       attempt.hasAnswered = true
       attempt.limit.cancel()
-      attempt.limit = limit(HANDSHAKE_MS, 'no handshake')
+      attempt.limit = limit(Math.max(HANDSHAKE_MS, this.answerMs), 'no handshake')
       // Only once, or each address that accepts a connection and then stays silent would add its delay.
       if (!this.#hasHeld && !this.#hasEnded) this.#startNextAfter(HANDSHAKE_HOLD_MS)
       this.#hasHeld = true

@@ -1,6 +1,7 @@
 import { Backoff } from '../../base/async/backoff.js'
 import { asError } from '../../errors.js'
 import { COMMAND_PROTOCOL, usableConnections } from '../../wire/index.js'
+import { relaysOf } from '../health/relays.js'
 import { isCircuit } from './addresses.js'
 import type { PeerDialer } from './peer-dialer.js'
 import type { RaftComponents } from './raft-components.js'
@@ -17,7 +18,7 @@ const CHANGE_MS = 1_000
 
 export interface DirectPathsInit {
   readonly components: Pick<RaftComponents, 'connectionManager' | 'events'>
-  readonly dialer: Pick<PeerDialer, 'dialDirect'>
+  readonly dialer: Pick<PeerDialer, 'dialDirect' | 'openAnother'>
   /** Sends no new requests over this connection. */
   readonly leave: (connection: Connection) => void
   readonly clock: Clock
@@ -74,6 +75,21 @@ export class DirectPaths {
     events.removeEventListener('connection:close', this.#onConnection)
     events.removeEventListener('peer:update', this.#onUpdate)
     for (const { peer } of this.#relayed.values()) this.#review(peer, [])
+  }
+
+  /**
+   * Moves new requests from a silent relay to other paths, if there are any. Its connections stay open, because the relay may only be
+   * paused, and then still delivers the responses that are due.
+   */
+  bypass (relay: PeerId): void {
+    const { dialer, leave, log } = this.init
+    for (const { peer } of this.#relayed.values()) {
+      const connections = this.#connections(peer)
+      const silent = connections.filter(({ remoteAddr }) => relaysOf([remoteAddr]).includes(relay.toString()))
+      const leaveSilent = (): void => { for (const connection of silent) leave(connection) }
+      if (!silent.includes(connections[0])) leaveSilent()
+      else dialer.openAnother(peer).then(leaveSilent, (error: Error) => { log('%p stays behind a silent relay: %s', peer, error.message) })
+    }
   }
 
   #connections (peer: PeerId): Connection[] { return usableConnections(this.init.components.connectionManager.getConnections(peer)) }

@@ -3,6 +3,7 @@ import { defer } from '../../base/async/deferred.js'
 import { abortReason, pause, untilSettled, whenAborted } from '../../base/async/signals.js'
 import { asError, ClosedError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
+import { dialSettings } from '../../libp2p/dial-settings.js'
 import { usableConnections } from '../../wire/index.js'
 import { relaysOf } from '../health/relays.js'
 import { isCircuit, isLoopback } from './addresses.js'
@@ -13,6 +14,7 @@ import type { RaftComponents } from './raft-components.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Deferred } from '../../base/async/deferred.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { DialSettings } from '../../libp2p/dial-settings.js'
 import type { Dialer } from '../../wire/index.js'
 import type { Address, Connection, ConnectionGater, Libp2pEvents, PeerId, Stream } from '@libp2p/interface'
 import type { TransportManager } from '@libp2p/interface-internal'
@@ -83,6 +85,7 @@ interface Dial {
 export class PeerDialer implements Dialer {
   /** Set after the constructor, because it sends its requests through this dialer. */
   introducer: Introducer | undefined
+  readonly settings: DialSettings
   readonly #dials = new Map<string, Dial>()
   readonly #failures = new Map<string, DialFailure>()
   #isStopped = false
@@ -100,6 +103,7 @@ export class PeerDialer implements Dialer {
   }
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {
+    this.settings = dialSettings(components.connectionManager)
     components.events.addEventListener('peer:update', this.#onUpdate)
     components.events.addEventListener('connection:open', this.#onConnection)
   }
@@ -157,7 +161,7 @@ export class PeerDialer implements Dialer {
   }
 
   #begin (peer: PeerId, goal: Goal): Dial {
-    const race = new DialRace(this.clock, () => { if (!dial.isSearching) this.#fail(dial) })
+    const race = new DialRace(this.clock, () => { if (!dial.isSearching) this.#fail(dial) }, this.settings.addressMs)
     const dial: Dial = { peer, goal, race, result: defer(), ended: new AbortController(), isSearching: true, callers: 0 }
     this.#dials.set(keyOf(peer, goal), dial)
     this.#search(dial).then(() => {
@@ -184,8 +188,9 @@ export class PeerDialer implements Dialer {
   /** Adds the paths that these addresses of the peer offer. */
   #add (dial: Dial, addresses: readonly Address[], more: readonly Path[] = []): void {
     if (dial.race.size >= MAX_PATHS) return
-    const paths = addresses.toSorted(signedAddressesFirst).flatMap(({ multiaddr, isCertified }) => {
-      return this.#pathTo(dial, multiaddr, isCertified ? RANK.signed : RANK.unsigned)
+    const { sorter } = this.settings
+    const paths = addresses.toSorted(sorter ?? signedAddressesFirst).flatMap(({ multiaddr, isCertified }) => {
+      return this.#pathTo(dial, multiaddr, isCertified || sorter !== undefined ? RANK.signed : RANK.unsigned)
     })
     // A peer that listens only on loopback is on this machine or nowhere.
     const mayBeHidden = addresses.some(({ multiaddr }) => !isLoopback(multiaddr) || isCircuit(multiaddr))
@@ -234,12 +239,13 @@ export class PeerDialer implements Dialer {
     const onProgress = ({ type }: { type: string }): void => { if (type === 'upgrader:encrypt-outbound-connection') onAnswer() }
     // Every home has the same private addresses, and every machine has 127.0.0.1.
     if (!isCircuit(address) && transportManager.getAddrs().some(own => own.equals(address))) throw new Error('this node listens there')
-    if (await connectionGater.denyDialPeer?.(peer) === true || await connectionGater.denyDialMultiaddr?.(target) === true) {
+    // Only the dial queue uses the resolvers. It shows the gater the addresses that they return.
+    const isQueued = this.settings.hasResolver(target) || transportManager.dialTransportForMultiaddr(target) === undefined
+    if (await connectionGater.denyDialPeer?.(peer) === true || (!isQueued && await connectionGater.denyDialMultiaddr?.(target) === true)) {
       throw new Error('the connection gater denies it')
     }
     signal.throwIfAborted()
-    // Only the dial queue has the program's resolvers, for example for /dnsaddr.
-    const connection = transportManager.dialTransportForMultiaddr(target) === undefined || address.toString().startsWith('/dnsaddr/')
+    const connection = isQueued
       ? await connectionManager.openConnection(target, { signal, onProgress })
       : await transportManager.dial(target, { signal, onProgress })
     if (connection.limits === undefined) return

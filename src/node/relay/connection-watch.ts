@@ -2,7 +2,7 @@ import { nextTurn } from '../../base/async/clock.js'
 import { limited, pause, untilSettled } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
 import { bytesReceived } from '../../libp2p/bytes-received.js'
-import { isDirect } from './circuit.js'
+import { isDirect, newestDirect } from './circuit.js'
 import type { RelayContext } from './relay-context.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 
@@ -34,7 +34,11 @@ export class ConnectionWatch {
   readonly #watched = new Set<Connection>()
   readonly #checks = new WeakMap<Connection, Promise<void>>()
 
-  constructor (private readonly context: Pick<RelayContext, 'components' | 'clock' | 'log' | 'signal'>) {
+  constructor (
+    private readonly context: Pick<RelayContext, 'components' | 'clock' | 'log' | 'signal'>,
+    /** Called each time that a peer has not responded to a probe in time. It may still be alive. */
+    private readonly onSilent: (peer: PeerId) => void
+  ) {
     const { components: { events }, signal } = context
     events.addEventListener('connection:open', ({ detail }) => { this.#follow(detail) }, { signal })
     events.addEventListener('connection:close', ({ detail }) => { this.#onClose(detail) }, { signal })
@@ -104,6 +108,7 @@ export class ConnectionWatch {
     let second: Second | undefined
     for (let round = 0; round < ROUNDS && second === undefined; round++) {
       if (!await staysSilent()) return
+      this.onSilent(connection.remotePeer)
       second = await this.#secondConnection(connection, responded.signal)
     }
     if (await staysSilent()) {
@@ -118,7 +123,7 @@ export class ConnectionWatch {
   async #secondConnection (silent: Connection, signal: AbortSignal): Promise<Second | undefined> {
     const { components: { connectionManager }, clock, log } = this.context
     const all = connectionManager.getConnections(silent.remotePeer)
-    const newer = all.slice(all.indexOf(silent) + 1).findLast(isDirect)
+    const newer = newestDirect(all.slice(all.indexOf(silent) + 1))
     try {
       return await limited(clock, DIAL_MS, signal, async limit => {
         if (newer !== undefined) {

@@ -6,9 +6,10 @@ import { ConnectionWatch } from './connection-watch.js'
 import { KEY_PROTOCOL, KeyProver } from './key-proofs.js'
 import { RelayConnections } from './relay-connections.js'
 import { Reservations } from './reservations.js'
-import type { RelayComponents, RelayContext } from './relay-context.js'
+import type { NodeKeys, RelayComponents, RelayContext } from './relay-context.js'
 import type { RelayServer } from './relay-server.js'
 import type { RelayStats, ResolvedRelayOptions } from '../../api/relay.js'
+import type { KeyRing } from '../../crypto/index.js'
 import type { Logger, PeerId, Startable } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -40,19 +41,22 @@ export class RelayService implements Startable {
   readonly [Symbol.toStringTag] = '@raftmesh/relays'
   /** Called when {@link places} has changed. */
   onPlaces: (() => void) | undefined
+  /** Called when a relay or a bootstrap node has not responded to a probe in time. */
+  onSilent: ((peer: PeerId) => void) | undefined
+  readonly #moreKeys = new Set<KeyRing | undefined>()
   readonly #warned = new Set<string>()
   #running: Running | undefined
 
   constructor (private readonly components: RelayComponents, private readonly init: RelayServiceInit) {}
 
   async start (): Promise<void> {
-    const { components, init: { relay, isDialed, keys, log } } = this
+    const { components, init: { relay, isDialed, log } } = this
     const { transportManager, events } = components
     const stopping = new AbortController()
     const { signal } = stopping
     setMaxListeners(0, signal)
-    const context: RelayContext = { components, clock: systemClock, log, signal, keys, warnOnce: this.#warnOnce }
-    const watch = new ConnectionWatch(context)
+    const context: RelayContext = { components, clock: systemClock, log, signal, keys: this.#keys, warnOnce: this.#warnOnce }
+    const watch = new ConnectionWatch(context, peer => { this.onSilent?.(peer) })
     const running: Running = this.#running = { stopping, watch }
     const connections = new RelayConnections(context, watch, new KeyProver(context, relay?.keys))
     if (transportManager.getTransports().some(transport => transport[Symbol.toStringTag] === STOCK_TRANSPORT)) {
@@ -94,8 +98,16 @@ export class RelayService implements Startable {
   /** Call this when the node has a new namespace or client, whose key a relay may accept. */
   onKeys (): void { this.#running?.reservations?.onKeys() }
 
+  /** Proves these keys to relays, as if the node had a client with them. */
+  addKeys (keys: KeyRing | undefined): void { this.#moreKeys.add(keys) }
+
   /** Replaces the connection to a bootstrap node if it goes silent. */
   watchBootstrap (peer: PeerId): void { this.#running?.watch.watch(peer, BOOTSTRAP_QUIET_MS) }
+
+  readonly #keys = (): NodeKeys => {
+    const { joined, clients } = this.init.keys()
+    return { joined, clients: [...clients, ...this.#moreKeys] }
+  }
 
   readonly #warnOnce = (subject: string, message: string): void => {
     if (this.#warned.has(subject) || this.#warned.size >= MAX_WARNINGS) return

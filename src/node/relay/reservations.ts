@@ -2,7 +2,9 @@ import { backoffMs } from '../../base/async/backoff.js'
 import { Repeater } from '../../base/async/repeater.js'
 import { limited } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
-import { HOP_PROTOCOL, newestDirect, relayOf, REQUEST_MS } from './circuit.js'
+import { dialSettings } from '../../libp2p/dial-settings.js'
+import { relayOf } from '../../libp2p/relay-address.js'
+import { HOP_PROTOCOL, newestDirect, REQUEST_MS } from './circuit.js'
 import { Status } from './pb/circuit.js'
 import { relayAddresses, requestReservation } from './reserve.js'
 import type { CircuitTransport } from './circuit-transport.js'
@@ -27,7 +29,7 @@ const SLOW_RETRY = { minMs: 250, maxMs: 10_000 }
 const LOST_MS = 10 * 60_000
 /** Bounds of the time until a reservation is renewed, in ms. The relay's clock may differ from this node's. */
 const RENEW = { minMs: 5_000, maxMs: 10 * 60_000 }
-/** Time limit for the dial of a relay, in ms. TCP repeats its first packet less and less often, so a new dial is quicker. */
+/** Default time limit for the dial of a relay, in ms. TCP repeats its first packet less and less often, so a new dial is quicker. */
 const DIAL_MS = 5_000
 
 interface Relay {
@@ -142,7 +144,8 @@ export class Reservations {
     const isKnown = turn === dialAt.length && newestDirect(components.connectionManager.getConnections(peer)) === undefined &&
       ((await components.peerStore.get(peer).catch(() => undefined))?.addresses.length ?? 0) > 0
     const address = isKnown ? undefined : dialAt[turn] ?? dialAt[0]
-    const connection = await limited(clock, DIAL_MS, stopping, async signal => await this.connections.open(peer, address, signal))
+    const dialMs = dialSettings(components.connectionManager).addressMs ?? DIAL_MS
+    const connection = await limited(clock, dialMs, stopping, async signal => await this.connections.open(peer, address, signal))
     await this.transport.load()
     const { status, limit, reservation } = await limited(clock, REQUEST_MS, stopping, async signal => {
       return await requestReservation(connection, signal)

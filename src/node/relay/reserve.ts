@@ -1,7 +1,7 @@
 import { isPrivate, pbStream } from '@libp2p/utils'
 import { CODE_P2P, multiaddr } from '@multiformats/multiaddr'
 import { asError } from '../../errors.js'
-import { isLoopback } from '../peers/addresses.js'
+import { isCircuit, isLoopback } from '../peers/addresses.js'
 import { HOP_PROTOCOL, MAX_CIRCUIT_STREAMS, MAX_MESSAGE_BYTES } from './circuit.js'
 import { HopMessage } from './pb/circuit.js'
 import type { Connection } from '@libp2p/interface'
@@ -41,7 +41,7 @@ export function relayAddresses (
 function parse (bytes: Uint8Array): Multiaddr[] {
   try {
     const address = multiaddr(bytes)
-    return bytes.length === 0 || address.toString().includes('/p2p-circuit') ? [] : [address]
+    return bytes.length === 0 || isCircuit(address) ? [] : [address]
   } catch {
     return []
   }

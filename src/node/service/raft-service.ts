@@ -93,7 +93,7 @@ const MEMBER_CHECK_MS = 9 * 60 * 60_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
-type Relays = Pick<RelayService, 'onKeys' | 'onPlaces' | 'places' | 'stats'>
+type Relays = Pick<RelayService, 'onKeys' | 'onPlaces' | 'onSilent' | 'places' | 'stats'>
 
 /** Everything that runs while the service is started. */
 interface Running {
@@ -145,7 +145,10 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
     this.#log = components.logger.forComponent('raft')
-    if (relays !== undefined) relays.onPlaces = this.#onConnection
+    if (relays !== undefined) {
+      relays.onPlaces = this.#onConnection
+      relays.onSilent = relay => { this.running?.directPaths.bypass(relay) }
+    }
     const patches = libp2pPatches(this.#init.patchLibp2p)
     // Before there are any connections, because the guard changes only new muxers.
     patches.guardMuxers(components.upgrader.getStreamMuxers().values())
@@ -178,15 +181,16 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       const partial = new PartialFrames(limits.partialBytes)
       const { events, logger, peerStore, registrar } = components
       const dialling = { events, logger, peerStore, registrar, peerId: components.peerId, connectionManager: dialer }
+      const dialTimeoutMs = dialer.settings.dialMs
       const links = new LinkManager(dialling, {
-        clock, random, partial,
+        clock, random, partial, dialTimeoutMs,
         maxFrameBytes: limits.frameBytes,
         maxControlQueueBytes: limits.controlQueueBytes,
         maxLogQueueBytes: limits.logQueueBytes,
         maxSnapshotStreams: limits.snapshots
       })
       const requests = { clock, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes }
-      const connections = new CommandConnections(dialling, requests)
+      const connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
       const keys: NamespaceKeys = {
         ringOf: namespace => this.#hosts.get(namespace)?.options.keys,
         hosts: namespace => this.#hosts.has(namespace)

@@ -1,8 +1,13 @@
 import { multiaddr } from '@multiformats/multiaddr'
+import { createLibp2p } from 'libp2p'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClosedError, UnavailableError } from '../../../src/errors.js'
+import { signedAddressesFirst } from '../../../src/libp2p/address-order.js'
+import { dialSettings } from '../../../src/libp2p/dial-settings.js'
 import { PeerDialer } from '../../../src/node/peers/peer-dialer.js'
 import { DialWorld, newPeer } from '../support/dial-world.js'
+import type { DialSettings } from '../../../src/libp2p/dial-settings.js'
+import type { Address } from '@libp2p/interface'
 
 const [self, peer, relay] = await Promise.all([newPeer(), newPeer(), newPeer()])
 const PUBLIC = '/ip4/11.0.0.1/tcp/4001'
@@ -21,6 +26,60 @@ beforeEach(() => {
 /** Starts a dial, and resolves with its connection or its error. */
 const open = async (options?: Parameters<PeerDialer['openConnection']>[1]): Promise<unknown> =>
   await dialer.openConnection(peer, options).catch((error: Error) => error)
+
+describe("the options of libp2p's connection manager", () => {
+  const configure = (options: object): void => {
+    Object.assign(world.dialQueue, options)
+    dialer.stop()
+    dialer = new PeerDialer(world.components, world.clock)
+  }
+
+  it('are found in a real node', async () => {
+    const addressSorter = (): 0 => 0
+    const settingsOf = async (connectionManager: object): Promise<DialSettings> => {
+      let found: object = {}
+      const spy = (components: { connectionManager: object }): object => {
+        found = components.connectionManager
+        return {}
+      }
+      await createLibp2p({ start: false, connectionManager, services: { spy } })
+      return dialSettings(found)
+    }
+    const stock = await settingsOf({ addressSorter: signedAddressesFirst })
+    expect(stock).toMatchObject({ sorter: undefined, addressMs: undefined, dialMs: 10_000 })
+    expect(['/dnsaddr/example.org', PUBLIC].map(address => stock.hasResolver(multiaddr(address)))).toEqual([true, false])
+    expect(await settingsOf({ addressSorter, addressDialTimeout: 20_000, dialTimeout: 30_000 }))
+      .toMatchObject({ sorter: addressSorter, addressMs: 20_000, dialMs: 30_000 })
+  })
+
+  it('order the addresses', async () => {
+    const order = [LOOPBACK, PRIVATE, PUBLIC]
+    configure({ addressSorter: (a: Address, b: Address) => order.indexOf(String(a.multiaddr)) - order.indexOf(String(b.multiaddr)) })
+    world.store(peer, [PUBLIC, PRIVATE], [LOOPBACK])
+    void open()
+    await world.pass(1_000)
+    expect(world.tried()).toEqual(order)
+  })
+
+  it('give a slow path more time for its answer and its handshake', async () => {
+    configure({ addressDialTimeout: 30_000 })
+    world.store(peer, [PUBLIC])
+    const opening = open()
+    await world.pass(12_000)
+    world.dials[0].answer()
+    await world.pass(12_000)
+    expect(world.dials[0].connect()).toBe(await opening)
+  })
+
+  it('resolve a name before the gater sees it', async () => {
+    configure({ resolvers: { own: { canResolve: () => true } } })
+    world.gater.denyDialMultiaddr = address => !address.toString().startsWith('/ip4/')
+    world.store(peer, ['/dns4/db.internal/tcp/4001'])
+    void open()
+    await world.pass()
+    expect([world.tried(), world.queuedAddresses]).toEqual([[], [`/dns4/db.internal/tcp/4001/p2p/${peer.toString()}`]])
+  })
+})
 
 describe('a peer with several addresses', () => {
   it('is dialled at signed addresses, then at others, then through relays, without waiting for silent ones', async () => {

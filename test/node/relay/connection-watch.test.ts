@@ -43,13 +43,15 @@ function watchedPeer (quietMs = QUIET_MS) {
     }
   }
   const components = { events, connectionManager } as unknown as RelayComponents
-  new ConnectionWatch({ components, clock, log: defaultLogger().forComponent('test'), signal: new AbortController().signal }).watch(peer, quietMs)
+  const reported: unknown[] = []
+  const context = { components, clock, log: defaultLogger().forComponent('test'), signal: new AbortController().signal }
+  new ConnectionWatch(context, silent => { reported.push(silent) }).watch(peer, quietMs)
   const pause = (): (() => void) => {
     const { promise, resolve } = Promise.withResolvers<void>()
     running = promise
     return resolve
   }
-  return { clock, events, connections, pause, states: () => connections.map(({ status }) => status) }
+  return { clock, events, connections, pause, reported, states: () => connections.map(({ status }) => status) }
 }
 
 describe('ConnectionWatch', () => {
@@ -73,6 +75,15 @@ describe('ConnectionWatch', () => {
     pause()
     await clock.advance(30_000)
     expect(states()).toEqual(['aborted'])
+  })
+
+  it('reports a peer at its first missed probe', async () => {
+    const { clock, pause, reported } = watchedPeer()
+    await clock.advance(10_000)
+    expect(reported).toEqual([])
+    pause()
+    await clock.advance(4_000)
+    expect(reported).toEqual([peer])
   })
 
   it('sends no probe while data arrives, and takes data for the response to one', async () => {

@@ -88,6 +88,11 @@ describe('a leader', async () => {
     expect(errorFromWire(name, message)).toMatchObject({ name: 'DiskFullError', outcome: 'refused' })
     expect(errorFromWire(name, 'too many requests')).toBeInstanceOf(BusyError)
   })
+
+  it('reports a snapshot without room as refused to a client, too', () => {
+    const { name, message } = failureOf(new DiskFullError('no room for a snapshot'))
+    expect(errorFromWire(name, message)).toMatchObject({ name: 'DiskFullError', outcome: 'refused' })
+  })
 })
 
 describe('writes in a group that is short of space', () => {

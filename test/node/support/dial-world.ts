@@ -33,6 +33,9 @@ export class DialWorld {
   readonly searches: Array<PromiseWithResolvers<{ multiaddrs: Multiaddr[] }>> = []
   /** Signed records in the peer store, by peer id. */
   readonly records = new Map<string, Uint8Array>()
+  /** The options of libp2p's connection manager, and the addresses that were dialed through it. */
+  readonly dialQueue: Record<string, unknown> = {}
+  readonly queuedAddresses: string[] = []
   connections: Connection[] = []
   readonly #stored = new Map<string, Address[]>()
   readonly #start: number
@@ -46,6 +49,8 @@ export class DialWorld {
       connectionGater: this.gater,
       connectionManager: {
         getConnections: (peer?: PeerId) => this.connections.filter(({ remotePeer }) => peer?.equals(remotePeer) ?? true),
+        dialQueue: this.dialQueue,
+        openConnection: async (target: Multiaddr) => await new Promise(() => { this.queuedAddresses.push(target.toString()) }),
         getDialQueue: () => this.queued.map(peerId => ({ peerId }))
       },
       peerStore: { get: async (peer: PeerId) => ({ addresses: this.#stored.get(peer.toString()) ?? [], peerRecordEnvelope: this.records.get(peer.toString()) }) },
