@@ -23,6 +23,7 @@ export interface RelayServiceInit {
   readonly relay: ResolvedRelayOptions | undefined
   /** Whether other nodes need to dial this one. */
   readonly isDialed: boolean
+  readonly isBootstrap: (peer: string) => boolean
   readonly keys: RelayContext['keys']
   readonly log: Logger
   readonly warn: (message: string, subject: string) => void
@@ -50,7 +51,7 @@ export class RelayService implements Startable {
   constructor (private readonly components: RelayComponents, private readonly init: RelayServiceInit) {}
 
   async start (): Promise<void> {
-    const { components, init: { relay, isDialed, log } } = this
+    const { components, init: { relay, isDialed, isBootstrap, log } } = this
     const { transportManager, events } = components
     const stopping = new AbortController()
     const { signal } = stopping
@@ -68,7 +69,8 @@ export class RelayService implements Startable {
       running.transport = new CircuitTransport(context, connections)
       transportManager.add(running.transport)
       if (isDialed && relay === undefined) {
-        running.reservations = new Reservations(context, connections, running.transport, () => { this.onPlaces?.() })
+        const onChange = (): void => { this.onPlaces?.() }
+        running.reservations = new Reservations(context, connections, running.transport, { isBootstrap, onChange })
       }
     }
     if (relay === undefined) return

@@ -47,6 +47,12 @@ interface Relay {
   isRefusing: boolean
 }
 
+interface ReservationsOwner {
+  /** Called when this node has gained or lost a place. */
+  readonly onChange: () => void
+  readonly isBootstrap: (peer: string) => boolean
+}
+
 /** Keeps reservations at some relays, so that peers that cannot dial this node reach it through them. */
 export class Reservations {
   readonly #relays = new Map<string, Relay>()
@@ -56,8 +62,7 @@ export class Reservations {
 
   constructor (
     private readonly context: RelayContext, private readonly connections: RelayConnections, private readonly transport: CircuitTransport,
-    /** Called when this node has gained or lost a place. */
-    private readonly onChange: () => void
+    private readonly owner: ReservationsOwner
   ) {
     const { components: { events }, signal } = context
     events.addEventListener('peer:identify', ({ detail }) => { this.#onIdentify(detail) }, { signal })
@@ -104,7 +109,9 @@ export class Reservations {
     if (peer.equals(components.peerId) || this.#useless.has(peer.toString())) return
     if (this.#relays.size >= MAX_KNOWN) {
       // A relay that has connected replaces one that never worked. Otherwise, a record with false relays could use up all places.
-      const spare = dialAt.length > 0 ? undefined : [...this.#relays.values()].find(({ published }) => published.length === 0)
+      const unused = dialAt.length > 0 ? [] : [...this.#relays.values()].filter(relay => relay.held === undefined)
+      const spare = unused.find(relay => relay.published.length === 0 && !this.#isBootstrap(relay)) ??
+        (this.#isBootstrap({ peer }) ? unused.find(relay => !this.#isBootstrap(relay)) : undefined)
       if (spare === undefined) return
       this.#forget(spare)
     }
@@ -120,7 +127,7 @@ export class Reservations {
     const { components, clock, log } = this.context
     const isLong = relay.held === undefined && clock.now() - relay.since > LOST_MS
     if (isLong) this.#publish(relay, [])
-    if (relay.held === undefined && this.#heldCount >= WANTED) return relay.published.length > 0 ? RETRY.maxMs : Infinity
+    if (!this.#hasPlaceFor(relay)) return relay.published.length > 0 ? RETRY.maxMs : Infinity
     try {
       const renewMs = await this.#reserve(relay, signal)
       if (renewMs !== undefined) return renewMs
@@ -167,22 +174,35 @@ export class Reservations {
       this.#forget(relay)
       return undefined
     }
-    if (connection.status !== 'open' || (relay.held === undefined && this.#heldCount >= WANTED)) return undefined
+    if (connection.status !== 'open' || !this.#hasPlaceFor(relay)) return undefined
     if (relay.held === undefined) log('reserved a place at the relay %p', peer)
     const addresses = relayAddresses(connection, reservation.addrs)
     Object.assign(relay, { held: connection, failures: 0, dialAt: [...addresses] })
-    this.onChange()
+    const displaced = this.#held.length > WANTED ? this.#held.findLast(other => !this.#isBootstrap(other)) : undefined
+    if (displaced !== undefined) {
+      displaced.held = undefined
+      this.#publish(displaced, [])
+    }
+    this.owner.onChange()
     this.connections.keep(connection)
     this.#publish(relay, addresses)
     return Math.min(RENEW.maxMs, Math.max(RENEW.minMs, (Number(reservation.expire) * 1_000 - clock.wall()) / 2))
   }
 
-  get #heldCount (): number { return [...this.#relays.values()].filter(({ held }) => held !== undefined).length }
+  get #held (): Relay[] { return [...this.#relays.values()].filter(({ held }) => held !== undefined) }
+
+  #isBootstrap ({ peer }: Pick<Relay, 'peer'>): boolean { return this.owner.isBootstrap(peer.toString()) }
+
+  /** A bootstrap node takes the place of another relay. Otherwise, any three peers that claim to be relays could cut this node off. */
+  #hasPlaceFor (relay: Relay): boolean {
+    const rivals = this.#isBootstrap(relay) ? this.#held.filter(other => this.#isBootstrap(other)) : this.#held
+    return relay.held !== undefined || rivals.length < WANTED
+  }
 
   #release (relay: Relay): void {
     if (relay.held === undefined) return
     relay.held = undefined
-    this.onChange()
+    this.owner.onChange()
     relay.since = this.context.clock.now()
     for (const each of this.#relays.values()) if (each.held === undefined) each.repeater.kick()
   }

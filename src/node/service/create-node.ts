@@ -146,6 +146,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       return relays = new RelayService(components as object as RelayComponents, {
         relay,
         isDialed: store !== undefined,
+        isBootstrap: id => entryPoints().some(({ peer }) => peer === id),
         keys: () => nodeKeys(raft),
         log: logger.forComponent('raft:relay'),
         warn: (message, subject) => { logger.warn(message, subject === 'open' ? 'openRelay' : 'relay') }
