@@ -1,7 +1,8 @@
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
-import { UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { endsAtRelay } from '../libp2p/relay-address.js'
 import { createNode } from '../node/service/create-node.js'
 import { isCircuit, namedPeer, peerOfAddress } from '../node/peers/addresses.js'
 import { nameResolver } from '../node/peers/dns-names.js'
@@ -43,6 +44,10 @@ export class RemoteNode implements ReachedNode {
 
   static async connect (parsed: Parsed, { signal, timeoutMs }: Omit<ClientInit, 'encryptionKey'>): Promise<RemoteNode> {
     const addresses = parsed.list('peer').map(address => checkAddress(address, '--peer'))
+    const incomplete = addresses.find(endsAtRelay)
+    if (incomplete !== undefined) {
+      throw new InvalidArgumentError(`--peer ${incomplete.toString()} names only a relay: add /p2p/ and the peer id of the node behind it`)
+    }
     const operatorToken = await readToken(parsed)
     // Without a data directory and listening addresses, this node leaves no traces.
     const node = await createNode({ signal, logger: commandLogger() })

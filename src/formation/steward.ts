@@ -266,7 +266,9 @@ export class Steward implements AsyncDisposable {
     // That pause is over. If this process is suspended from now on, the time must not count as silence of others.
     this.#checkLeading().plannedMs = 0
     const { status, health } = view
-    const { faultTolerance, faults } = safetyAtLeader(view, member => health.isActive(member), this.ports.nodes?.())
+    // The grace for a lost heartbeat is not for a member that this leader has never heard.
+    const counts = (member: MemberId): boolean => health.isActive(member) && (health.hasAnswered(member) || !health.isSilent(member))
+    const { faultTolerance, faults } = safetyAtLeader(view, counts, this.ports.nodes?.())
     this.ports.onFaultTolerance(faultTolerance, faults)
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
     return view
@@ -291,6 +293,8 @@ export class Steward implements AsyncDisposable {
     const view = known ?? this.view()
     const { status, health, options: { replaceMs, stableMs } } = view
     if (hopefulLearners(view).some(member => health.steadyFor(member) < 2 * stableMs)) return CHECK_MS
+    const isUnheard = (voter: MemberId): boolean => voter !== status.id && !health.hasAnswered(voter) && !health.isSilent(voter)
+    if (!status.quiesced && status.configuration.voters.some(isUnheard)) return CHECK_MS
     if (status.quiesced) return untilDue(view, this.ports.random())
     const isDying = ({ member }: { member: MemberId }): boolean => health.silentFor(member) > 0 && health.silentFor(member) < 2 * replaceMs
     return status.progress.some(isDying) ? CHECK_MS : Math.min(IDLE_MS, Math.max(CHECK_MS, replaceMs / 4))

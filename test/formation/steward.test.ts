@@ -243,6 +243,13 @@ describe('Steward', () => {
     expect(tolerance).toBe(0)
   })
 
+  it('gives no grace to a voter that it has never heard', async () => {
+    group.shape = { voters: ['A.1', 'B.1', 'C.1'], silent: ['C.1'] }
+    steward.setLeading(true)
+    await quiet()
+    expect(tolerance).toBe(0)
+  })
+
   describe('in a quiet group', () => {
     it('has no timer while nothing is due', async () => {
       group.shape = { voters: ['A.1', 'B.1', 'C.1'], quiesced: true }

@@ -38,7 +38,7 @@ describe.skipIf(missing !== undefined)(`homes that reach each other only through
     return await Promise.all(names.map(async name => network.start(await network.home(name), ...joins, ...key, ...args)))
   }
 
-  it('say that a node may fail only while they have two relays, and survive the loss of either one', async () => {
+  it('say that a node may fail only while they have two relays, and survive the death of one and the freeze of the other', async () => {
     const hosts = [await network.server('r1'), await network.server('r2')]
     const relays = hosts.map(startRelay)
     const [a, b] = await startHomes(['a', 'b', 'c'], hosts, '--namespace', NS, '--expect', '3')
@@ -49,14 +49,15 @@ describe.skipIf(missing !== undefined)(`homes that reach each other only through
     }
     for (const [i, host] of hosts.entries()) {
       await expect.poll(health, WAIT).toEqual([1, [1, 1, 1]])
-      await relays[i].kill()
+      if (i === 0) await relays[i].kill()
+      else relays[i].signal('SIGSTOP')
       await expect.poll(health, WAIT).toEqual([0, [0, 0, 0]])
       await output(b.run('set', NS, 'lost', host.name, ...key))
       expect(await output(a.run('get', NS, 'lost', ...key))).toBe(host.name)
       const members = await output(a.run('members', NS, ...key))
       expect(members).toMatch(/^relayed: [abc] and [abc] through \S+ \(no other relay\)$/m)
       expect(members).toMatch(/^fault: nodes .* reach each other only through /m)
-      relays[i] = startRelay(host)
+      if (i === 0) startRelay(host)
     }
   })
 
@@ -71,6 +72,7 @@ describe.skipIf(missing !== undefined)(`homes that reach each other only through
     const visitor = await network.home('visitor')
     const { members } = JSON.parse(await output(homes[0].run('members', NS, '--json', ...key))) as { members: Array<{ addresses: string[] }> }
     const circuit = members.flatMap(({ addresses }) => addresses).find(address => address.includes('/p2p-circuit')) as string
+    expect((await runCli(['keys', NS, '--peer', circuit.replace(/\/p2p\/\w+$/, '')], visitor)).err).toMatch(/names only a relay/)
     const visit = async (...args: string[]): Promise<string> => await output(runCli([...args, '--peer', circuit, ...key], visitor))
 
     const rows = join(network.directory, 'rows.jsonl')

@@ -32,12 +32,16 @@ export class ConnectionWatch {
   /** Time without received data after which a connection is probed, in ms, by peer. */
   readonly #quietMs = new Map<string, number>()
   readonly #watched = new Set<Connection>()
+  /** Connections that have missed a probe, and are still being checked. */
+  readonly #silent = new Set<Connection>()
   readonly #checks = new WeakMap<Connection, Promise<void>>()
 
   constructor (
     private readonly context: Pick<RelayContext, 'components' | 'clock' | 'log' | 'signal'>,
     /** Called each time that a peer has not responded to a probe in time. It may still be alive. */
-    private readonly onSilent: (peer: PeerId) => void
+    private readonly onSilent: (peer: PeerId) => void,
+    /** Called when the result of {@link isSilent} has changed for a peer. */
+    private readonly onChange: () => void
   ) {
     const { components: { events }, signal } = context
     events.addEventListener('connection:open', ({ detail }) => { this.#follow(detail) }, { signal })
@@ -53,10 +57,16 @@ export class ConnectionWatch {
     for (const connection of connections) this.#follow(connection)
   }
 
+  /** Returns whether a connection to the peer has missed a probe, and has shown no life since. */
+  isSilent (peer: string): boolean { return [...this.#silent].some(({ remotePeer }) => remotePeer.toString() === peer) }
+
   /** Probes a connection now, and aborts it if it is dead. Never rejects. */
   async check (connection: Connection): Promise<void> {
     const check = this.#checks.get(connection) ??
-      this.#check(connection).catch(this.#onError).finally(() => this.#checks.delete(connection))
+      this.#check(connection).catch(this.#onError).finally(() => {
+        this.#checks.delete(connection)
+        if (this.#silent.delete(connection)) this.onChange()
+      })
     this.#checks.set(connection, check)
     await check
   }
@@ -108,6 +118,8 @@ export class ConnectionWatch {
     let second: Second | undefined
     for (let round = 0; round < ROUNDS && second === undefined; round++) {
       if (!await staysSilent()) return
+      this.#silent.add(connection)
+      this.onChange()
       this.onSilent(connection.remotePeer)
       second = await this.#secondConnection(connection, responded.signal)
     }

@@ -57,7 +57,7 @@ export class RelayService implements Startable {
     const { signal } = stopping
     setMaxListeners(0, signal)
     const context: RelayContext = { components, clock: systemClock, log, signal, keys: this.#keys, warnOnce: this.#warnOnce }
-    const watch = new ConnectionWatch(context, peer => { this.onSilent?.(peer) })
+    const watch = new ConnectionWatch(context, peer => { this.onSilent?.(peer) }, () => { this.onPlaces?.() })
     const running: Running = this.#running = { stopping, watch }
     const connections = new RelayConnections(context, watch, new KeyProver(context, relay?.keys))
     if (transportManager.getTransports().some(transport => transport[Symbol.toStringTag] === STOCK_TRANSPORT)) {
@@ -91,8 +91,11 @@ export class RelayService implements Startable {
   /** The addresses of this node at its relays. */
   get addresses (): readonly Multiaddr[] { return this.#running?.reservations?.addresses ?? [] }
 
-  /** Peer ids of the relays at which this node has a place. Undefined if this service makes no reservations. */
-  get places (): readonly string[] | undefined { return this.#running?.reservations?.places }
+  /** Peer ids of the relays that respond, and have a place for this node. Undefined if this service makes no reservations. */
+  get places (): readonly string[] | undefined {
+    const running = this.#running
+    return running?.reservations?.places.filter(relay => !running.watch.isSilent(relay))
+  }
 
   /** Undefined unless this node is a relay. */
   stats (): RelayStats | undefined { return this.#running?.server?.stats() }

@@ -45,13 +45,15 @@ function watchedPeer (quietMs = QUIET_MS) {
   const components = { events, connectionManager } as unknown as RelayComponents
   const reported: unknown[] = []
   const context = { components, clock, log: defaultLogger().forComponent('test'), signal: new AbortController().signal }
-  new ConnectionWatch(context, silent => { reported.push(silent) }).watch(peer, quietMs)
+  const silences: boolean[] = []
+  const watch: ConnectionWatch = new ConnectionWatch(context, silent => { reported.push(silent) }, () => { silences.push(watch.isSilent(String(peer))) })
+  watch.watch(peer, quietMs)
   const pause = (): (() => void) => {
     const { promise, resolve } = Promise.withResolvers<void>()
     running = promise
     return resolve
   }
-  return { clock, events, connections, pause, reported, states: () => connections.map(({ status }) => status) }
+  return { clock, events, connections, pause, reported, silences, states: () => connections.map(({ status }) => status) }
 }
 
 describe('ConnectionWatch', () => {
@@ -63,6 +65,16 @@ describe('ConnectionWatch', () => {
     connections[1].isSilent = true
     await clock.advance(6_000)
     expect(states()).toEqual(['aborted', 'aborted', 'open'])
+  })
+
+  it('calls a peer silent from its first missed probe until it responds', async () => {
+    const { clock, pause, silences } = watchedPeer()
+    const resume = pause()
+    await clock.advance(4_000)
+    expect(silences).toEqual([true])
+    resume()
+    await clock.advance(2_000)
+    expect(silences).toEqual([true, false])
   })
 
   it('keeps the connection to a peer that pauses, and closes it if the peer stays away', async () => {
