@@ -50,6 +50,7 @@ const REASONS = {
   short: 'is short of disk space',
   full: 'has a full disk'
 }
+const ONLY_THROUGH = 'reach each other only through'
 const GROWTH_REFUSED = 'writes that need more space are refused'
 
 /**
@@ -102,7 +103,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
 /** Says why no voter may fail, for a group whose fault tolerance is below 1. */
 export function describeShortfall ({ faultTolerance: mayFail, faults }: GroupSafety): string {
   const state = mayFail < 0 ? 'the majority of the voters is lost' : 'no voter may fail now'
-  return faults.length === 0 ? state : `${state}: ${faults.join(', and ')}`
+  const remedy = mayFail === 0 && faults.some(fault => fault.includes(ONLY_THROUGH)) ? '. Another relay would help' : ''
+  return faults.length === 0 ? state : `${state}: ${faults.join(', and ')}${remedy}`
 }
 
 /** Returns whether the group is sure to commit after the death of the nodes in `dead`. */
@@ -135,6 +137,6 @@ function relaysOfPath ({ relay, spares = [] }: WeakPath): string[] { return rela
 function describePath (path: WeakPath, { describe }: NodeFacts): string {
   const [a, b] = path.ends
   const relays = relaysOfPath(path).map(relay => describe(relay))
-  const how = relays.length === 0 ? 'do not reach each other' : `reach each other only through ${relays.join(' or ')}`
+  const how = relays.length === 0 ? 'do not reach each other' : `${ONLY_THROUGH} ${relays.join(' or ')}`
   return `nodes ${describe(a)} and ${describe(b)} ${how}`
 }

@@ -113,6 +113,19 @@ describe.each([['connections are refused', false], ['packets vanish', true]])('t
     })
   })
 
+  it('are known to the third node as soon as it leads again after a restart', async () => {
+    await inMacrotask(() => {
+      const triangle = apart()
+      const { leader, world } = triangle
+      leader.crash()
+      world.watch.started(leader)
+      leader.start()
+      triangle.until('it has a leader', () => hostOf(leader)?.leader !== undefined)
+      triangle.await('it leads', async () => { await hostOf(leader).cluster.transferLeadership(leader.peer) })
+      expect(whyNotReady(triangle, async () => { await hostOf(leader).cluster.ready({ timeout: 10_000 }) })).toMatch(/no voter may fail/)
+    })
+  })
+
   it('count again within seconds after the repair, and the group then survives the loss of its leader', async () => {
     await inMacrotask(() => {
       const triangle = apart()

@@ -24,7 +24,8 @@ async function runRestore (parsed: Parsed, { signal, output }: RunContext): Prom
   const { clusterId, header } = await restoreGroup(createReadStream(path), { dataDir, namespace, encryptionKey, signal })
   printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
     `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
-    `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}. Other nodes can then join`
+    `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
+    '--listen. Other nodes can then join'
   ])
   return 0
 }

@@ -57,7 +57,11 @@ export class NodeHealth implements EngineObserver {
 
   constructor (private readonly init: NodeHealthInit) {
     this.#facts = { ...NO_NODE_FACTS, describe: init.describe }
-    this.#reports = new HealthReports({ ...init, own: () => this.#own, onChange: () => { this.#plan() } })
+    const onChange = (): void => {
+      this.#updateFacts()
+      this.#plan()
+    }
+    this.#reports = new HealthReports({ ...init, own: () => this.#own, onChange })
   }
 
   get facts (): NodeFacts { return this.#facts }
@@ -90,6 +94,8 @@ export class NodeHealth implements EngineObserver {
   onLink (peer: string): void {
     this.#linkAges.delete(peer)
     this.#reports.forget(peer)
+    // At once, because a deploy asks a node that has restarted whether it is ready.
+    if (!this.#isStopped) this.#reports.send(this.init.engine.neighbours)
     this.#plan()
   }
 
@@ -143,7 +149,8 @@ export class NodeHealth implements EngineObserver {
 
   #pathTo (peer: string): HealthReport['paths'] {
     const { engine, relayTo } = this.init
-    if (!engine.network.isUp(peer)) return this.#isSettled(peer) ? [{ peer }] : []
+    // A relayed link that is interrupted for a moment has not become a direct one.
+    if (!engine.network.isUp(peer)) return this.#isSettled(peer) ? [{ peer }] : this.#own.paths.filter(path => path.peer === peer)
     const relay = relayTo?.(peer)
     return relay === undefined ? [] : [{ peer, relay }]
   }
@@ -155,12 +162,16 @@ export class NodeHealth implements EngineObserver {
     const byPair = new Map<string, WeakPath>()
     const reports = new Map([[self, this.#own], ...this.#reports.all])
     const placesOf = (peer: string): string[] => reports.get(peer)?.relays.slice(0, MAX_RELAYS) ?? []
+    const misses = (from: string, to: string): boolean => {
+      return reports.get(from)?.paths.slice(0, MAX_PATHS).some(({ peer, relay }) => peer === to && relay === undefined) === true
+    }
     for (const [from, report] of reports) {
       if (report.stalled) stalled.push(from)
       for (const { peer, relay } of report.paths.slice(0, MAX_PATHS)) {
         const ends = [from, peer].sort() as [string, string]
-        // A node that is down or has just returned is no news. Each group sees for itself which members this node does not reach.
-        if (relay === undefined && (ends.includes(self) || !ends.every(runs))) continue
+        // A node that is down or has just returned is no news, unless it reports the same. Each group sees for itself which members this
+        // node does not reach.
+        if (relay === undefined && (ends.includes(self) || !(ends.every(runs) || misses(peer, from)))) continue
         const spares = relay === undefined ? [] : placesOf(from).filter(other => other !== relay && placesOf(peer).includes(other))
         if (relay === undefined || !byPair.has(ends.join())) byPair.set(ends.join(), { ends, relay, spares })
       }

@@ -15,7 +15,7 @@ const TIMEOUT_MS = 5_000
 /** Maximum number of peers that a message names. */
 const MAX_NAMED = 4
 const REMEDY = 'Start a node that all can reach with relay: true, or forward a port to each node, ' +
-  'or set announce to an address that the others can dial'
+  'or set announce to an address that the others can dial. If a relay runs, each node needs its key, and a version that knows relays'
 
 export interface MissingPathsInit {
   readonly node: NodeContext
