@@ -63,8 +63,7 @@ export class MissingPaths {
     this.#gap = gap
     const peers = gap !== undefined && 'apart' in gap ? gap.apart : this.unreached
     // The reason of a failed dial may change with each attempt, so only the first one is news.
-    const { lastDialFailure } = this.init.node
-    const summary = peers.map(peer => `${peer} ${lastDialFailure?.(peer) === undefined} ${this.#addressesOf(peer).length}`).join()
+    const summary = peers.map(peer => `${peer} ${this.#whyDialFailed(peer) === undefined} ${this.#addressesOf(peer).length}`).join()
     if (summary === this.#reported) return
     this.#reported = summary
     const { description } = this
@@ -119,11 +118,17 @@ export class MissingPaths {
     return exchange.addressesOf(peer) ?? addresses.signedBy(peer) ?? peers.addressesOf(peer).map(String)
   }
 
+  /** A dial that began before any address was known says nothing about the addresses that are known now. */
+  #whyDialFailed (peer: string): string | undefined {
+    const failure = this.init.node.lastDialFailure?.(peer)
+    return failure !== undefined && failure.addresses.length > 0 ? failure.reason : undefined
+  }
+
   #describe (peer: string): string {
-    const { names, addressBook, lastDialFailure } = this.init.node
+    const { names, addressBook } = this.init.node
     const name = names?.nameOf(peer) ?? addressBook?.nameOf(peer)
     const signed = this.#addressesOf(peer).map(address => address.replace(`/p2p/${peer}`, ''))
-    const where = lastDialFailure?.(peer)?.reason ?? (signed.length === 0 ? 'no address is known' : `at ${signed.join(', ')}`)
+    const where = this.#whyDialFailed(peer) ?? (signed.length === 0 ? 'no address is known' : `at ${signed.join(', ')}`)
     return `${name === undefined ? '' : `${name} `}${peer} (${where})`
   }
 }
