@@ -17,6 +17,3 @@ export function relayOf (address: Multiaddr): RelayAddress | undefined {
     return undefined
   }
 }
-
-/** Returns whether an address at a relay lacks the peer behind it. Its last peer id is then that of the relay. */
-export function endsAtRelay (address: Multiaddr): boolean { return address.getComponents().at(-1)?.name === 'p2p-circuit' }

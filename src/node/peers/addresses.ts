@@ -48,3 +48,6 @@ export function isLoopback (address: Multiaddr): boolean {
 
 /** Returns whether an address leads through a relay. */
 export function isCircuit (address: Multiaddr): boolean { return address.getComponents().some(({ name }) => name === 'p2p-circuit') }
+
+/** Returns whether an address at a relay lacks the peer behind it. Its last peer id is then that of the relay. */
+export function endsAtRelay (address: Multiaddr): boolean { return address.getComponents().at(-1)?.name === 'p2p-circuit' }

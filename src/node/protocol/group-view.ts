@@ -1,6 +1,5 @@
 import { hex } from '../../base/bytes.js'
 import { commandSetOf } from '../../base/command-set.js'
-import { endsAtRelay } from '../../libp2p/relay-address.js'
 import { LATENCY_BOUNDS } from '../../engine/loop/apply-latency.js'
 import { incarnationOf, peerIdOf, peerOf } from '../../wire/index.js'
 import type { ClusterState, ClusterStats, Member } from '../../api/api.js'
@@ -46,7 +45,7 @@ export function viewMembers (group: GroupHandle, addressesOf: (peer: string) => 
       voter: isVoter(configuration, member),
       leader: member === leader,
       self: member === group.self,
-      addresses: addressesOf(peer).map(address => endsAtRelay(address) ? address.encapsulate(`/p2p/${peer}`) : address)
+      addresses: addressesOf(peer)
     }
   })
 }

@@ -1,3 +1,4 @@
+import { endsAtRelay } from '../../peers/addresses.js'
 import { EncryptionKeyError, NamespaceDeletedError, UnknownNamespaceError } from '../../../errors.js'
 import { Candidates } from '../../../formation/index.js'
 import { OtherGroups } from './other-groups.js'
@@ -132,7 +133,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   addressesOf (peer: string): Multiaddr[] {
     const { self, components, addressBook } = this.init.node
     if (peer === self.toString()) return components.addressManager.getAddresses()
-    return addressBook?.addressesOf(peer) ?? []
+    return addressBook?.addressesOf(peer).map(address => endsAtRelay(address) ? address.encapsulate(`/p2p/${peer}`) : address) ?? []
   }
 
   /** Asks a peer who the members are. */
