@@ -24,6 +24,8 @@ interface Locked { readonly unlock: Release, readonly directory?: FileHandle }
 const O_EXLOCK = 0x20
 /** Length of the address of a Unix socket on Linux. Some versions of Node fill shorter names up to it, and others do not. */
 const SOCKET_NAME_LENGTH = 107
+/** The garbage collector would close the directory of a store that is never closed, but not the socket that is named after its inode. */
+const lockedDirectories = new Set<FileHandle>()
 
 /**
  * Locks a data directory, which must exist. Take this lock before LevelDB opens the directory, and before anything else opens its file
@@ -77,8 +79,10 @@ async function lock (path: string): Promise<Locked> {
   const directory = await open(path, hasAbstractSockets ? constants.O_RDONLY : constants.O_RDONLY | constants.O_NONBLOCK | O_EXLOCK)
   try {
     const unbind = hasAbstractSockets ? await bindName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
+    lockedDirectories.add(directory)
     const unlock = async (): Promise<void> => {
       await unbind?.()
+      lockedDirectories.delete(directory)
       await directory.close()
     }
     return { unlock, directory }

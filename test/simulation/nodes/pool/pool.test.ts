@@ -11,7 +11,7 @@ describe('a pool under faults', () => {
   })
 
   it('creates a name again whose second voter is lost before the group is ready', async () => {
-    const { acknowledged } = await inMacrotask(() => crashAtStep(3, { operation: 'creation', crash: 'loss', step: 51 }, {}))
+    const { acknowledged } = await inMacrotask(() => crashAtStep(3, { operation: 'creation', crash: 'loss', step: 52 }, {}))
     expect(acknowledged).toBe(4)
   })
 })
