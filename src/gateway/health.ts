@@ -15,8 +15,9 @@ type Check = (cluster: Cluster, isServed?: boolean) => string | undefined
 const canSpareThisNode: Check = (cluster, isServed) => {
   const stats = cluster.stats()
   // The group has lost a failed member already, and a restart may bring it back.
-  const isRelay = carriesLinks(stats, cluster)
-  if (!isRelay && (stats.state === 'failed' || !isVoter(stats, cluster))) return undefined
+  const self = cluster.members().find(member => member.self)?.peer.toString()
+  const isRelay = stats.relayed?.some(({ between, relay }) => relay === self && between.every(peer => isVoter(stats, peer))) === true
+  if (!isRelay && (stats.state === 'failed' || !isVoter(stats, self))) return undefined
   if (stats.faultTolerance === undefined) {
     return `${stats.leader === undefined ? 'there is no leader' : 'the leader is new'}, so it is not known how many voters may fail`
   }
@@ -29,16 +30,8 @@ const canSpareThisNode: Check = (cluster, isServed) => {
   return describeShortfall({ faultTolerance, faults: isServed === true ? faults : [] })
 }
 
-const isVoter = ({ configuration: { voters, outgoing } }: ClusterStats, cluster: Cluster): boolean => {
-  const self = cluster.members().find(member => member.self)
-  return self !== undefined && [...voters, ...outgoing].some(voter => voter.startsWith(`${self.peer.toString()}.`))
-}
-
-/** Checks whether the link between two voters depends on this node as its relay. */
-const carriesLinks = ({ relayed = [], configuration: { voters, outgoing } }: ClusterStats, cluster: Cluster): boolean => {
-  const self = cluster.members().find(member => member.self)?.peer.toString()
-  const votes = (peer: string): boolean => [...voters, ...outgoing].some(voter => voter.startsWith(`${peer}.`))
-  return relayed.some(({ between, relay }) => relay === self && between.every(votes))
+function isVoter ({ configuration: { voters, outgoing } }: ClusterStats, peer: string | undefined): boolean {
+  return peer !== undefined && [...voters, ...outgoing].some(voter => voter.startsWith(`${peer}.`))
 }
 
 export function checkAlive (raft: Raft): Health {
