@@ -12,6 +12,8 @@ export const NODES = 'pool/node/'
 export const PRESENCE = 'pool/up/'
 /** Name of the election of the planner. */
 export const PLANNER = 'pool-planner'
+/** Version of the directory's rows that this node knows. A node that names none has version 1. */
+export const POOL_VERSION = 2
 
 /** Returns the prefix of a node's assignments: a copy of each placement that names it. The key of the prefix itself has its seat. */
 export const assignmentsOf = (peer: string): string => `at/${peer}/`
@@ -40,10 +42,20 @@ export interface NodeRecord {
   readonly addresses: readonly string[]
   readonly draining?: boolean
   readonly lost?: boolean
+  /** The node's {@link POOL_VERSION} at its last start. */
+  readonly version?: number
 }
 
 /** A row that lasts as long as its node keeps a lease alive. */
-export interface Presence { readonly copies: number, readonly diskStalled?: true | undefined }
+export interface Presence {
+  readonly copies: number
+  readonly diskStalled?: true | undefined
+  readonly version?: number
+}
+
+/** Whether the node of a record or a presence is too old to know the states and fields of {@link POOL_VERSION}. */
+export const isOldNode = ({ version = 1 }: NodeRecord | Presence): boolean => version < POOL_VERSION
+
 export interface Settings { readonly replicas: number }
 /** How a node takes part in the directory. */
 export type Seat = 'member' | 'client'

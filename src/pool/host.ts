@@ -4,7 +4,7 @@ import { TaskLimit } from '../base/async/task-limit.js'
 import { logFailure } from '../base/log.js'
 import { revokeSoon } from '../recipes/lock/ticket.js'
 import { Copy, HOSTED } from './copy.js'
-import { assignmentsOf, PRESENCE, SETTINGS } from './directory.js'
+import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS } from './directory.js'
 import { follow } from './follow.js'
 import { loop } from './loop.js'
 import { DEFAULT_REPLICAS } from './options.js'
@@ -83,12 +83,13 @@ export class Host {
     const { signal } = ended
     const look = (): string => JSON.stringify({
       copies: [...this.#copies.values()].filter(copy => copy.isWished).length,
-      diskStalled: isDiskStalled() || undefined
+      diskStalled: isDiskStalled() || undefined,
+      version: POOL_VERSION
     } satisfies Presence)
     const present = (value: string): TxnOperation => ({ type: 'set', key: PRESENCE + self, value, lease: lease.id })
     try {
       let reported = look()
-      await directory.changeNode(self, before => ({ name, zone, addresses: addresses(), draining: before?.draining }), {
+      await directory.changeNode(self, before => ({ name, zone, addresses: addresses(), draining: before?.draining, version: POOL_VERSION }), {
         signal, also: [present(reported)]
       })
       for (;;) {
