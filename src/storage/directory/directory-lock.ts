@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { createServer } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { Level } from 'level'
 import { StoreInUseError } from '../../errors.js'
 import { directoryName } from './directory-name.js'
@@ -24,6 +24,8 @@ interface Locked { readonly unlock: Release, readonly directory?: FileHandle }
 const O_EXLOCK = 0x20
 /** Length of the address of a Unix socket on Linux. Some versions of Node fill shorter names up to it, and others do not. */
 const SOCKET_NAME_LENGTH = 107
+/** Longest wait for a socket that has the name and accepts no connection, in ms. */
+const SILENT_HOLDER_MS = 2_000
 /** The garbage collector would close the directory of a store that is never closed, but not the socket that is named after its inode. */
 const lockedDirectories = new Set<FileHandle>()
 
@@ -78,7 +80,7 @@ async function lock (path: string): Promise<Locked> {
   // While the directory is open, no new directory gets its inode number, even if this one is deleted.
   const directory = await open(path, hasAbstractSockets ? constants.O_RDONLY : constants.O_RDONLY | constants.O_NONBLOCK | O_EXLOCK)
   try {
-    const unbind = hasAbstractSockets ? await bindName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
+    const unbind = hasAbstractSockets ? await takeName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
     lockedDirectories.add(directory)
     const unlock = async (): Promise<void> => {
       await unbind?.()
@@ -90,6 +92,24 @@ async function lock (path: string): Promise<Locked> {
     await directory.close()
     throw error
   }
+}
+
+/**
+ * Like {@link bindName}, but waits for a socket that is about to close. A child process has a copy of every socket of its parent until it
+ * runs its program, so a name outlives its release if another thread starts a child at that moment.
+ */
+async function takeName (name: string): Promise<Release> {
+  try {
+    return await bindName(name)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error
+  }
+  // A holder that runs ends this connection at once. A copy never accepts it, so it ends when the name is free.
+  await new Promise(resolve => {
+    const socket = connect(name).setTimeout(SILENT_HOLDER_MS, () => { socket.destroy() })
+    socket.on('error', () => { /* The second attempt tells whether the name is free. */ }).on('close', resolve).resume()
+  })
+  return await bindName(name)
 }
 
 /** Binds a name that only one socket can have, and that has no file. The socket serves nothing. */
