@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { ExactlyOnce, importEntries, KeyRing, openCommandSession, restoreGroup } from '../../src/index.js'
-import { LocalNodes } from '../support/local-nodes.js'
-import type { Client, Cluster, Command, JoinOptions, Session, StateMachine } from '../../src/index.js'
+import { ExactlyOnce, importEntries, KeyRing, openCommandSession, restoreGroup } from '../../../src/index.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+import type { Client, Cluster, Command, JoinOptions, Session, StateMachine } from '../../../src/index.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array | undefined): string | undefined => bytes === undefined ? undefined : new TextDecoder().decode(bytes)

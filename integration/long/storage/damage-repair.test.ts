@@ -1,10 +1,10 @@
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
-import { StoreCorruptError } from '../../src/index.js'
-import { changeValue, damageRunning, damageStopped, directory, expectRepaired, fill, form, NS, PATIENCE, start, stop, storedRow, useDamagedGroup, warnings } from './damaged-group.js'
-import type { Command, StateMachine } from '../../src/index.js'
-import type { Member } from './damaged-group.js'
+import { StoreCorruptError } from '../../../src/index.js'
+import { changeValue, damageRunning, damageStopped, directory, expectRepaired, fill, form, NS, PATIENCE, start, stop, storedRow, useDamagedGroup, warnings } from '../../storage/damaged-group.js'
+import type { Command, StateMachine } from '../../../src/index.js'
+import type { Member } from '../../storage/damaged-group.js'
 
 useDamagedGroup()
 

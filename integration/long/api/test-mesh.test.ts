@@ -3,10 +3,10 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { generateEncryptionKey } from '../../src/index.js'
-import { testMesh } from '../../src/testing/index.js'
-import type { Command, StateMachine } from '../../src/index.js'
-import type { TestMeshOptions, TestNode } from '../../src/testing/index.js'
+import { generateEncryptionKey } from '../../../src/index.js'
+import { testMesh } from '../../../src/testing/index.js'
+import type { Command, StateMachine } from '../../../src/index.js'
+import type { TestMeshOptions, TestNode } from '../../../src/testing/index.js'
 
 class Counter implements StateMachine {
   count = 0

@@ -1,14 +1,14 @@
-import type { LinkNode} from './wire-link-nodes.js';
-import { clusterId, linkNode, linked } from './wire-link-nodes.js'
-import { Inbox, introduce, wireNode } from './wire-nodes.js'
+import type { LinkNode} from '../../wire/wire-link-nodes.js';
+import { clusterId, linkNode, linked } from '../../wire/wire-link-nodes.js'
+import { Inbox, introduce, wireNode } from '../../wire/wire-nodes.js'
 import { afterEach, describe, expect, it } from 'vitest'
-import { FramedStream } from '../../src/wire/stream/framed-stream.js'
-import { encodeBatches, encodeHello, decodeLinkFrame } from '../../src/wire/link/link-frames.js'
-import { encodeGroupMessages } from '../../src/wire/link/messages.js'
-import type { LinkFrame } from '../../src/wire/link/pb/transport.js'
-import { TRANSPORT_PROTOCOL } from '../../src/wire/index.js'
-import type { LinkOptions } from '../../src/wire/index.js'
-import type { WireNode } from './wire-nodes.js'
+import { FramedStream } from '../../../src/wire/stream/framed-stream.js'
+import { encodeBatches, encodeHello, decodeLinkFrame } from '../../../src/wire/link/link-frames.js'
+import { encodeGroupMessages } from '../../../src/wire/link/messages.js'
+import type { LinkFrame } from '../../../src/wire/link/pb/transport.js'
+import { TRANSPORT_PROTOCOL } from '../../../src/wire/index.js'
+import type { LinkOptions } from '../../../src/wire/index.js'
+import type { WireNode } from '../../wire/wire-nodes.js'
 
 describe('links', () => {
   const nodes: LinkNode[] = []

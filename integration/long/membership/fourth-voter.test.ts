@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { serveHttp } from '../../src/gateway/index.js'
-import { createNode } from '../../src/index.js'
-import type { Cluster, JoinOptions, RaftNode } from '../../src/index.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import { createNode } from '../../../src/index.js'
+import type { Cluster, JoinOptions, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/four'
 const wait = { timeout: 30_000 }
