@@ -26,7 +26,7 @@ export const layers = {
   },
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
   'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure', '.'] },
-  'backup': { uses: ['raft', 'crypto', 'storage', 'machine'] },
+  'backup': { uses: ['raft', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },
   'pool': { uses: ['raft', 'recipes', 'api'] },

@@ -145,6 +145,8 @@ export class GroupFailedError extends RaftMeshError {
 
 /** A backup is damaged, incomplete or not one at all. Nothing was restored. */
 export class BackupError extends RaftMeshError { static override readonly name: string = 'BackupError' }
+/** The directory or bucket of the backups cannot be reached, read or written. This says nothing about the backups in it. */
+export class BackupStoreError extends RaftMeshError { static override readonly name: string = 'BackupStoreError' }
 
 /**
  * Start of the message of a DiskFullError that refuses a write. It travels as a BusyError, because older versions take an error that they

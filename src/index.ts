@@ -73,6 +73,6 @@ export {
 export { generateEncryptionKey, KeyRing } from './crypto/index.js'
 export type { EncryptionKey, KeyRingInit, Secret } from './crypto/index.js'
 export { DiskFullError, StoreIOError, StorePermissionError, TooManyOpenFilesError } from './errors.js'
-export { QuotaExceededError } from './errors.js'
+export { BackupStoreError, QuotaExceededError } from './errors.js'
 export type { Outcome } from './errors.js'
 export * from './deprecated.js'

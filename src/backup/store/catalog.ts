@@ -1,0 +1,93 @@
+import { parsePath } from './layout.js'
+import type { BackupName } from './layout.js'
+import type { TargetFile } from './target.js'
+
+/**
+ * The standing of a group among all that have backups of one namespace.
+ *
+ * - `current`: a restore takes its backups.
+ * - `rival`: it is one of several groups that could be the right one. A restore needs a cluster id.
+ * - `replaced`: a restored or recovered group has taken its place.
+ * - `deleted`: it was deleted on purpose.
+ */
+export type BackupStanding = 'current' | 'rival' | 'replaced' | 'deleted'
+
+/** A complete backup in a store, which was read back after it was written. */
+export interface StoredBackup extends BackupName {
+  /** Size of the file. */
+  readonly bytes: number
+  /** Path of the file, relative to the store. */
+  readonly path: string
+}
+
+/** A stored backup, with the standing of its group. */
+export interface ListedBackup extends StoredBackup { readonly standing: BackupStanding }
+
+/** The backups of one namespace. */
+export interface NamespaceBackups {
+  readonly namespace: string
+  /** The backups of all its groups. Those of one group are together, the newest first. */
+  readonly backups: readonly ListedBackup[]
+  /** True if each group was deleted or replaced. */
+  readonly deleted: boolean
+}
+
+/** A restored or recovered group takes its first log index from the clock, which gives more than this. Other groups count from 1. */
+const LEAST_SUCCESSOR_INDEX = 1e13
+/** The clocks of two nodes may differ by this much before an old group seems to have outlived its successor. */
+const CLOCK_TOLERANCE_MS = 5 * 60 * 1_000
+
+const compareText = (a: string, b: string): number => a < b ? -1 : Number(a > b)
+
+/** Orders the backups of one group. Every node gets the same order, whatever its clock says. */
+export const newestFirst = (a: StoredBackup, b: StoredBackup): number => b.index - a.index || compareText(b.path, a.path)
+
+/** Returns the backup that a file is, or undefined. */
+export function backupOf ({ path, bytes }: Pick<TargetFile, 'path' | 'bytes'>): StoredBackup | undefined {
+  const name = parsePath(path)?.backup
+  return name === undefined ? undefined : { ...name, bytes, path }
+}
+
+interface Group { readonly backups: StoredBackup[], isDeleted: boolean }
+
+/** Sorts files into namespaces, in the order of their names. It leaves out foreign files, and namespaces that have only markers. */
+export function catalogOf (files: readonly TargetFile[]): NamespaceBackups[] {
+  const namespaces = new Map<string, Map<string, Group>>()
+  for (const file of files) {
+    const backup = backupOf(file)
+    const owner = backup ?? parsePath(file.path)
+    if (owner === undefined) continue
+    const groups = namespaces.get(owner.namespace) ?? new Map<string, Group>()
+    const group = groups.get(owner.clusterId) ?? { backups: [], isDeleted: false }
+    namespaces.set(owner.namespace, groups.set(owner.clusterId, group))
+    if (backup === undefined) group.isDeleted = true
+    else group.backups.push(backup)
+  }
+  return [...namespaces].sort(([a], [b]) => compareText(a, b))
+    .map(([namespace, groups]) => judge(namespace, [...groups.values()].filter(group => group.backups.length > 0)))
+    .filter(({ backups }) => backups.length > 0)
+}
+
+function judge (namespace: string, groups: Group[]): NamespaceBackups {
+  for (const { backups } of groups) backups.sort(newestFirst)
+  groups.sort(({ backups: [a] }, { backups: [b] }) => compareText(b.createdAt, a.createdAt) || newestFirst(a, b))
+  const living = groups.filter(group => !group.isDeleted && !groups.some(other => replaces(other, group)))
+  const backups = groups.flatMap(group => {
+    const ended = group.isDeleted ? 'deleted' : 'replaced'
+    const standing: BackupStanding = living.includes(group) ? living.length === 1 ? 'current' : 'rival' : ended
+    return group.backups.map(backup => ({ ...backup, standing }))
+  })
+  return { namespace, backups, deleted: living.length === 0 }
+}
+
+/** Only an operator makes a successor, by a restore or a recovery. It replaces a group that has made no backup since. */
+function replaces (successor: Group, old: Group): boolean {
+  // A name may be created again right after its deletion, well within the tolerance.
+  if (successor.isDeleted && oldestOf(old).createdAt > successor.backups[0].createdAt) return false
+  const first = oldestOf(successor)
+  const [last] = old.backups
+  return first.index >= LEAST_SUCCESSOR_INDEX && first.index > last.index &&
+    Date.parse(last.createdAt) <= Date.parse(first.createdAt) + CLOCK_TOLERANCE_MS
+}
+
+const oldestOf = ({ backups }: Group): StoredBackup => backups[backups.length - 1]

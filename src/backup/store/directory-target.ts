@@ -1,0 +1,116 @@
+import { createReadStream } from 'node:fs'
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { dirname, join, resolve } from 'node:path'
+import { BackupError, BackupStoreError, messageOf } from '../../errors.js'
+import { syncDirectory } from '../../storage/directory/sync-directory.js'
+import { ABANDONED_MS } from './target.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { Target, TargetFile, WriteOptions } from './target.js'
+
+const PART = /\.[0-9a-f]{8}\.part$/
+const READ_BYTES = 256 * 1024
+
+const ADVICE: Record<string, string> = {
+  ENOSPC: 'Free space there, or keep fewer backups',
+  EDQUOT: 'Free space there, or keep fewer backups',
+  EACCES: 'Give this user access to the directory',
+  EPERM: 'Give this user access to the directory',
+  EROFS: 'Name a directory that can be written',
+  ENOTDIR: 'Name a directory, not a file',
+  EEXIST: 'Name a directory, not a file'
+}
+
+const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException | undefined)?.code ?? ''
+
+/** Files in a directory. A file is written under another name, and renamed when it is synced and checked. */
+export class DirectoryTarget implements Target {
+  readonly #root: string
+
+  constructor (root: string) { this.#root = resolve(root) }
+
+  locate (path: string): string { return join(this.#root, path) }
+
+  async list (prefix: string, { signal }: AbortOptions): Promise<TargetFile[]> {
+    return (await this.#walk(prefix, signal)).filter(({ path }) => !PART.test(path))
+  }
+
+  async * read (path: string, { signal }: AbortOptions): AsyncGenerator<Uint8Array> {
+    try {
+      yield * createReadStream(this.locate(path), { highWaterMark: READ_BYTES, signal })
+    } catch (cause) {
+      signal?.throwIfAborted()
+      if (codeOf(cause) === 'ENOENT') throw new BackupError(`${this.locate(path)} does not exist: list the backups again`, { cause })
+      throw this.#failure('read', cause)
+    }
+  }
+
+  async write (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, { signal, check }: WriteOptions): Promise<void> {
+    const fail = (cause: unknown): never => { throw this.#failure('write', cause) }
+    const part = `${path}.${randomBytes(4).toString('hex')}.part`
+    const folder = dirname(this.locate(path))
+    await makeFolder(folder).catch(fail)
+    const file = await open(this.locate(part), 'wx', 0o600).catch(fail)
+    try {
+      try {
+        for await (const piece of pieces) {
+          signal?.throwIfAborted()
+          await file.appendFile(piece).catch(fail)
+        }
+        await file.sync().catch(fail)
+      } finally {
+        await file.close().catch(fail)
+      }
+      await check?.(this.read(part, { signal }))
+      await rename(this.locate(part), this.locate(path)).catch(fail)
+    } catch (error) {
+      await this.remove(part).catch(() => { /* The first error says more, and `removeLeftovers` tries again. */ })
+      throw error
+    }
+    await syncDirectory(folder).catch(fail)
+  }
+
+  async remove (path: string): Promise<void> {
+    await rm(this.locate(path), { force: true }).catch((cause: unknown) => { throw this.#failure('delete', cause) })
+  }
+
+  async removeLeftovers (prefix: string, { signal }: AbortOptions): Promise<void> {
+    const files = await this.#walk(prefix, signal)
+    // The clock of a file server may differ from this one, so both must agree.
+    const now = Math.min(Date.now(), files.reduce((latest, { modifiedAt }) => Math.max(latest, modifiedAt), 0))
+    for (const { path, modifiedAt } of files) if (PART.test(path) && now - modifiedAt > ABANDONED_MS) await this.remove(path)
+  }
+
+  async #walk (prefix: string, signal: AbortSignal | undefined): Promise<TargetFile[]> {
+    const files: TargetFile[] = []
+    // Another node may delete a file at any time.
+    const unlessMissing = (cause: unknown): undefined => {
+      if (codeOf(cause) !== 'ENOENT') throw this.#failure('list', cause)
+    }
+    const visit = async (folder: string): Promise<void> => {
+      signal?.throwIfAborted()
+      const names = await readdir(this.locate(folder)).catch(unlessMissing) ?? []
+      const paths = names.map(name => folder + name).filter(path => path.startsWith(prefix))
+      const found = await Promise.all(paths.map(async path => await stat(this.locate(path)).catch(unlessMissing)))
+      for (const [at, path] of paths.entries()) {
+        const facts = found[at]
+        if (facts?.isDirectory() === true) await visit(`${path}/`)
+        else if (facts?.isFile() === true) files.push({ path, bytes: facts.size, modifiedAt: facts.mtimeMs })
+      }
+    }
+    await visit(prefix.slice(0, prefix.lastIndexOf('/') + 1))
+    return files
+  }
+
+  #failure (action: string, cause: unknown): BackupStoreError {
+    const advice = ADVICE[codeOf(cause)] ?? 'Check the directory and its disk'
+    return new BackupStoreError(`Cannot ${action} backups in ${this.#root}: ${messageOf(cause)}. ${advice}`, { cause })
+  }
+}
+
+/** Creates a folder and its parents for their owner alone, and makes their names durable. */
+async function makeFolder (folder: string): Promise<void> {
+  const first = await mkdir(folder, { recursive: true, mode: 0o700 })
+  if (first === undefined) return
+  for (let made = folder; made.length >= first.length && made !== dirname(made); made = dirname(made)) await syncDirectory(dirname(made))
+}

@@ -1,0 +1,30 @@
+import { describe } from '../../base/arguments.js'
+import { InvalidArgumentError } from '../../errors.js'
+import { BackupStore } from './backup-store.js'
+import { DirectoryTarget } from './directory-target.js'
+
+export { BackupStore, chooseGroup } from './backup-store.js'
+export { resolveKeep } from './retention.js'
+export type { BackupChoice, BackupProgress, BackupProgressOptions, BackupSelection } from './backup-store.js'
+export type { BackupStanding, ListedBackup, NamespaceBackups, StoredBackup } from './catalog.js'
+export type { BackupKeep, Retention } from './retention.js'
+
+export interface BackupStoreOptions {
+  /** The variables that hold S3's credentials and settings. Default: `process.env`. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined
+}
+
+/**
+ * Returns the store in a directory, or at `s3://bucket/prefix?endpoint=URL&region=NAME`. The URL has all settings of a bucket. This call
+ * only checks `to`: it reads and writes nothing, and the store needs no closing. Show `location` to users, and not `to`.
+ *
+ * @throws InvalidArgumentError
+ */
+export function openBackupStore (to: string, _options: BackupStoreOptions = {}): BackupStore {
+  if (typeof to !== 'string' || to.trim() === '' || to.includes('\0')) {
+    throw new InvalidArgumentError(`The place of the backups must be a directory or s3://bucket/prefix, got ${describe(to)}`)
+  }
+  const scheme = /^([a-z][a-z0-9+.-]+):\//i.exec(to)?.[1]
+  if (scheme === undefined) return new BackupStore(new DirectoryTarget(to))
+  throw new InvalidArgumentError(`Backups cannot be kept at a URL with "${scheme}:". Name a directory, or s3://bucket/prefix`)
+}

@@ -1,0 +1,35 @@
+import { checkDuration, checkInteger, checkOptions } from '../../base/arguments.js'
+import { InvalidArgumentError } from '../../errors.js'
+import type { Duration } from '../../base/values.js'
+
+/**
+ * The backups of a group to keep: a number of them, an age such as `30d`, or both. With both, a backup stays if either rule keeps it. The
+ * newest good backup always stays.
+ */
+export type BackupKeep = number | string | { readonly count?: number | undefined, readonly age?: Duration | undefined }
+
+/** {@link BackupKeep} in numbers. `age` is in ms. */
+export interface Retention { readonly count?: number, readonly age?: number }
+
+/**
+ * Checks a {@link BackupKeep}. `what`: its name, for the error message.
+ *
+ * @throws InvalidArgumentError
+ */
+export function resolveKeep (keep: BackupKeep, what = 'keep'): Retention {
+  const most = Number.MAX_SAFE_INTEGER
+  const countOf = (value: unknown, name: string): Retention => ({ count: checkInteger(value, 1, most, name) })
+  const ageOf = (value: unknown, name: string): Retention => ({ age: checkDuration(value, 0, name, { min: 1, max: most }) })
+  // Digits alone are a count also in a text. As an age they would be ms, and delete nearly everything.
+  if (typeof keep === 'string') return /^\s*[\d.]+\s*$/.test(keep) ? countOf(Number(keep), what) : ageOf(keep, what)
+  if (typeof keep === 'number') return countOf(keep, what)
+  checkOptions(keep, ['count', 'age'], what)
+  const { count, age } = keep ?? {}
+  if (count === undefined && age === undefined) throw new InvalidArgumentError(`${what} needs a count, an age, or both`)
+  return { ...count === undefined ? {} : countOf(count, `${what}.count`), ...age === undefined ? {} : ageOf(age, `${what}.age`) }
+}
+
+/** Returns whether the rules keep a backup. `position` is 0 for the newest one. */
+export function isKept ({ count = 1, age }: Retention, position: number, ageMs: number): boolean {
+  return position < count || (age !== undefined && ageMs <= age)
+}

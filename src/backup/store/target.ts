@@ -1,0 +1,34 @@
+import type { AbortOptions } from '../../base/async/signals.js'
+
+/** A file in a {@link Target}. */
+export interface TargetFile {
+  /** Relative to the target, with "/" between folders. */
+  readonly path: string
+  readonly bytes: number
+  /** Time of the last change in ms since 1970, by the target's clock. */
+  readonly modifiedAt: number
+}
+
+export interface WriteOptions extends AbortOptions {
+  /** Reads the written file. If it throws, the file is removed and was never listed. */
+  readonly check?: (written: AsyncIterable<Uint8Array>) => Promise<void>
+}
+
+/** A directory or bucket that holds files. It knows nothing of backups. Its own failures are BackupStoreErrors. */
+export interface Target {
+  /** Returns the full path or URL of a file, or of the target for an empty path. It never contains credentials. */
+  locate: (path: string) => string
+  /** Returns the complete files whose path begins with `prefix`, in any order. */
+  list: (prefix: string, options: AbortOptions) => Promise<TargetFile[]>
+  /** @throws BackupError if the file does not exist */
+  read: (path: string, options: AbortOptions) => AsyncIterable<Uint8Array>
+  /** Writes a file, which is listed only when it is complete, durable and checked. */
+  write: (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: WriteOptions) => Promise<void>
+  /** Removes a file. A missing one is no error. */
+  remove: (path: string, options: AbortOptions) => Promise<void>
+  /** Removes the leftovers of writes under `prefix` that have shown no progress for {@link ABANDONED_MS}. */
+  removeLeftovers: (prefix: string, options: AbortOptions) => Promise<void>
+}
+
+/** A write without progress for this long has no writer any more. */
+export const ABANDONED_MS = 24 * 60 * 60 * 1_000
