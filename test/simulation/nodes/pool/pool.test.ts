@@ -4,6 +4,7 @@ import { inMacrotask } from '../drain.js'
 import { Ledger } from './ledger.js'
 import { runPool } from './run.js'
 import { crashAtStep } from './steps.js'
+import type { Step } from './steps.js'
 
 describe('a pool under faults', () => {
   it.each([8])('keeps its promises with seed %i', async seed => {
@@ -11,8 +12,17 @@ describe('a pool under faults', () => {
   })
 
   it('creates a name again whose second voter is lost before the group is ready', async () => {
-    const { acknowledged } = await inMacrotask(() => crashAtStep(3, { operation: 'creation', crash: 'loss', step: 52 }, {}))
-    expect(acknowledged).toBe(4)
+    const groups = new Set<string | undefined>()
+    const step: Step['step'] = (world, node) => {
+      const host = node.hosts.get('/raft/pool/a')
+      const { voters = [], outgoing = [] } = host?.group?.status().configuration ?? {}
+      return host?.leading === false && voters.length === 2 && outgoing.length === 0 && voters.some(voter => voter.startsWith(node.peer)) &&
+        node !== world.nodes[0]
+    }
+    const trace = (line: string): void => { groups.add(/ is leader in \/raft\/pool\/a (\w+)/.exec(line)?.[1]) }
+    const { steps } = await inMacrotask(() => crashAtStep(3, { operation: 'creation', crash: 'loss', step }, { trace }))
+    expect(steps).toBeUndefined()
+    expect([...groups].filter(id => id !== undefined)).toHaveLength(2)
   })
 })
 

@@ -12,8 +12,8 @@ export const MAX_STEPS = 120
 export interface Step {
   readonly operation: typeof OPERATIONS[number]
   readonly crash: typeof CRASHES[number]
-  /** Number of the synced write after which the crash comes, from 1. */
-  readonly step: number
+  /** Number of the synced write after which the crash comes, from 1. Or a function that accepts the node that has just written. */
+  readonly step: number | ((world: PoolWorld, node: SimNode) => boolean)
 }
 
 const OUTAGE_MS = 300
@@ -39,16 +39,22 @@ export function crashAtStep (seed: number, { operation, crash, step }: Step, opt
       scheduler.after(OUTAGE_MS, () => { world.start(victim) })
     }
   }
-  world.onSync = node => { if (++steps === step) scheduler.after(0, () => { stop(node) }) }
+  let hasCrashed = false
+  world.onSync = node => {
+    steps++
+    if (hasCrashed || !(typeof step === 'number' ? steps === step : step(world, node))) return
+    hasCrashed = true
+    scheduler.after(0, () => { stop(node) })
+  }
   world.await(`the ${operation} ends`, CALL_MS, async () => {
     if (operation === 'creation') await world.write(user, 'a')
     else if (operation === 'deletion') await world.delete(user, 'a')
     else await world.call(user, 'drain', async pool => { await pool.drain(placement.nodes[seed % placement.nodes.length]) })
   })
   world.whenWhole()
-  const taken = steps
-  if (taken < step && taken > MAX_STEPS) throw new Error(`a ${operation} has ${taken} synced writes: raise MAX_STEPS`)
+  const taken = hasCrashed ? undefined : steps
+  if (taken !== undefined && taken > MAX_STEPS) throw new Error(`a ${operation} has ${taken} synced writes: raise MAX_STEPS`)
   world.onSync = () => {}
   world.pass(2 * OUTAGE_MS)
-  return { ...world.finish(), steps: taken < step ? taken : undefined }
+  return { ...world.finish(), steps: taken }
 }
