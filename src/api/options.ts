@@ -80,6 +80,8 @@ export interface ResolvedClientOptions {
   readonly keys?: KeyRing
   readonly operatorToken?: string
   readonly accessToken?: string
+  /** See {@link REST_AFTER}. */
+  readonly restAfterMs?: number | undefined
 }
 
 export const defaultLimits: InNumbers<LimitOptions> = {
@@ -93,6 +95,9 @@ export const defaultLimits: InNumbers<LimitOptions> = {
 export const KEEP_FAILED = Symbol('keep failed')
 /** Key of an internal option of `join`: a stop of the node moves no vote, because a pool decides who votes. */
 export const KEEP_VOTES = Symbol('keep votes')
+
+/** Internal option of `client`: the time without requests after which the client rests, in ms. See `RestingFinder`. */
+export const REST_AFTER = Symbol('rest after')
 
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'minVoters',
@@ -186,7 +191,7 @@ function resolveAdmission (
  *
  * @throws InvalidArgumentError, EncryptionKeyError
  */
-export function resolveClientOptions (options: ClientOptions = {}): ResolvedClientOptions {
+export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: number } = {}): ResolvedClientOptions {
   const known = ['peers', 'trust', 'preset', 'timeouts', 'encryptionKey', 'operatorToken', 'accessToken', 'findPeers', 'clusterId']
   checkOptions(options, known, 'the options of client')
   checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
@@ -217,6 +222,7 @@ export function resolveClientOptions (options: ClientOptions = {}): ResolvedClie
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId),
     trust,
     requestMs,
+    restAfterMs: options[REST_AFTER],
     operatorToken,
     accessToken,
     keys: resolveKeyRing(options.encryptionKey),

@@ -1,5 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { REST_AFTER } from '../api/options.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { NODES } from './directory.js'
@@ -17,10 +18,17 @@ const TRUST_MS = 1_000
 /** How long `open` waits for the directory if it knows the name, and how long it leaves a silent directory alone, in ms. */
 const ASK_MS = 1_000
 const SILENT_MS = 10_000
+/** A handle rests after one to two times this long without a request, in ms. */
+const REST_MS = 5 * 60_000
 
 /** The group of a name, and the nodes that it was last known to be on. */
-interface Location { readonly id: string, readonly nodes: readonly string[] }
-interface Opened { readonly client: Client, location: Location, checkedAt: number }
+export interface Location { readonly id: string, readonly nodes: readonly string[] }
+interface Opened {
+  location: Location
+  checkedAt: number
+  /** The handle of `open`. The node keeps it alive until it rests, and from then on only the program does. */
+  shared?: WeakRef<Client>
+}
 
 export interface HandlesInit {
   readonly ports: PoolPorts
@@ -38,16 +46,34 @@ export class Handles {
 
   /** `settings`: those for a new namespace, or undefined if none may be created. */
   async open (name: string, settings: PoolNamespaceSettings | undefined, options: AbortOptions): Promise<Client> {
+    const opened = await this.#locate(name, settings, options)
+    const shared = opened.shared?.deref()
+    if (shared?.closed === false) return shared
+    const client = this.clientAt(name, opened.location)
+    opened.shared = new WeakRef(client)
+    // The name was deleted or the pool was closed meanwhile, so nothing else would close this handle.
+    if (this.#opened.get(name) !== opened) await client.close()
+    return client
+  }
+
+  /** Returns a handle that the pool does not keep. */
+  async client (name: string, { signal, ...own }: PoolClientOptions): Promise<Client> {
+    return this.clientAt(name, (await this.#locate(name, undefined, { signal })).location, own)
+  }
+
+  /** Finds out which group has a name now. */
+  async #locate (name: string, settings: PoolNamespaceSettings | undefined, options: AbortOptions): Promise<Opened> {
     const { ports: { clock, memory }, admin, directory } = this.init
     const opened = this.#opened.get(name)
-    const isDeleted = opened?.client.deleted === true
-    if (opened?.client.closed === false && !isDeleted && clock.now() - opened.checkedAt < TRUST_MS) return opened.client
+    const shared = opened?.shared?.deref()
+    const isDeleted = shared?.deleted === true
+    if (opened !== undefined && shared?.closed !== true && !isDeleted && clock.now() - opened.checkedAt < TRUST_MS) return opened
     const remembered = opened === undefined ? await memory?.get(OPENED + name) : undefined
     const known = opened?.location ?? (remembered === undefined ? undefined : JSON.parse(remembered) as Location)
     let placement: Placement | undefined
     if (known !== undefined && !isDeleted) {
       const answer = await this.#askBriefly(name, options)
-      if (answer === 'silent') return await this.#handleAt(name, known)
+      if (answer === 'silent') return await this.#note(name, known)
       placement = answer
     } else if (settings === undefined || isDeleted) placement = (await directory.placement(name, options))?.value
     if (placement?.state !== 'ready') {
@@ -59,15 +85,7 @@ export class Handles {
     }
     const location = { id: placement.id as string, nodes: placement.nodes }
     if (JSON.stringify(location) !== JSON.stringify(known)) await memory?.set(OPENED + name, JSON.stringify(location))
-    return await this.#handleAt(name, location)
-  }
-
-  /** Returns a handle that the pool does not keep. */
-  async client (name: string, { signal, ...own }: PoolClientOptions): Promise<Client> {
-    await this.open(name, undefined, { signal })
-    const location = this.#opened.get(name)?.location
-    if (location === undefined) throw new UnknownNamespaceError(`${this.init.directory.namespaceOf(name)} has just been deleted or closed`)
-    return this.#newClient(name, location, own)
+    return await this.#note(name, location)
   }
 
   /** Forgets a group that was deleted, and closes its handle. Without `id`: whichever group the name had. */
@@ -76,11 +94,11 @@ export class Handles {
     if (id !== undefined && opened !== undefined && opened.location.id !== id) return
     this.#opened.delete(name)
     await this.init.ports.memory?.set(OPENED + name, undefined)
-    await opened?.client.close()
+    await closeShared(opened)
   }
 
   async close (): Promise<void> {
-    await Promise.all([...this.#opened.values()].map(async ({ client }) => { await client.close() }))
+    await Promise.all([...this.#opened.values()].map(closeShared))
     this.#opened.clear()
   }
 
@@ -100,24 +118,22 @@ export class Handles {
     }
   }
 
-  async #handleAt (name: string, location: Location): Promise<Client> {
-    const { clock } = this.init.ports
+  /** Notes where a name is. If it has another group now, the handle on the old one is closed. */
+  async #note (name: string, location: Location): Promise<Opened> {
     const before = this.#opened.get(name)
-    if (before?.client.closed === false && before.location.id === location.id) {
-      before.location = location
-      before.checkedAt = clock.now()
-      return before.client
-    }
-    const client = this.#newClient(name, location)
-    this.#opened.set(name, { client, location, checkedAt: clock.now() })
-    await before?.client.close()
-    return client
+    const checked = { location, checkedAt: this.init.ports.clock.now() }
+    if (before?.location.id === location.id) return Object.assign(before, checked)
+    this.#opened.set(name, checked)
+    await closeShared(before)
+    return checked
   }
 
-  #newClient (name: string, location: Location, own?: Omit<PoolClientOptions, 'signal'>): Client {
+  /** Returns a new handle on a group, without a request. */
+  clientAt (name: string, location: Location, own?: Omit<PoolClientOptions, 'signal'>): Client {
     const { ports: { raft }, directory, options } = this.init
     return raft.client(directory.namespaceOf(name), {
       ...own,
+      ...{ [REST_AFTER]: REST_MS },
       peers: [...location.nodes],
       clusterId: location.id,
       encryptionKey: options.optionsOf(name).join.encryptionKey,
@@ -135,3 +151,5 @@ export class Handles {
     return [...peers, ...records.flatMap(record => record?.value.addresses ?? [])]
   }
 }
+
+async function closeShared (opened: Opened | undefined): Promise<void> { await opened?.shared?.deref()?.close() }

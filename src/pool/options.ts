@@ -27,6 +27,8 @@ export interface ResolvedPoolOptions {
 /** @throws InvalidArgumentError, EncryptionKeyError */
 export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): ResolvedPoolOptions {
   const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'signal']
+  refuseMachine(options)
+  refuseMachine(options?.directory)
   checkOptions(options, known, 'the options of pool')
   checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts'], 'the option directory')
   // A function would only keep a node from being a member. As a client of the directory, it could still host and create.
@@ -46,6 +48,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   resolveJoinOptions(directory)
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {
+    refuseMachine(own)
     checkOptions(own, NAMESPACE_OPTIONS, 'the option namespaces')
     const { quota, ...join } = { ...own, encryptionKey: own?.encryptionKey ?? encryptionKey }
     checkSettings({ quota })
@@ -55,6 +58,13 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const common = complete(typeof namespaces === 'function' ? {} : namespaces)
   const optionsOf = (name: string): NamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
   return { replicas, zone, repairMs, hosts, directory, optionsOf }
+}
+
+/** Says why the option `machine` of `join` is missing, which the list of known options would not. */
+export function refuseMachine (options: unknown): void {
+  if (typeof options !== 'object' || options === null || !('machine' in options)) return
+  throw new InvalidArgumentError('The namespaces of a pool are key-value stores, and cannot have a state machine of your own: ' +
+    'leave out the option machine, or host that namespace with node.join()')
 }
 
 /** Checks settings before they enter the directory, where a wrong one would stop the founder. */

@@ -5,7 +5,7 @@ import { PoolAdmin } from './admin.js'
 import { Directory } from './directory.js'
 import { Handles } from './handles.js'
 import { Host } from './host.js'
-import { checkSettings, resolvePoolOptions } from './options.js'
+import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
 import { DirectorySeat } from './seat.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
@@ -65,6 +65,7 @@ export class Pool implements PoolApi {
   async start (): Promise<void> { await this.#host?.start() }
 
   async open (name: string, options: PoolOpenOptions = {}): Promise<Client> {
+    refuseMachine(options)
     checkOptions(options, ['create', 'quota', 'preset', 'signal'], 'the options of open')
     this.#checkOpen()
     this.#directory.namespaceOf(name)

@@ -37,6 +37,8 @@ export interface PeerFinder {
   search: (wanted?: PeerId | Multiaddr) => void
   /** Describes how the steps ended, for the error of a search that found no peer. */
   report: () => string
+  /** Called before each attempt of a request. */
+  used?: () => void
   close: () => void
 }
 
@@ -225,6 +227,7 @@ export class ClientRequests {
   async #attempt<T> (action: Action, read: Read<T>, remainingMs: number, options: AttemptOptions): Promise<T> {
     const { signal, write, waitMs, anyone, at } = options
     this.#checkOpen()
+    this.#finder.used?.()
     const peer = this.#pick(waitMs > 0, anyone, at) ?? await this.#find(remainingMs, signal, at)
     if (this.#group.id === undefined) {
       const startedAt = this.init.clock.now()

@@ -11,6 +11,8 @@ import { FormingSlots, Rendezvous } from '../../formation/index.js'
 import { AddressBook } from '../peers/address-book.js'
 import { AddressNotes } from '../peers/address-notes.js'
 import { Client } from '../client/client.js'
+import { WeakMembers } from '../../base/memory/weak-members.js'
+import { RestingFinder } from '../client/resting-finder.js'
 import { ClientFinder } from '../client/client-finder.js'
 import { serve } from '../member/requests/command-handlers.js'
 import { closeNamespaces } from './close-namespaces.js'
@@ -119,6 +121,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #hosts = new Map<string, NamespaceHost>()
   readonly #deleted = new Set<string>()
   readonly #clients = new Set<Client>()
+  /** Clients that rest are here instead, so that they go once the program has dropped them. */
+  readonly #restingClients = new WeakMembers<Client>()
   readonly #clientKeys = new WeakMap<Client, KeyRing | undefined>()
   /** Not `#running`: tests use its command port to send requests that no client sends. */
   running: Running | undefined
@@ -357,7 +361,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.#started = false
     // First, or other nodes would hand leadership over to this one while it stops.
     this.running?.balancer?.stop()
-    await Promise.all([...this.#clients].map(async client => { await client.close() }))
+    await Promise.all([...this.#clients, ...this.#restingClients.values()].map(async client => { await client.close() }))
     if (this.running === undefined) return
     // The hand-over of leadership does not wait for a compaction.
     const spaceStopped = this.running.node.space?.stop()
@@ -517,20 +521,34 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       finder: (routing, group) => {
         const keys = (): KeyRing | undefined => resolved.keys ?? this.#hosts.get(namespace)?.options.keys
         const hostsIt = (): boolean => guest === undefined && this.#hosts.has(namespace)
-        const finder = new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt, guest?.known)
-        // The node of a guest follows the members by itself.
-        if (guest === undefined) finder.trackMembers(() => this.#clients.size)
-        return finder
+        const makeFinder = (): ClientFinder => {
+          const finder = new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt, guest?.known)
+          // The node of a guest follows the members by itself.
+          if (guest === undefined) finder.trackMembers(() => this.#clients.size)
+          return finder
+        }
+        const { restAfterMs: afterMs } = resolved
+        if (afterMs === undefined) return makeFinder()
+        return new RestingFinder({ clock: node.clock, afterMs, makeFinder, onRest: isResting => { this.#keepClient(client, isResting) } })
       },
       signJoin: async (group, incarnation) => {
         return await signOwnJoin(node, namespace, group, incarnation ?? this.#hosts.get(namespace)?.incarnation)
       },
-      onClose: () => { this.#clients.delete(client) }
+      onClose: () => {
+        this.#clients.delete(client)
+        this.#restingClients.delete(client)
+      }
     })
-    this.#clients.add(client)
     this.#clientKeys.set(client, resolved.keys)
-    this.relays?.onKeys()
+    this.#keepClient(client, false)
     return client
+  }
+
+  #keepClient (client: Client, isResting: boolean): void {
+    const [from, to] = isResting ? [this.#clients, this.#restingClients] : [this.#restingClients, this.#clients]
+    from.delete(client)
+    to.add(client)
+    if (!isResting) this.relays?.onKeys()
   }
 
   keys (): NodeKeys {
