@@ -38,6 +38,8 @@ export const REWORDINGS: readonly Rewording[] = [
   [/join it with bootstrap\.mode 'force' on one node, and with the new clusterId on the others/g,
     'start one node with --bootstrap-mode force, and the others with --cluster and the new id'],
   [/A member must call cluster\.setRole\('([^']*)', '(\w+)'\)/g, 'An administrator must run "raftmesh role NS $1 $2"'],
+  [/In its directory (\S+), a member must call cluster\.setRole\('([^']*)', '(\w+)'\)/g,
+    'An administrator must run "raftmesh role $1 $2 $3"'],
   [/with \{ prefix \} for some keys only/g, 'with --prefix for some keys only'],
   [/members\(\) lists those that are/g, '"raftmesh members" lists those that are', 'GET /v1/members lists those that are'],
   [/see "member ls" or members\(\)/g, 'see "raftmesh members"', 'see GET /v1/members'],

@@ -9,6 +9,8 @@ import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, MAX_REQUEST_MS, presets } from './presets.js'
 import { checkAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
+import { FOR_POOL, POOL_RIGHTS } from './pool-rights.js'
+import type { PoolRights } from './pool-rights.js'
 import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
   SplitFunction, TimeoutOptions
@@ -58,6 +60,8 @@ export interface ResolvedJoinOptions {
   readonly keepsFailed?: boolean
   /** See {@link KEEP_VOTES}. */
   readonly keepsVotes?: boolean
+  /** See {@link POOL_RIGHTS}. */
+  readonly poolRights?: PoolRights
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
   /** Whether the program has set `timeouts.request`. */
@@ -80,6 +84,8 @@ export interface ResolvedClientOptions {
   readonly keys?: KeyRing
   readonly operatorToken?: string
   readonly accessToken?: string
+  /** See {@link FOR_POOL}. */
+  readonly isForPool?: boolean
   /** See {@link REST_AFTER}. */
   readonly restAfterMs?: number | undefined
 }
@@ -147,6 +153,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     useDht: checkBoolean(options.useDht, true, 'useDht'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
+    ...(POOL_RIGHTS in options ? { poolRights: options[POOL_RIGHTS] as PoolRights } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),
     keys,
@@ -225,6 +232,7 @@ export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: 
     restAfterMs: options[REST_AFTER],
     operatorToken,
     accessToken,
+    ...(FOR_POOL in options && options[FOR_POOL] === true ? { isForPool: true } : {}),
     keys: resolveKeyRing(options.encryptionKey),
     attemptMs: checkDuration(options.timeouts?.attempt, attempt, 'timeouts.attempt', REQUEST)
   }

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../base/async/clock.js'
 import { NoLeaderError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { FOR_POOL } from '../api/pool-rights.js'
 import { PoolAdmin } from '../pool/admin.js'
 import { Directory, SETTINGS } from '../pool/directory.js'
 import type { Client } from '../api/api.js'
@@ -40,7 +41,7 @@ export async function clientInPool (node: ReachedNode, namespace: string, init: 
   await using directory = await findDirectory(node, pool, init, notHosted)
   if (!await isDirectory(directory, init)) throw notHosted
   const opened = await (await node.guest(init)).pool(pool, { hosts: false, encryptionKey, signal })
-  return await opened.client(name, { timeouts: { request: timeoutMs }, signal })
+  return await opened.client(name, { timeouts: { request: timeoutMs }, signal, ...{ [FOR_POOL]: false } })
 }
 
 async function findDirectory (node: ReachedNode, pool: string, init: ClientInit, notHosted: Error): Promise<Client> {

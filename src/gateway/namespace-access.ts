@@ -72,8 +72,8 @@ function operatorAccess (context: GatewayContext, namespace: string, { pool, nam
       const [placement, { nodes }] = await Promise.all([pool.find(name), context.pools.status(pool)])
       const hosts = nodes.filter(({ peer }) => placement?.nodes.includes(peer))
         .map(node => node.name === undefined ? node.peer : `${node.name} (${node.peer})`)
-      throw new HttpError(421, NotAuthorizedError.name, `This node has no copy of ${namespace}, so it may not administer it: ` +
-        `send this request to one of ${hosts.join(', ')}`)
+      throw new HttpError(421, NotAuthorizedError.name, `This node may not administer ${namespace}: ` +
+        `give it the role admin in ${pool.name}, or send this request to one of ${hosts.join(', ')}`)
     }
   }
 }

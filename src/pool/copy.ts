@@ -1,13 +1,16 @@
 import { NamespaceDeletedError } from '../errors.js'
 import { deleted, NODES, without } from './directory.js'
+import { expel } from './expel.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
 import { KEEP_VOTES } from '../api/options.js'
+import { POOL_RIGHTS } from '../api/pool-rights.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
 import type { Step } from './reconcile.js'
 import type { Cluster, JoinOptions } from '../api/api.js'
+import type { PoolRights } from '../api/pool-rights.js'
 import type { Repeater } from '../base/async/repeater.js'
 
 /** Prefix of the placements that a node remembers for its copies. */
@@ -25,6 +28,7 @@ export interface CopyInit {
   readonly directory: Directory
   readonly options: ResolvedPoolOptions
   readonly replicas: () => number
+  readonly rights: PoolRights
   /** Called when the directory names this node no more, and nothing is left to do. */
   readonly onEnd: (copy: Copy) => void
 }
@@ -62,6 +66,9 @@ export class Copy {
     this.#assigned = assigned
     this.#steps.kick()
   }
+
+  /** Looks at the group again, because the rights of its members have changed. */
+  recheck (): void { this.#steps.kick() }
 
   /** Ends the pool's work on the group. The node remains a member. */
   async stop (): Promise<void> { await this.#steps.stop() }
@@ -123,7 +130,7 @@ export class Copy {
       ...how,
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
-      ...{ [KEEP_VOTES]: true },
+      ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights },
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,
       advertise: false,
@@ -156,6 +163,8 @@ export class Copy {
   }
 
   async #lead (assigned: Versioned<Placement>, cluster: Cluster, signal: AbortSignal): Promise<number> {
+    const { ports: { self }, rights, replicas } = this.init
+    if (assigned.revision !== 0 && await expel(cluster, { self, rights, replicas: replicas() }, signal)) return COMMIT_MS
     // A remembered wish may be out of date.
     if (!cluster.isLeader() || assigned.revision === 0) return Infinity
     if (assigned.value.state === 'deleting') {
@@ -165,7 +174,8 @@ export class Copy {
     const { configurationIndex, commitIndex, configuration } = cluster.stats()
     if (configurationIndex > commitIndex || configuration.outgoing.length > 0) return COMMIT_MS
     const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
-    const members = { leader: this.init.ports.self, voters: peers(true), learners: peers(false), removed: cluster.policy().removed ?? [] }
+    const removed = (cluster.policy().removed ?? []).filter(peer => !rights.isBanned(peer))
+    const members = { leader: self, voters: peers(true), learners: peers(false), removed }
     const step = nextStep(assigned.value, members, this.init.replicas(), this.init.ports.clock.now() - this.#joinedAt >= ALL_VOTES_MS)
     if (step.type === 'done') return Infinity
     if (step.type === 'wait') return WAIT_MS

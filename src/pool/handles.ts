@@ -3,6 +3,7 @@ import { NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '
 import { REST_AFTER } from '../api/options.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { isTransient } from '../recipes/shared/waiting.js'
+import { FOR_POOL } from '../api/pool-rights.js'
 import { NODES } from './directory.js'
 import type { PoolAdmin } from './admin.js'
 import type { Directory, NodeRecord, Placement } from './directory.js'
@@ -132,6 +133,7 @@ export class Handles {
   clientAt (name: string, location: Location, own?: Omit<PoolClientOptions, 'signal'>): Client {
     const { ports: { raft }, directory, options } = this.init
     return raft.client(directory.namespaceOf(name), {
+      ...{ [FOR_POOL]: true },
       ...own,
       ...{ [REST_AFTER]: REST_MS },
       peers: [...location.nodes],

@@ -6,6 +6,7 @@ import { revokeSoon } from '../recipes/lock/ticket.js'
 import { Copy, HOSTED } from './copy.js'
 import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS } from './directory.js'
 import { follow } from './follow.js'
+import { Guard } from './guard.js'
 import { loop } from './loop.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { supervise } from './supervisor.js'
@@ -36,6 +37,7 @@ export interface HostInit {
 export class Host {
   readonly #copies = new Map<string, Copy>()
   readonly #copyInit: CopyInit
+  readonly #guard: Guard
   readonly #presence: Repeater
   /** These begin once the directory has named the number of replicas. */
   readonly #later: readonly Repeater[]
@@ -45,7 +47,10 @@ export class Host {
   constructor (private readonly init: HostInit) {
     const { ports, memory, client, directory, options } = init
     const onEnd = (copy: Copy): void => { if (this.#copies.get(copy.name) === copy) this.#copies.delete(copy.name) }
-    this.#copyInit = { ports, memory, directory, options, replicas: () => this.#replicas, onEnd }
+    const onBan = (): void => { for (const copy of this.#copies.values()) copy.recheck() }
+    const rights = this.#guard = new Guard({ ports, memory, client, wantsAllowList: options.directory.admission === 'allow-list', onBan })
+    init.seat.onJoin(cluster => { rights.joined(cluster) })
+    this.#copyInit = { ports, memory, directory, options, rights, replicas: () => this.#replicas, onEnd }
     this.#presence = loop(ports, `the presence in ${directory.pool}`, async signal => await this.#stayPresent(signal))
     this.#later = [
       loop(ports, `the watch of ${directory.pool}`, async signal => await this.#followAssignments(signal)),
@@ -60,12 +65,13 @@ export class Host {
   async start (): Promise<void> {
     const { memory } = this.init
     this.#replicas = Number(await memory.get(REPLICAS) ?? DEFAULT_REPLICAS)
+    await this.#guard.start()
     for (const [name, remembered] of await memory.list(HOSTED)) this.#copyOf(name).restore(remembered)
     this.#presence.kick()
   }
 
   async stop (): Promise<void> {
-    await Promise.all([this.#presence, ...this.#later].map(async each => { await each.stop() }))
+    await Promise.all([this.#guard, this.#presence, ...this.#later].map(async each => { await each.stop() }))
     await Promise.all([...this.#copies.values()].map(async copy => { await copy.stop() }))
   }
 

@@ -17,6 +17,7 @@ export class DirectorySeat {
   readonly #steps: Repeater
   #cluster: Cluster | undefined
   #wished: Seat | undefined
+  #onJoin: ((cluster: Cluster) => void) | undefined
 
   constructor (
     private readonly ports: PoolPorts, private readonly memory: PoolMemory, private readonly pool: string,
@@ -31,6 +32,12 @@ export class DirectorySeat {
     if (remembered === 'client' || (remembered === undefined && await this.#isFull())) await this.memory.set(SEAT, 'client')
     // A node that has been a client knows that there is a directory, so it must never found one.
     else await this.#join(remembered === 'member' ? { bootstrap: { mode: 'join' }, signal } : { signal }, remembered ?? 'founder')
+  }
+
+  /** Calls `listener` with the directory's group if this node has joined it, and whenever it joins it again. */
+  onJoin (listener: (cluster: Cluster) => void): void {
+    this.#onJoin = listener
+    if (this.#cluster !== undefined) listener(this.#cluster)
   }
 
   wish (seat: Seat): void {
@@ -59,6 +66,7 @@ export class DirectorySeat {
   async #join (how: JoinOptions, seat: string): Promise<void> {
     await this.memory.set(SEAT, seat)
     this.#cluster = await this.ports.raft.join(this.pool, { ...this.options, ...how })
+    this.#onJoin?.(this.#cluster)
   }
 
   async #step (signal: AbortSignal): Promise<number> {

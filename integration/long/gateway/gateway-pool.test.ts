@@ -86,8 +86,20 @@ describe('the secret', () => {
     expect(await pools[0].find('typo')).toBeUndefined()
   })
 
-  it('is sent to the hosts for a change that needs an admin', async () => {
-    const response = await http.call(`/v1/tokens?${ANNA}`, { method: 'POST', body: { label: 'x' }, at: OUTSIDE })
+  it('changes tokens and quota at a node without a copy', async () => {
+    const at = OUTSIDE
+    const { id } = await http.json(`/v1/tokens?${ANNA}`, { method: 'POST', body: { label: 'x' }, at })
+    expect(await http.status(`/v1/tokens/${String(id)}?${ANNA}`, { method: 'DELETE', at })).toBe(204)
+    expect(await http.status(`/v1/quota?${ANNA}`, { method: 'PUT', body: { keys: 1_000 }, at })).toBe(204)
+    expect(await http.json(`/v1/quota?${ANNA}`)).toMatchObject({ limits: { keys: 1_000 } })
+  })
+
+  it('is sent to the hosts if the namespace gives a node that hosts nothing a lesser role', async () => {
+    await create('strict')
+    await membersOf('strict')[0].setRole('*', 'write')
+    await settled('strict')
+    const response = await http.call(`/v1/tokens?ns=${POOL}/strict`, { method: 'POST', body: { label: 'x' }, at: OUTSIDE })
+    await pools[0].delete('strict')
     expect([response.status, await response.text()]).toEqual([421, expect.stringContaining(`a (${nodes[0].peerId.toString()})`)])
   })
 

@@ -1,13 +1,15 @@
 import { raceSignal } from 'race-signal'
-import { NotAuthorizedError } from '../../errors.js'
+import { NotAuthorizedError, UnavailableError } from '../../errors.js'
 import { LogLimit } from '../../wire/index.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
+import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
 import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../../api/validate.js'
 import type { AdmissionFunction } from '../../api/api.js'
 import type { RequiredRight } from './kv-rights.js'
 import type { Policy, Role } from './policy.js'
+import type { PeerRules } from './pooled-policy.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { JoinClaim } from '../../formation/index.js'
@@ -18,7 +20,7 @@ export interface AccessPorts {
   readonly namespace: string
   /** Peer id of this node. */
   readonly self: string
-  readonly options: Pick<ResolvedJoinOptions, 'admission' | 'keys'>
+  readonly options: Pick<ResolvedJoinOptions, 'admission' | 'keys' | 'poolRights'>
   readonly clock: Clock
   readonly log: (message: string, ...details: unknown[]) => void
 }
@@ -41,8 +43,14 @@ export class Access {
   #policy: Policy | undefined = emptyPolicy
   /** Bounded, because an attacker can generate any number of peer ids. */
   readonly #logged: LogLimit
+  /** Set for a namespace of a pool. */
+  readonly #pooled: PooledPolicy | undefined
 
-  constructor (private readonly ports: AccessPorts) { this.#logged = new LogLimit(ports.clock, LOG_MS, MAX_LOGGED) }
+  constructor (private readonly ports: AccessPorts) {
+    this.#logged = new LogLimit(ports.clock, LOG_MS, MAX_LOGGED)
+    const { poolRights } = ports.options
+    this.#pooled = poolRights === undefined ? undefined : new PooledPolicy(poolRights)
+  }
 
   /** Undefined if the policy was written by a newer version and cannot be read. */
   get policy (): Policy | undefined { return this.#policy }
@@ -75,13 +83,23 @@ export class Access {
    * Whether this peer is believed about who the members are, when no known member responds. It must have the key, or be on the group's
    * list.
    */
-  mayVouch (peer: string): boolean { return this.isAllowList ? this.isAuthorized(peer) : this.ports.options.keys !== undefined }
+  mayVouch (peer: string): boolean {
+    return this.isAllowList ? this.isAuthorized(peer) : this.ports.options.keys !== undefined && this.#mayHost(peer)
+  }
 
   /**
    * Whether this node may use the peer as a member of the group while it is not a member itself and hears no leader. With an allow-list,
    * the peer must be on it, as soon as this node has the list.
    */
-  mayServe (peer: string): boolean { return !this.isAllowList || this.#members.size === 0 || this.isAuthorized(peer) }
+  mayServe (peer: string): boolean {
+    return this.#mayHost(peer) && (!this.isAllowList || this.#members.size === 0 || this.isAuthorized(peer))
+  }
+
+  /** Whether a peer that has opened the pool may administer this namespace. It could become a node of the pool, and then do so anyway. */
+  mayActForPool (peer: string): boolean {
+    if (this.isAllowList || this.ports.options.poolRights?.isOpenTo(peer) !== true) return false
+    return this.#policy?.roles.every(rule => rule.peer !== peer && rule.peer !== EVERYBODY) === true
+  }
 
   /** Whether the peer may read at least one key. */
   mayRead (peer: string): boolean { return this.isMember(peer) || atLeast(this.#best(peer), 'read') }
@@ -159,14 +177,16 @@ export class Access {
     if (!this.isMember(peer)) this.#need(peer, 'admin', this.#at(peer, ALL), what, ALL)
   }
 
+  /** A peer that shows tokens must be able to write all keys itself, so a token does not open a namespace to peers that are shut out. */
+  checkMayShowTokens (peer: string): void { this.check(peer, [{ role: 'write', span: { from: ALL } }]) }
+
   /**
-   * Returns the name of an access token that a peer shows. The peer must be able to write all keys itself, so a token does not open a
-   * namespace to peers that are shut out.
+   * Returns the name of an access token that a peer shows.
    *
    * @throws NotAuthorizedError
    */
   checkToken (peer: string, token: string): string {
-    this.check(peer, [{ role: 'write', span: { from: ALL } }])
+    this.checkMayShowTokens(peer)
     const principal = principalOf(token)
     if (principal !== undefined && expiryOf(principal) > this.ports.clock.wall()) return principal
     throw this.#refusal(peer, 'token', `The access token for ${this.ports.namespace} is wrong or has expired: use a valid one`)
@@ -183,6 +203,7 @@ export class Access {
       throw this.#refusal(claim.peer, 'join', `Peer ${claim.peer} may not join ${namespace}: it is not on the list of the group. ` +
         `A member must call cluster.authorize('${claim.peer}')`)
     }
+    this.#checkMayHost(claim.peer)
     if (typeof admission !== 'function') return
     if (!await isAdmitted(admission, claim, signal)) {
       throw this.#refusal(claim.peer, 'join', `Peer ${claim.peer} may not join ${namespace}: the leader's admission function refused it`)
@@ -195,17 +216,54 @@ export class Access {
       throw new NotAuthorizedError(`Peer ${peer} may not become a member of ${this.ports.namespace}: ` +
         `it is not on the list of the group. Call cluster.authorize('${peer}') first`)
     }
+    this.#checkMayHost(peer)
+  }
+
+  #mayHost (peer: string): boolean {
+    const { poolRights } = this.ports.options
+    return poolRights === undefined || this.#members.has(peer) || atLeast(poolRights.roleOf(peer), 'write')
+  }
+
+  #checkMayHost (peer: string): void {
+    if (this.#mayHost(peer)) return
+    this.#checkRulesKnown()
+    throw this.#refusal(peer, 'join', `Peer ${peer} may not become a member of ${this.ports.namespace}: ${this.#poolAdvice(peer, 'write')}`)
+  }
+
+  /** A refusal would be final for the caller, although another member may know that it has the right. */
+  #checkRulesKnown (): void {
+    const { namespace, options: { poolRights } } = this.ports
+    if (poolRights?.isKnown !== false) return
+    throw new UnavailableError(`This node has not read the rules of the pool ${poolRights.pool} yet, so it cannot serve ${namespace}: ` +
+      'ask another, or again when the directory has a majority')
+  }
+
+  #poolAdvice (peer: string, wanted: Role): string {
+    const { pool } = this.ports.options.poolRights ?? {}
+    return `the pool does not give it the role ${wanted}. In its directory ${pool}, a member must call ` +
+      `cluster.setRole('${peer}', '${wanted}')`
   }
 
   #at (peer: string, key: Uint8Array): Role {
-    return this.#policy === undefined ? 'none' : roleAt(this.#policy, peer, key, this.#default(peer))
+    const { policy, fallback } = this.#rulesFor(peer)
+    return roleAt(policy, peer, key, fallback)
   }
 
   #within (peer: string, span: KeySpan): Role {
-    return this.#policy === undefined ? 'none' : leastRoleWithin(this.#policy, peer, span, this.#default(peer))
+    const { policy, fallback } = this.#rulesFor(peer)
+    return leastRoleWithin(policy, peer, span, fallback)
   }
 
-  #best (peer: string): Role { return this.#policy === undefined ? 'none' : bestRole(this.#policy, peer, this.#default(peer)) }
+  #best (peer: string): Role {
+    const { policy, fallback } = this.#rulesFor(peer)
+    return bestRole(policy, peer, fallback)
+  }
+
+  #rulesFor (peer: string): PeerRules {
+    if (this.#policy === undefined) return NO_RIGHTS
+    const own = { policy: this.#policy, fallback: this.#default(peer) }
+    return this.#pooled?.rulesFor(peer, own) ?? own
+  }
 
   /**
    * The role of a peer without a rule. With an allow-list, others get none: it would be of little use if everybody could write. A token
@@ -218,6 +276,11 @@ export class Access {
     if (isToken(peer)) {
       throw this.#refusal(peer, wanted, `This token may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, ` +
         `and the token has ${has}. Use a token with more rights`)
+    }
+    const { namespace, options: { poolRights } } = this.ports
+    if (poolRights !== undefined && !atLeast(poolRights.roleOf(peer), wanted)) {
+      this.#checkRulesKnown()
+      throw this.#refusal(peer, wanted, `Peer ${peer} may not ${what} in ${namespace}: ${this.#poolAdvice(peer, wanted)}`)
     }
     const where = key.byteLength === 0 ? '' : ', with { prefix } for some keys only'
     const message = `Peer ${peer} may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, and it has ${has}. ` +

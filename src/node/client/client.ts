@@ -233,7 +233,7 @@ export class Client extends KvHandle implements ClientApi {
 
   async policy (options?: CallOptions): Promise<GroupPolicy> {
     warnOfIgnored(options, 'policy', CALL_OPTIONS)
-    const { text } = await this.#requests.request('policy', { readPolicy: {} },
+    const { text } = await this.#requests.request('policy', this.#inNameOfPool({ readPolicy: {} }),
       (response, peer) => requireField(response.policy, 'a policy', peer), this.#route(options))
     return readable('a policy', () => viewPolicy(decodePolicy(text)))
   }
@@ -398,7 +398,9 @@ export class Client extends KvHandle implements ClientApi {
    */
   async #administer<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions & { at?: PeerId }): Promise<T> {
     const { operatorToken, peers: [home] } = this.init.options
-    if (operatorToken === undefined || home === undefined) return await this.#requests.request(what, action, read, options)
+    if (operatorToken === undefined || home === undefined) {
+      return await this.#requests.request(what, this.#inNameOfPool(action), read, options)
+    }
     const at = peerOfAddress(home)
     if (options.at !== undefined && !options.at.equals(at)) {
       throw new InvalidArgumentError(`The operatorToken belongs to peer ${at.toString()}, but this request is for ` +
@@ -407,6 +409,7 @@ export class Client extends KvHandle implements ClientApi {
     return await this.#requests.request(what, { ...action, operatorToken }, read, { ...options, at })
   }
 
+  #inNameOfPool (action: Action): Action { return this.init.options.isForPool === true ? { ...action, forPool: true } : action }
 }
 
 /** Reads the log index in the response to a change. */

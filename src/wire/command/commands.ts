@@ -135,6 +135,7 @@ const MAX_MESSAGE = 4_096
 export function requestBytes (r: Request): number {
   let size = 128 + r.namespace.length + (r.origin?.length ?? 0) + (r.clusterId?.byteLength ?? 0) + textBytes(r.operatorToken ?? '')
   if (r.accessToken !== undefined) size += textBytes(r.accessToken)
+  if (r.passTo !== undefined) size += textBytes(r.passTo)
   if (r.propose !== undefined) return size + r.propose.command.byteLength
   if (r.get !== undefined) return size + r.get.key.byteLength
   if (r.getMany !== undefined) return r.getMany.keys.reduce((sum, key) => sum + key.byteLength + ELEMENT_BYTES, size)

@@ -7,7 +7,7 @@ import { guestError } from '../member-state.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
 import { checkEdit, policyOf } from '../../access/policy-edits.js'
-import { encodePolicy, policyForClients } from '../../access/policy.js'
+import { encodePolicy, isToken, policyForClients } from '../../access/policy.js'
 import { checkCommand, checkKey } from '../../../api/kv-limits.js'
 import { checkPeer } from '../../../api/options.js'
 import { deletedError, mayHideDeletion } from '../../protocol/deletion.js'
@@ -187,11 +187,13 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
  * except by showing its access token.
  */
 function resolveCaller (host: RequestHost, request: Omit<Request, 'id'>, sender: RequestSender): Caller {
-  const { forwarded, origin, operatorToken, accessToken } = request
+  const { forwarded, origin, operatorToken, accessToken, forPool } = request
   const { peer } = sender
-  if (accessToken !== undefined) return { by: host.membership.access.checkToken(peer, accessToken), peer, sender }
-  if (operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true) return { by: host.node.self.toString(), peer, sender }
-  const isForOther = forwarded && origin !== undefined && origin !== '' && host.membership.access.isMember(peer)
+  const { access } = host.membership
+  if (accessToken !== undefined) return { by: access.checkToken(peer, accessToken), peer, sender }
+  const isOperator = operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true
+  if (isOperator || (forPool === true && access.mayActForPool(peer))) return { by: host.node.self.toString(), peer, sender }
+  const isForOther = forwarded && origin !== undefined && origin !== '' && access.isMember(peer)
   return { by: isForOther ? origin : peer, peer, sender }
 }
 
@@ -232,13 +234,17 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
 const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>
   ({ index, result: result as Uint8Array<ArrayBuffer>, refused: [...refused ?? []] })
 
-async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, sender }: Caller): Promise<Answer> {
+async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, peer, sender }: Caller): Promise<Answer> {
   host.kv.checkBuiltIn(query.type)
   if (query.type === 'rowsOf') return await answerMany(host, query, options, by)
   if ('key' in query) checkKey(query.key, host.options.limits)
   const { access } = host.membership
   const needs = rightsForQuery(query)
-  const check = (): void => { access.check(by, needs) }
+  const check = (): void => {
+    // The peer that showed a token may lose its own rights during a long poll.
+    if (by !== peer && isToken(by)) access.checkMayShowTokens(peer)
+    access.check(by, needs)
+  }
   check()
   // Only for a long poll, because a peer's signal is created when it is read.
   const signal = 'waitMs' in query ? sender.signal : undefined

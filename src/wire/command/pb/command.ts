@@ -523,6 +523,8 @@ export interface Request {
   groupHealth?: GroupHealth
   operatorToken?: string
   accessToken?: string
+  forPool?: boolean
+  passTo?: string
   meet?: Meet
   readGroupFacts?: ReadGroupFacts
   leaderLoad?: LeaderLoad
@@ -712,6 +714,16 @@ export namespace Request {
         if (obj.accessToken != null) {
           w.uint32(66)
           w.string(obj.accessToken)
+        }
+
+        if (obj.forPool != null) {
+          w.uint32(1040)
+          w.bool(obj.forPool)
+        }
+
+        if (obj.passTo != null) {
+          w.uint32(1050)
+          w.string(obj.passTo)
         }
 
         if (obj.meet != null) {
@@ -998,6 +1010,14 @@ export namespace Request {
             }
             case 8: {
               obj.accessToken = reader.string()
+              break
+            }
+            case 130: {
+              obj.forPool = reader.bool()
+              break
+            }
+            case 131: {
+              obj.passTo = reader.string()
               break
             }
             case 35: {
