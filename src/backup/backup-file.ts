@@ -137,7 +137,8 @@ async function readLine (input: StreamReader): Promise<Uint8Array> {
   return Uint8Array.from(bytes)
 }
 
-function parseHeader (line: Uint8Array): BackupHeader {
+/** @throws BackupError unless `line` is the first line of a backup */
+export function parseHeader (line: Uint8Array): BackupHeader {
   let header: Partial<BackupHeader> | null
   try {
     header = JSON.parse(new TextDecoder().decode(line)) as Partial<BackupHeader> | null

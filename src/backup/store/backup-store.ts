@@ -5,7 +5,7 @@ import { openBackup } from '../backup-file.js'
 import { backupOf, catalogOf, newestFirst } from './catalog.js'
 import { folderOf, groupPrefixOf, markerPathOf, newPathOf, parsePath, prefixOf } from './layout.js'
 import { isKept, resolveKeep } from './retention.js'
-import { verifyBackup } from './verify.js'
+import { matchingName, verifyBackup } from './verify.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BackupHeader } from '../backup-file.js'
@@ -64,9 +64,9 @@ export class BackupStore {
         onProgress?.({ step: 'write', bytes, total: Math.max(bytes, storedBytes) })
       })
       const check = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
-        await verifyBackup(counted(file, sum => onProgress?.({ step: 'read', bytes: sum, total: bytes })), name, keys)
+        await verifyBackup(counted(file, sum => onProgress?.({ step: 'read', bytes: sum, total: bytes })), keys)
       }
-      await this.#target.write(path, written, { signal, check })
+      await this.#target.write(path, written, { signal, check, expectedBytes: storedBytes })
       this.#forgetAdded()
       this.#added.set(path, performance.now())
       return { ...name, bytes, path }
@@ -98,10 +98,11 @@ export class BackupStore {
     return (await this.namespaces({ namespace, signal })).some(({ deleted }) => deleted)
   }
 
-  /** Returns the file as it is stored. */
+  /** Returns the file as it is stored. Reading it throws BackupError if it is missing, or is another backup than its path says. */
   read (backup: StoredBackup, { signal, onProgress }: BackupProgressOptions = {}): AsyncIterable<Uint8Array> {
-    nameOf(backup)
-    return counted(this.#target.read(backup.path, { signal }), bytes => onProgress?.({ step: 'read', bytes, total: backup.bytes }))
+    const name = nameOf(backup)
+    const file = matchingName(this.#target.read(backup.path, { signal }), name)
+    return counted(file, bytes => onProgress?.({ step: 'read', bytes, total: backup.bytes }))
   }
 
   /**
@@ -110,7 +111,7 @@ export class BackupStore {
    * @throws BackupError if it is damaged or missing; EncryptionKeyError if its key is missing; BackupStoreError
    */
   async verify (backup: StoredBackup, keys?: KeyRing, options: BackupProgressOptions = {}): Promise<BackupHeader> {
-    return await verifyBackup(this.read(backup, options), nameOf(backup), keys)
+    return await verifyBackup(this.read(backup, options), keys)
   }
 
   /**

@@ -2,9 +2,10 @@ import { createReadStream } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { randomBytes } from 'node:crypto'
 import { dirname, join, resolve } from 'node:path'
-import { BackupError, BackupStoreError, messageOf } from '../../errors.js'
+import { BackupStoreError, messageOf } from '../../errors.js'
+import { expandHome } from '../../storage/directory/data-path.js'
 import { syncDirectory } from '../../storage/directory/sync-directory.js'
-import { ABANDONED_MS } from './target.js'
+import { missingFile, unchangedForLong } from './target.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Target, TargetFile, WriteOptions } from './target.js'
 
@@ -27,7 +28,7 @@ const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException | und
 export class DirectoryTarget implements Target {
   readonly #root: string
 
-  constructor (root: string) { this.#root = resolve(root) }
+  constructor (root: string) { this.#root = resolve(expandHome(root)) }
 
   locate (path: string): string { return join(this.#root, path) }
 
@@ -40,8 +41,7 @@ export class DirectoryTarget implements Target {
       yield * createReadStream(this.locate(path), { highWaterMark: READ_BYTES, signal })
     } catch (cause) {
       signal?.throwIfAborted()
-      if (codeOf(cause) === 'ENOENT') throw new BackupError(`${this.locate(path)} does not exist: list the backups again`, { cause })
-      throw this.#failure('read', cause)
+      throw codeOf(cause) === 'ENOENT' ? missingFile(this.locate(path)) : this.#failure('read', cause)
     }
   }
 
@@ -75,10 +75,7 @@ export class DirectoryTarget implements Target {
   }
 
   async removeLeftovers (prefix: string, { signal }: AbortOptions): Promise<void> {
-    const files = await this.#walk(prefix, signal)
-    // The clock of a file server may differ from this one, so both must agree.
-    const now = Math.min(Date.now(), files.reduce((latest, { modifiedAt }) => Math.max(latest, modifiedAt), 0))
-    for (const { path, modifiedAt } of files) if (PART.test(path) && now - modifiedAt > ABANDONED_MS) await this.remove(path)
+    for (const { path } of unchangedForLong(await this.#walk(prefix, signal))) if (PART.test(path)) await this.remove(path)
   }
 
   async #walk (prefix: string, signal: AbortSignal | undefined): Promise<TargetFile[]> {

@@ -2,6 +2,8 @@ import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { BackupStore } from './backup-store.js'
 import { DirectoryTarget } from './directory-target.js'
+import { parseBucketUrl } from './s3-address.js'
+import { S3Target } from './s3-target.js'
 
 export { BackupStore, chooseGroup } from './backup-store.js'
 export { resolveKeep } from './retention.js'
@@ -20,11 +22,12 @@ export interface BackupStoreOptions {
  *
  * @throws InvalidArgumentError
  */
-export function openBackupStore (to: string, _options: BackupStoreOptions = {}): BackupStore {
+export function openBackupStore (to: string, { env = process.env }: BackupStoreOptions = {}): BackupStore {
   if (typeof to !== 'string' || to.trim() === '' || to.includes('\0')) {
     throw new InvalidArgumentError(`The place of the backups must be a directory or s3://bucket/prefix, got ${describe(to)}`)
   }
-  const scheme = /^([a-z][a-z0-9+.-]+):\//i.exec(to)?.[1]
+  const scheme = /^\s*([a-z][a-z0-9+.-]+):\//i.exec(to)?.[1]
   if (scheme === undefined) return new BackupStore(new DirectoryTarget(to))
+  if (scheme === 's3') return new BackupStore(new S3Target(parseBucketUrl(to, env), env))
   throw new InvalidArgumentError(`Backups cannot be kept at a URL with "${scheme}:". Name a directory, or s3://bucket/prefix`)
 }

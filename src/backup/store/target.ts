@@ -1,3 +1,4 @@
+import { BackupError } from '../../errors.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** A file in a {@link Target}. */
@@ -10,6 +11,8 @@ export interface TargetFile {
 }
 
 export interface WriteOptions extends AbortOptions {
+  /** The size that the file will roughly have. */
+  readonly expectedBytes?: number
   /** Reads the written file. If it throws, the file is removed and was never listed. */
   readonly check?: (written: AsyncIterable<Uint8Array>) => Promise<void>
 }
@@ -26,9 +29,18 @@ export interface Target {
   write: (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: WriteOptions) => Promise<void>
   /** Removes a file. A missing one is no error. */
   remove: (path: string, options: AbortOptions) => Promise<void>
-  /** Removes the leftovers of writes under `prefix` that have shown no progress for {@link ABANDONED_MS}. */
+  /** Removes the leftovers of writes under `prefix` that have shown no progress for a day. */
   removeLeftovers: (prefix: string, options: AbortOptions) => Promise<void>
 }
 
 /** A write without progress for this long has no writer any more. */
-export const ABANDONED_MS = 24 * 60 * 60 * 1_000
+const ABANDONED_MS = 24 * 60 * 60 * 1_000
+
+/** Returns the files that are unchanged for too long, both by this clock and by the target's, which its newest file shows. */
+export function unchangedForLong (files: readonly TargetFile[]): TargetFile[] {
+  const now = Math.min(Date.now(), files.reduce((latest, { modifiedAt }) => Math.max(latest, modifiedAt), 0))
+  return files.filter(({ modifiedAt }) => now - modifiedAt > ABANDONED_MS)
+}
+
+/** The error for a file that is not in its target. */
+export const missingFile = (location: string): BackupError => new BackupError(`${location} does not exist: list the backups again`)

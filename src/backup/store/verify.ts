@@ -1,30 +1,58 @@
+import { concat, hex } from '../../base/bytes.js'
 import { BackupError, messageOf } from '../../errors.js'
-import { decompress } from '../../storage/group/chunks.js'
-import { invalidBackup, openBackup } from '../backup-file.js'
+import { ChunkTally, decompress, sha256 } from '../../storage/group/chunks.js'
+import { invalidBackup, MAX_HEADER, openBackup, parseHeader } from '../backup-file.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BackupHeader } from '../backup-file.js'
 import type { BackupName } from './layout.js'
 
 /**
- * Reads a whole backup, and checks its checksums, its seals, its content's size, and that it is the one that its path names.
+ * Reads a whole backup. It checks the checksums and seals, and that the chunks are those of the snapshot in the manifest.
  *
  * @throws BackupError; EncryptionKeyError if `keys` lacks its key
  */
-export async function verifyBackup (source: AsyncIterable<Uint8Array>, name: BackupName, keys: KeyRing | undefined): Promise<BackupHeader> {
+export async function verifyBackup (source: AsyncIterable<Uint8Array>, keys: KeyRing | undefined): Promise<BackupHeader> {
+  return await closing(source, async pieces => {
+    const { header, manifest, chunks } = await openBackup(pieces, keys)
+    const tally = new ChunkTally()
+    let bytes = 0
+    for await (const data of chunks) {
+      tally.add({ hash: sha256(data), data })
+      bytes += (await decompress(data).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })).length
+    }
+    if (bytes !== manifest.bytes || tally.storedBytes !== manifest.storedBytes || hex(tally.digest()) !== manifest.digest) {
+      throw invalidBackup('its chunks do not match its manifest')
+    }
+    return header
+  })
+}
+
+/** Lets `use` read a stream, and closes the stream afterwards. An open file or connection would otherwise outlive an early error. */
+export async function closing<T> (source: AsyncIterable<Uint8Array>, use: (pieces: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
   const pieces = source[Symbol.asyncIterator]()
   try {
-    const { header, manifest, chunks } = await openBackup({ [Symbol.asyncIterator]: () => pieces }, keys)
-    if (header.namespace !== name.namespace || header.clusterId !== name.clusterId || manifest.index !== name.index) {
-      throw new BackupError(`The file is a backup of ${header.namespace}, cluster ${header.clusterId}, at index ${manifest.index}, ` +
-        'and its path says otherwise: move it back, or restore it as a single file')
-    }
-    let bytes = 0
-    for await (const chunk of chunks) {
-      bytes += (await decompress(chunk).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })).length
-    }
-    if (bytes !== manifest.bytes) throw invalidBackup(`its chunks have ${bytes} bytes, and its manifest says ${manifest.bytes}`)
-    return header
+    return await use({ [Symbol.asyncIterator]: () => pieces })
   } finally {
     await pieces.return?.()
   }
+}
+
+/** Passes a file on, unless it is another backup than `name`. A misplaced file could give one tenant the data of another. */
+export async function * matchingName (file: AsyncIterable<Uint8Array>, name: BackupName): AsyncGenerator<Uint8Array> {
+  let start: Uint8Array | undefined = new Uint8Array(0)
+  for await (const piece of file) {
+    if (start !== undefined) {
+      start = concat(start, piece.subarray(0, MAX_HEADER + 1))
+      const end: number = start.indexOf(0x0a)
+      if (end !== -1) checkName(parseHeader(start.subarray(0, end)), name)
+      if (end !== -1 || start.length > MAX_HEADER) start = undefined
+    }
+    yield piece
+  }
+}
+
+function checkName ({ namespace, clusterId, createdAt }: BackupHeader, name: BackupName): void {
+  if (namespace === name.namespace && clusterId === name.clusterId && createdAt === name.createdAt) return
+  throw new BackupError(`The file is a backup of ${namespace} of ${createdAt}, cluster ${clusterId}, and its path says otherwise: ` +
+    'move it back, or restore it as a single file')
 }

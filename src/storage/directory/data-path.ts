@@ -17,9 +17,9 @@ const STORE_FILE = /^(CURRENT|MANIFEST-\d+|journal-\d+)$/
 export function dataPath (dataDir: unknown): string {
   if (typeof dataDir !== 'string') throw new InvalidArgumentError(`dataDir must be a path, got ${describe(dataDir)}`)
   const isEmpty = dataDir.trim() === ''
-  if (!isEmpty && dataDir !== '~' && !dataDir.startsWith('~/') && !dataDir.startsWith(`~${sep}`)) return dataDir
+  const meant = isEmpty ? undefined : expandHome(dataDir)
+  if (meant === dataDir) return dataDir
   const literal = resolve(dataDir)
-  const meant = isEmpty ? undefined : join(homedir(), dataDir.slice(1))
   if (literal !== meant && holdsStore(literal)) {
     warnOnce('RAFTMESH_DATA_DIR', `The data directory "${dataDir}" is ${literal}, because that holds a store already. Name it by that ` +
       `path${meant === undefined ? '' : `, or stop the node and move it to ${meant}`}`)
@@ -27,6 +27,11 @@ export function dataPath (dataDir: unknown): string {
   }
   if (meant !== undefined) return meant
   throw new InvalidArgumentError('The path of the data directory is empty, perhaps because a variable is not set: name one, such as ./data')
+}
+
+/** Replaces a leading `~` by the home directory. */
+export function expandHome (path: string): string {
+  return path === '~' || path.startsWith('~/') || path.startsWith(`~${sep}`) ? join(homedir(), path.slice(1)) : path
 }
 
 function holdsStore (path: string): boolean {

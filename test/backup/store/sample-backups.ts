@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { encodeBackup } from '../../../src/backup/backup-file.js'
-import { CHUNK_BYTES, compress } from '../../../src/storage/group/chunks.js'
+import { hex } from '../../../src/base/bytes.js'
+import { CHUNK_BYTES, ChunkTally, compress, sha256 } from '../../../src/storage/group/chunks.js'
 import type { KeyRing } from '../../../src/crypto/index.js'
 
 export const [A, B, C] = ['a', 'b', 'c'].map(digit => digit.repeat(64))
@@ -21,7 +22,10 @@ export async function * sampleBackup (sample: Sample = {}): AsyncGenerator<Uint8
   const raw = randomBytes(sample.chunks === undefined ? 100 : CHUNK_BYTES)
   const chunk = await compress(raw)
   const chunks = async function * (): AsyncGenerator<Uint8Array> { for (let i = 0; i < count; i++) yield chunk }
+  const tally = new ChunkTally()
+  const hash = sha256(chunk)
+  for (let i = 0; i < count; i++) tally.add({ hash, data: chunk })
   const sizes = { chunks: count, bytes: count * raw.length, storedBytes: count * chunk.length }
   const fields = { namespace, clusterId, revision: index, createdAt: new Date(createdAt).toISOString() }
-  yield * encodeBackup(fields, { id: 'sample', ...sizes, digest: '', index, term: 1, time: createdAt }, chunks(), keys)
+  yield * encodeBackup(fields, { id: 'sample', ...sizes, digest: hex(tally.digest()), index, term: 1, time: createdAt }, chunks(), keys)
 }

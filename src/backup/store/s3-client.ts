@@ -1,0 +1,157 @@
+import { createHash, getFips } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { backoffMs } from '../../base/async/backoff.js'
+import { BackupStoreError, messageOf } from '../../errors.js'
+import { exchange } from './http-exchange.js'
+import { loadCredentials } from './s3-credentials.js'
+import { textOf } from './s3-xml.js'
+import type { IncomingHttpHeaders } from 'node:http'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { HttpResponse } from './http-exchange.js'
+import type { BucketAddress, Variables } from './s3-address.js'
+import type { Credentials } from './s3-credentials.js'
+
+export interface S3Request extends AbortOptions {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  /** Path of an object, without the prefix. Absent: the bucket. */
+  readonly path?: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly body?: readonly Uint8Array[]
+}
+
+/** A failed request. `code` is the server's, such as `NoSuchKey`. */
+export class S3Failure extends BackupStoreError {
+  constructor (message: string, readonly code: string | undefined, readonly isTransient: boolean) { super(message) }
+}
+
+const ATTEMPTS = 3
+const BACKOFF = { minMs: 250, maxMs: 2_000 }
+/** Most bytes of a response that is no file. A page of a listing has far fewer. */
+const MAX_RESPONSE_BYTES = 16 * 1024 * 1024
+const ACTIONS = { GET: 'read', PUT: 'write', POST: 'write', DELETE: 'delete' }
+const TRANSIENT_CODES = ['InternalError', 'RequestTimeout', 'SlowDown', 'ServiceUnavailable']
+
+/** Signs and sends requests to one bucket. It repeats a request after a failure that may pass. */
+export class S3Client {
+  readonly #address: BucketAddress
+  readonly #env: Variables
+
+  constructor (address: BucketAddress, env: Variables) {
+    this.#address = address
+    this.#env = env
+  }
+
+  /** Returns the URL that users know a file by. */
+  locate (path: string): string { return `s3://${this.#address.bucket}/${this.#address.prefix}${path}`.replace(/\/$/, '') }
+
+  /** Returns a whole response. */
+  async call (request: S3Request): Promise<{ text: string, headers: IncomingHttpHeaders }> {
+    for (let failures = 0; ; failures++) {
+      try {
+        const credentials = await loadCredentials(this.#env, this.#address.profile)
+        using response = await this.#send(request, credentials)
+        const text = await readText(response)
+        // The completion of an upload may fail after the status 200 was sent.
+        if (response.status >= 300 || /<Error>/.test(text)) throw this.#refusal(request, response, text, credentials)
+        return { text, headers: response.headers }
+      } catch (error) {
+        await this.#pauseOrThrow(request, error, failures)
+      }
+    }
+  }
+
+  /** Returns an object as a stream. After a broken connection, it continues where it was. */
+  async * download (path: string, { signal }: AbortOptions): AsyncGenerator<Uint8Array> {
+    const request: S3Request = { method: 'GET', path, signal }
+    let offset = 0
+    for (let failures = 0; ; failures++) {
+      try {
+        const credentials = await loadCredentials(this.#env, this.#address.profile)
+        using response = await this.#send(request, credentials, offset === 0 ? {} : { range: `bytes=${offset}-` })
+        if (response.status >= 300) throw this.#refusal(request, response, await readText(response), credentials)
+        if (offset > 0 && response.status !== 206) throw this.failure(request, 'cannot continue a broken download. Try again')
+        for await (const piece of response.body) {
+          offset += piece.length
+          failures = 0
+          yield piece
+        }
+        return
+      } catch (error) {
+        await this.#pauseOrThrow(request, error, failures)
+      }
+    }
+  }
+
+  /** Returns the error for a request. `problem` continues a sentence about the server. */
+  failure ({ method, path }: S3Request, problem: string, code?: string, isTransient = false): S3Failure {
+    const what = `${path === undefined ? 'list' : ACTIONS[method]} ${this.locate(path ?? '')}`
+    const failure = new S3Failure(`Cannot ${what}: ${new URL(this.#address.url).host} ${problem}`, code, isTransient)
+    failure.name = BackupStoreError.name
+    return failure
+  }
+
+  async #send (request: S3Request, { keys }: Credentials, more: Record<string, string> = {}): Promise<HttpResponse> {
+    const { AwsV4Signer } = await import('aws4fetch')
+    const { method, path, query = {}, body = [], signal } = request
+    const { region, prefix, timeoutMs } = this.#address
+    const key = path === undefined ? '' : (prefix + path).split('/').map(encode).join('/')
+    const search = Object.entries(query).map(([name, value]) => `${name}=${encode(value)}`).join('&')
+    const url = `${this.#address.url}/${key}${search === '' ? '' : `?${search}`}`
+    const headers: Record<string, string> = { ...more, 'x-amz-content-sha256': digest('sha256', body).toString('hex') }
+    if (method === 'PUT' || method === 'POST') headers['content-length'] = String(body.reduce((sum, piece) => sum + piece.length, 0))
+    // A bucket with Object Lock requires it.
+    if (method === 'PUT' && getFips() === 0) headers['content-md5'] = digest('md5', body).toString('base64')
+    const signed = await new AwsV4Signer({ method, url, headers, ...keys, service: 's3', region }).sign()
+    return await exchange({ method, url: new URL(url), headers: Object.fromEntries(signed.headers), body, timeoutMs, signal })
+  }
+
+  async #pauseOrThrow (request: S3Request, error: unknown, earlierFailures: number): Promise<void> {
+    const { signal } = request
+    signal?.throwIfAborted()
+    if (error instanceof BackupStoreError && !(error instanceof S3Failure && error.isTransient)) throw error
+    if (earlierFailures + 1 >= ATTEMPTS) {
+      if (error instanceof S3Failure) throw error
+      const reason = messageOf(error) || (error as NodeJS.ErrnoException).code
+      throw this.failure(request, `has failed (${reason}). Check the endpoint, the server and the network`)
+    }
+    // Not a timer of the system clock, which would let the process of a command end.
+    await sleep(backoffMs(earlierFailures, BACKOFF, Math.random), undefined, { signal }).catch(() => { signal?.throwIfAborted() })
+  }
+
+  /** The server's own message is left out, because it may quote the credentials. */
+  #refusal (request: S3Request, { status, headers }: HttpResponse, text: string, { source }: Credentials): S3Failure {
+    const code = /^[A-Z][a-z][A-Za-z]{1,62}$/.exec(textOf(text, 'Code') ?? '')?.[0]
+    const region = /^[a-z0-9-]{1,32}$/.exec(String(headers['x-amz-bucket-region'] ?? textOf(text, 'Region') ?? ''))?.[0]
+    const isTransient = status >= 500 || status === 429 || TRANSIENT_CODES.includes(code ?? '')
+    const advice = (): string => {
+      if (region !== undefined && region !== this.#address.region) return `The bucket is in another region: set ?region=${region}`
+      if (code === 'NoSuchBucket') return 'Create the bucket, or correct its name'
+      if (code === 'RequestTimeTooSkewed') return 'Correct the clock of this machine'
+      if (/Token/.test(code ?? '')) return `Renew the session token in ${source}`
+      if (code === 'InvalidAccessKeyId' || code === 'SignatureDoesNotMatch') return `Check the credentials in ${source}`
+      if (status === 401 || status === 403) return `Check the credentials in ${source}, and their rights to list, read, write and delete`
+      return isTransient ? 'Check the server and its free space, and try again' : 'Check the endpoint, the region and the bucket'
+    }
+    return this.failure(request, `responds with ${status}${code === undefined ? '' : ` ${code}`}. ${advice()}`, code, isTransient)
+  }
+}
+
+/** Encodes as the signature does. */
+const encode = (text: string): string => encodeURIComponent(text).replace(/[!'()*]/g, c => `%${c.charCodeAt(0).toString(16).toUpperCase()}`)
+
+function digest (algorithm: string, pieces: readonly Uint8Array[]): Buffer {
+  const hash = createHash(algorithm)
+  for (const piece of pieces) hash.update(piece)
+  return hash.digest()
+}
+
+async function readText ({ body }: HttpResponse): Promise<string> {
+  const pieces: Uint8Array[] = []
+  let bytes = 0
+  for await (const piece of body) {
+    bytes += piece.length
+    if (bytes > MAX_RESPONSE_BYTES) throw new Error(`a response has more than ${MAX_RESPONSE_BYTES} bytes`)
+    pieces.push(piece)
+  }
+  return Buffer.concat(pieces).toString()
+}
