@@ -62,6 +62,8 @@ export interface ResolvedJoinOptions {
   readonly keepsVotes?: boolean
   /** See {@link POOL_RIGHTS}. */
   readonly poolRights?: PoolRights
+  /** See {@link BOOKKEEPING}. */
+  readonly isBookkeeping?: BookkeepingTest
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
   /** Whether the program has set `timeouts.request`. */
@@ -101,6 +103,9 @@ export const defaultLimits: InNumbers<LimitOptions> = {
 export const KEEP_FAILED = Symbol('keep failed')
 /** Key of an internal option of `join`: a stop of the node moves no vote, because a pool decides who votes. */
 export const KEEP_VOTES = Symbol('keep votes')
+/** Key of an internal option of `join` for the directory of a pool. Its value selects the rows that may use the reserve of the disks. */
+export const BOOKKEEPING = Symbol('bookkeeping')
+export type BookkeepingTest = (key: Uint8Array, value: Uint8Array) => boolean
 
 /** Internal option of `client`: the time without requests after which the client rests, in ms. See `RestingFinder`. */
 export const REST_AFTER = Symbol('rest after')
@@ -154,6 +159,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
     ...(POOL_RIGHTS in options ? { poolRights: options[POOL_RIGHTS] as PoolRights } : {}),
+    ...(BOOKKEEPING in options ? { isBookkeeping: options[BOOKKEEPING] as BookkeepingTest } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),
     keys,

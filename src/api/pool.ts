@@ -1,4 +1,5 @@
 import type { Client, ClientOptions } from './client.js'
+import type { DiskStats } from './disk.js'
 import type { JoinOptions, Preset } from './join-options.js'
 import type { QuotaOptions } from './quota.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -97,6 +98,14 @@ export interface PoolNode {
   readonly draining: boolean
   /** Number of copies that it has or is getting. For a node that is up, this includes those that it has yet to give up. */
   readonly copies: number
+  /** Its disk. `freeBytes` is exact to about a tenth. Absent if the node is not up, cannot measure its disk, or runs an older version. */
+  readonly disk?: { readonly state: DiskStats['state'], readonly freeBytes: number, readonly reserveBytes: number } | undefined
+  /** True while a write to its disk is overdue. Otherwise absent. */
+  readonly diskStalled?: boolean | undefined
+  /** Number of its copies that have failed or are damaged. Absent if there are none. */
+  readonly failedCopies?: number | undefined
+  /** Why its store has failed. The node is not up then, although its program may run. Otherwise absent. */
+  readonly failure?: string | undefined
 }
 
 /** The state of a pool, as its directory has it. */
@@ -111,7 +120,10 @@ export interface PoolStatus {
   readonly nodes: readonly PoolNode[]
   /** Number of namespaces. */
   readonly namespaces: number
-  /** The first 100 namespaces that have too few copies on nodes that are up and store. Without a majority, one serves nobody. */
+  /**
+   * The first 100 namespaces that have too few copies that work. A copy does not count if it has failed, or if its node is down, has a
+   * stalled disk or is short of space. Without a majority, a namespace serves nobody. Copies that only lack space count for the majority.
+   */
   readonly lacking: ReadonlyArray<{ readonly name: string, readonly copies: number, readonly hasMajority: boolean }>
   /** Number of all such namespaces. */
   readonly lackingCount: number

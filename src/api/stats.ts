@@ -128,6 +128,8 @@ export interface ClusterStats {
   readonly snapshotsTaken: number
   /** Number of snapshots that this member has received, because it was too far behind to catch up from the log. */
   readonly snapshotsInstalled: number
+  /** A number that rises while this member receives a snapshot and reads it. Absent at other times. */
+  readonly snapshotProgress?: number | undefined
   /** On the leader, the number of cron jobs that rest because a clock was ahead: see `cron.rewind`. Absent if there are none. */
   readonly cronJobsAhead?: number | undefined
   /** Number of requests that this member refused because the peer had no right to make them. */

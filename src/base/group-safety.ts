@@ -24,7 +24,7 @@ export interface NodeFacts {
 export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), shortages: new Map(), paths: [], describe: peer => peer }
 
 /** Why a voter does not count, as far as its group can see. */
-export type Absence = 'silent' | 'stopping'
+export type Absence = 'silent' | 'stopping' | 'failed'
 
 export interface SafetyView {
   /** A joint configuration needs a majority of `outgoing` too. */
@@ -46,6 +46,7 @@ export interface GroupSafety {
 const REASONS = {
   silent: 'does not answer',
   stopping: 'is stopping',
+  failed: 'has a copy that has failed',
   stalled: 'has a disk that does not finish its writes',
   short: 'is short of disk space',
   full: 'has a full disk'

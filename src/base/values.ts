@@ -89,3 +89,6 @@ export function parseTime (text: string): Date | undefined {
   // Date reads 31 February as 3 March.
   return new Date(day).toISOString().startsWith(day) ? time : undefined
 }
+
+/** Returns a size for people, in whole MiB. */
+export const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`

@@ -119,8 +119,6 @@ export class Steward implements AsyncDisposable {
     return new Set([...members].filter(member => stalled?.has(peerOf(member)) !== true))
   }
 
-  /** The nodes that are below their reserve of disk space. */
-  get shortages (): NodeFacts['shortages'] | undefined { return this.ports.nodes?.()?.shortages }
 
   /** Returns whether a member has told this leader that it stops. */
   isStopping (member: MemberId): boolean { return this.#term?.health.isStopping(member) === true }
@@ -204,7 +202,8 @@ export class Steward implements AsyncDisposable {
       applicants: [...this.#applications.values()],
       candidates: new Set([...this.#candidates].filter(([, at]) => now - at < CANDIDATE_MS).map(([member]) => member)),
       record: records.read(status.configuration),
-      options: this.#options
+      options: this.#options,
+      shortages: this.ports.nodes?.()?.shortages
     }
   }
 

@@ -19,7 +19,7 @@ const CLOSING_MS = 3_000
 export interface StopPorts {
   readonly clock: Clock
   readonly group: Pick<StewardGroup, 'liveMembers'>
-  readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'shortages' | 'storing' | 'view'>
+  readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'storing' | 'view'>
 }
 
 /**
@@ -42,7 +42,7 @@ export async function takeStopNotice ({ clock, group, steward }: StopPorts, memb
     if (status.configuration.voters.includes(member)) {
       // A member with a stalled disk is linked, but may not respond: the wait for it would take an election timeout.
       const liveMembers = steward.storing(await group.liveMembers({ skips: other => health.isSilent(other) }))
-      const view = { ...steward.view(), liveMembers, shortages: steward.shortages }
+      const view = { ...steward.view(), liveMembers }
       // A moment of silence would have ended the notice.
       announce()
       if (!mayChange(view.status) || view.status.configurationIndex !== status.configurationIndex) continue

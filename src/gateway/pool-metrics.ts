@@ -3,7 +3,7 @@ import { raceSignal } from 'race-signal'
 import { timeLimit } from '../base/async/signals.js'
 import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
-import type { PoolStatus } from '../api/api.js'
+import type { PoolNode, PoolStatus } from '../api/api.js'
 import type { Registry } from 'prom-client'
 
 /** The status of a pool. It is undefined if the directory has not answered. */
@@ -12,10 +12,21 @@ export interface PoolReading { readonly pool: string, readonly status: PoolStatu
 /** Longest wait for a directory, in ms. Prometheus gives up after 10 s, and would lose the other metrics of the node. */
 const WAIT_MS = 3_000
 
+const roomOf = ({ disk, draining }: PoolNode): number =>
+  disk === undefined || draining ? 0 : Math.max(0, disk.freeBytes - disk.reserveBytes)
+
 const gauges: ReadonlyArray<readonly [name: string, help: string, read: (status: PoolStatus) => number]> = [
   ['raft_pool_namespaces', 'Number of namespaces in the pool', status => status.namespaces],
   ['raft_pool_lacking', 'Number of namespaces that lack a copy', status => status.lackingCount],
   ['raft_pool_moves', 'Number of namespaces that are moving', status => status.moveCount],
+  ['raft_pool_failed_copies', 'Number of copies that have failed on nodes that are up',
+    status => status.nodes.reduce((sum, { failedCopies = 0 }) => sum + failedCopies, 0)],
+  ['raft_pool_failed_nodes', 'Number of nodes whose store has failed',
+    status => status.nodes.filter(node => node.failure !== undefined).length],
+  ['raft_pool_short_nodes', 'Number of nodes that are below their reserve of disk space',
+    status => status.nodes.filter(({ disk }) => disk !== undefined && disk.state !== 'ok').length],
+  ['raft_pool_room_bytes', 'Free disk space above the reserves, on the nodes that are up and not draining',
+    status => status.nodes.reduce((sum, node) => sum + roomOf(node), 0)],
   ['raft_pool_alarms', 'Number of alarms of the pool', status => status.alarms.length]
 ]
 

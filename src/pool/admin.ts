@@ -1,11 +1,12 @@
 import { raceSignal } from 'race-signal'
-import { CompactedError, InvalidArgumentError, NotFoundError, UnavailableError } from '../errors.js'
+import { CompactedError, DiskFullError, InvalidArgumentError, NotFoundError, UnavailableError } from '../errors.js'
 import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../base/arguments.js'
 import { LinkedSignal, pause } from '../base/async/signals.js'
 import { majority } from '../raft/quorum.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
 import { checkSettings } from './options.js'
+import { isShort } from './planned-load.js'
 import { place } from './planner.js'
 import { plannedNodes, statusOf } from './status.js'
 import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
@@ -203,6 +204,11 @@ export class PoolAdmin {
         this.#candidates = undefined
         // No other node can take over from the founder, so it keeps its task.
         if (before?.state === 'creating') return before
+        const short = all.filter(isShort).length
+        if (short > 0) {
+          throw new DiskFullError(`No name can be created in ${this.#directory.pool}: it needs ${majority(replicas)} nodes with room, ` +
+            `and ${short} of its nodes are short of disk space. Enlarge their disks, delete data, or add nodes`)
+        }
         throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majority(replicas)} nodes that are up, ` +
           `and the pool has ${peers.length}. Start more nodes, or make a pool with replicas: 1`)
       }

@@ -1,10 +1,13 @@
 import { NamespaceDeletedError } from '../errors.js'
+import { CopyHealth, WORKING } from './copy-health.js'
 import { deleted, NODES, without } from './directory.js'
 import { expel } from './expel.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
 import { KEEP_VOTES } from '../api/options.js'
 import { POOL_RIGHTS } from '../api/pool-rights.js'
+import { isTransient } from '../recipes/shared/waiting.js'
+import type { CopyCondition } from './copy-health.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
@@ -21,6 +24,8 @@ const WAIT_MS = 1_000
 const COMMIT_MS = 20
 /** How long a new group waits for the votes of all its nodes before a majority makes it ready, in ms. */
 const ALL_VOTES_MS = 3_000
+/** A copy without progress is given up after `repairAfter`, but within these limits, in ms. */
+const PATIENCE = { min: 10_000, max: 60_000 }
 
 export interface CopyInit {
   readonly ports: PoolPorts
@@ -40,6 +45,7 @@ export interface CopyInit {
 export class Copy {
   readonly #namespace: string
   readonly #steps: Repeater
+  readonly #health: CopyHealth
   /** Undefined once the directory has no assignment. Revision 0: from this node's memory. */
   #assigned: Versioned<Placement> | undefined
   #remembered: string | undefined
@@ -48,11 +54,22 @@ export class Copy {
 
   constructor (private readonly init: CopyInit, readonly name: string) {
     this.#namespace = init.directory.namespaceOf(name)
+    this.#health = new CopyHealth(init.ports.clock, init.ports.self)
     this.#steps = loop(init.ports, `the copy of ${this.#namespace}`, async signal => await this.#step(signal))
   }
 
   /** Whether the directory wishes a copy here. */
   get isWished (): boolean { return this.#assigned?.value.nodes.includes(this.init.ports.self) === true }
+
+  /** Returns whether this copy works. Call it regularly. */
+  look (): CopyCondition {
+    if (this.#assigned === undefined) return WORKING
+    const { ports: { self }, options: { repairMs } } = this.init
+    const { state, arriving, abandoned = [] } = this.#assigned.value
+    // Each further target gets twice the time, because no node sees progress while the leader writes a large snapshot.
+    const patienceMs = Math.min(PATIENCE.max, Math.max(PATIENCE.min, repairMs)) * 2 ** abandoned.length
+    return this.#health.look(this.#cluster, state === 'ready' && arriving.includes(self), patienceMs)
+  }
 
   /** Continues as before a restart, without the directory. */
   restore (remembered: string): void {
@@ -115,7 +132,16 @@ export class Copy {
     return await this.#change(assigned, { ...placement, id: cluster.clusterId, arriving }, signal)
   }
 
-  async #join ({ id, nodes, settings }: Placement, signal: AbortSignal): Promise<Cluster> {
+  async #join (placement: Placement, signal: AbortSignal): Promise<Cluster> {
+    try {
+      return await this.#openMember(placement, signal)
+    } catch (error) {
+      if (!signal.aborted && !isTransient(error) && !(error instanceof NamespaceDeletedError)) this.#health.failed(error)
+      throw error
+    }
+  }
+
+  async #openMember ({ id, nodes, settings }: Placement, signal: AbortSignal): Promise<Cluster> {
     const { ports: { raft }, options, replicas } = this.init
     const isOther = id !== undefined && this.#cluster?.clusterId !== id
     // No join can succeed, and a copy that stays open may still serve a backup.
@@ -142,6 +168,7 @@ export class Copy {
     this.#joinedAt = this.init.ports.clock.now()
     const kick = (): void => { this.#steps.kick() }
     for (const event of ['leader', 'members'] as const) cluster.addEventListener(event, kick)
+    cluster.addEventListener('failed', ({ detail }) => { this.#health.failed(detail) })
     cluster.addEventListener('state', ({ detail: { state } }) => { if (state === 'failed' || state === 'closed') kick() })
     return cluster
   }
@@ -175,7 +202,8 @@ export class Copy {
     if (configurationIndex > commitIndex || configuration.outgoing.length > 0) return COMMIT_MS
     const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
     const removed = (cluster.policy().removed ?? []).filter(peer => !rights.isBanned(peer))
-    const members = { leader: self, voters: peers(true), learners: peers(false), removed }
+    const learners = peers(false)
+    const members = { leader: self, voters: peers(true), learners, removed, short: learners.filter(this.init.ports.isShortOfSpace) }
     const step = nextStep(assigned.value, members, this.init.replicas(), this.init.ports.clock.now() - this.#joinedAt >= ALL_VOTES_MS)
     if (step.type === 'done') return Infinity
     if (step.type === 'wait') return WAIT_MS
@@ -202,6 +230,7 @@ export class Copy {
     await this.close()
     await this.#remember(undefined)
     await raft.dropData(this.#namespace)
+    this.#health.reset()
     return await this.#change(assigned, { ...placement, leaving: without(placement.leaving, [self]) }, signal)
   }
 

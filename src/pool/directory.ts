@@ -1,7 +1,7 @@
 import { InvalidNamespaceError, InvalidValueError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { checkNamespace } from '../api/validate.js'
-import type { Comparison, KeyValue, PoolNamespaceSettings, Row, TxnOperation } from '../api/api.js'
+import type { Comparison, DiskStats, KeyValue, PoolNamespaceSettings, Row, TxnOperation } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
 /** Prefix of all rows that the planner reads. */
@@ -29,6 +29,8 @@ export interface Placement {
   readonly arriving: readonly string[]
   /** Nodes that may have data of this name, and are to drop it. They get no new copy until then. */
   readonly leaving: readonly string[]
+  /** Those of `leaving` that were the target of a move that was given up. They do not count as voters. */
+  readonly abandoned?: readonly string[] | undefined
   readonly settings?: PoolNamespaceSettings
 }
 
@@ -42,6 +44,8 @@ export interface NodeRecord {
   readonly addresses: readonly string[]
   readonly draining?: boolean
   readonly lost?: boolean
+  /** Why the node has given up its presence although its program runs. */
+  readonly failure?: string
   /** The node's {@link POOL_VERSION} at its last start. */
   readonly version?: number
 }
@@ -50,6 +54,15 @@ export interface NodeRecord {
 export interface Presence {
   readonly copies: number
   readonly diskStalled?: true | undefined
+  readonly disk?: { readonly state: DiskStats['state'], readonly freeBytes: number, readonly reserveBytes: number } | undefined
+  /** The first names whose copy on this node does not work, the number of all, and the cause for the first one. */
+  readonly failed?: readonly string[] | undefined
+  readonly failedCount?: number | undefined
+  readonly failure?: string | undefined
+  /** The first names whose copy has failed or is arriving, and makes no progress. */
+  readonly stuck?: readonly string[] | undefined
+  /** The node has little room, or has had trouble lately. It gets a copy only if no other node can take it. */
+  readonly avoided?: true | undefined
   readonly version?: number
 }
 

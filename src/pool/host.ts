@@ -1,4 +1,4 @@
-import { ConflictError } from '../errors.js'
+import { ConflictError, UnavailableError } from '../errors.js'
 import { pause, LinkedSignal } from '../base/async/signals.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { logFailure } from '../base/log.js'
@@ -8,10 +8,11 @@ import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS } from './directory.js'
 import { follow } from './follow.js'
 import { Guard } from './guard.js'
 import { loop } from './loop.js'
+import { NodeReport } from './node-report.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { supervise } from './supervisor.js'
 import type { CopyInit } from './copy.js'
-import type { Directory, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
+import type { Directory, NodeRecord, Placement, Seat, Settings, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
 import type { DirectorySeat } from './seat.js'
@@ -41,6 +42,11 @@ export class Host {
   readonly #presence: Repeater
   /** These begin once the directory has named the number of replicas. */
   readonly #later: readonly Repeater[]
+  readonly #report: NodeReport
+  /** Ends this node's candidacy, or its work as the planner. */
+  #candidacy: AbortController | undefined
+  /** The failure that the directory has in place of this node's presence. */
+  #recordedFailure: string | undefined
   #replicas = DEFAULT_REPLICAS
   #hasSettings = false
 
@@ -51,13 +57,11 @@ export class Host {
     const rights = this.#guard = new Guard({ ports, memory, client, wantsAllowList: options.directory.admission === 'allow-list', onBan })
     init.seat.onJoin(cluster => { rights.joined(cluster) })
     this.#copyInit = { ports, memory, directory, options, rights, replicas: () => this.#replicas, onEnd }
+    this.#report = new NodeReport(ports, options.repairMs)
     this.#presence = loop(ports, `the presence in ${directory.pool}`, async signal => await this.#stayPresent(signal))
     this.#later = [
       loop(ports, `the watch of ${directory.pool}`, async signal => await this.#followAssignments(signal)),
-      loop(ports, `the election in ${directory.pool}`, async signal => {
-        await supervise({ ports, client, directory, repairMs: options.repairMs }, signal)
-        return 0
-      })
+      loop(ports, `the election in ${directory.pool}`, async signal => await this.#standForPlanner(signal))
     ]
   }
 
@@ -80,26 +84,28 @@ export class Host {
     await Promise.all([...this.#copies.values()].map(async copy => { await limit.run(async () => { await copy.close() }) }))
   }
 
-  /** Keeps a row with a lease in the directory, until the lease is lost. */
+  /** Keeps a row with a lease in the directory, until the lease is lost or the store fails. */
   async #stayPresent (stopping: AbortSignal): Promise<number> {
-    const { ports: { self, clock, nodeName: name, addresses, isDiskStalled }, client, directory, options: { zone } } = this.init
+    const { ports: { self, clock }, client, directory } = this.init
+    const failed = this.#report.failure()
+    if (failed !== undefined) return await this.#recordFailure(failed, stopping)
+    this.#recordedFailure = undefined
     if (!this.#hasSettings) await this.#readSettings(stopping)
     const lease = await client.lease({ signal: stopping })
     using ended = new LinkedSignal([stopping, lease.signal])
     const { signal } = ended
-    const look = (): string => JSON.stringify({
-      copies: [...this.#copies.values()].filter(copy => copy.isWished).length,
-      diskStalled: isDiskStalled() || undefined,
-      version: POOL_VERSION
-    } satisfies Presence)
+    const look = (): string => JSON.stringify(this.#report.presence([...this.#copies.values()].map(copy => {
+      const { failure, isStuck } = copy.look()
+      return { name: copy.name, isWished: copy.isWished, failure, isStuck }
+    })))
     const present = (value: string): TxnOperation => ({ type: 'set', key: PRESENCE + self, value, lease: lease.id })
     try {
       let reported = look()
-      await directory.changeNode(self, before => ({ name, zone, addresses: addresses(), draining: before?.draining, version: POOL_VERSION }), {
-        signal, also: [present(reported)]
-      })
+      await directory.changeNode(self, before => this.#record(before), { signal, also: [present(reported)] })
       for (;;) {
         await pause(clock, REPORT_MS, signal)
+        if (!this.#report.mayPlan()) this.#resign()
+        if (this.#report.failure() !== undefined) return 0
         const value = look()
         if (value !== reported) await client.txn({ then: [present(reported = value)] }, { signal })
       }
@@ -110,6 +116,35 @@ export class Host {
       await revokeSoon(this.init.ports, lease)
     }
   }
+
+  #record (before: NodeRecord | undefined): NodeRecord {
+    const { ports: { nodeName: name, addresses }, options: { zone } } = this.init
+    return { name, zone, addresses: addresses(), draining: before?.draining, version: POOL_VERSION }
+  }
+
+  /** Without a presence, the node counts as down and then as lost, also for a planner of an older version. */
+  async #recordFailure (failed: Pick<NodeRecord, 'failure' | 'lost'>, signal: AbortSignal): Promise<number> {
+    const { ports: { self }, directory } = this.init
+    this.#resign()
+    if (failed.failure !== this.#recordedFailure) {
+      const also = [{ type: 'delete' as const, key: PRESENCE + self }]
+      await directory.changeNode(self, before => ({ ...this.#record(before), lost: before?.lost, ...failed }), { signal, also })
+      this.#recordedFailure = failed.failure
+    }
+    // A stall may end.
+    return REPORT_MS
+  }
+
+  async #standForPlanner (stopping: AbortSignal): Promise<number> {
+    const { ports, client, directory, options: { repairMs } } = this.init
+    if (!this.#report.mayPlan()) return REPORT_MS
+    this.#candidacy = new AbortController()
+    using candidacy = new LinkedSignal([stopping, this.#candidacy.signal])
+    await supervise({ ports, client, directory, repairMs }, candidacy.signal)
+    return 0
+  }
+
+  #resign (): void { this.#candidacy?.abort(new UnavailableError('the disk of this node does not work')) }
 
   async #readSettings (signal: AbortSignal): Promise<void> {
     const { client, directory, memory, options, ports: { log } } = this.init

@@ -1,7 +1,8 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe } from '../base/arguments.js'
-import { KEEP_VOTES, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
+import { BOOKKEEPING, KEEP_VOTES, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { checkQuota } from '../api/validate.js'
+import { isBookkeeping } from './bookkeeping.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
 
 export const DEFAULT_REPLICAS = 3
@@ -44,7 +45,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   if (hosts && !hasDisk) throw new InvalidArgumentError('This node has no dataDir, so it can host nothing: give it one, or leave out hosts')
   const repairMs = checkDuration(options.repairAfter, 300_000, 'repairAfter', REPAIR_AFTER)
   const encryptionKey = resolveKeyRing(options.encryptionKey)
-  const directory = { ...options.directory, encryptionKey, maxVoters: SEATS, [KEEP_VOTES]: true }
+  const directory = { ...options.directory, encryptionKey, maxVoters: SEATS, [KEEP_VOTES]: true, [BOOKKEEPING]: isBookkeeping }
   resolveJoinOptions(directory)
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {

@@ -1,11 +1,17 @@
 /** The planner's books: the load of each node while a plan grows, and the choice of a node for a copy. */
 
+import type { Shortage } from '../base/group-safety.js'
+
 export interface PlannedNode {
   readonly peer: string
   /** A node without a zone shares its zone with no other node. */
   readonly zone: string | undefined
   readonly state: 'up' | 'down' | 'lost'
   readonly draining: boolean
+  /** What is wrong with the disk of a node that is up. Such a node takes no copies. */
+  readonly trouble?: Shortage | 'stalled' | undefined
+  /** The node gets a copy only if no other node can take it. */
+  readonly avoided?: boolean | undefined
 }
 
 export interface PlannedNamespace {
@@ -16,6 +22,12 @@ export interface PlannedNamespace {
   readonly leaving: readonly string[]
   /** The part of `nodes` that the group has not confirmed as voters yet. A move is under way unless it is empty. */
   readonly arriving: readonly string[]
+  /** The part of `leaving` that has never voted. */
+  readonly abandoned?: readonly string[] | undefined
+  /** The peers whose copy does not work. */
+  readonly failed?: readonly string[] | undefined
+  /** The peers whose copy has failed or is arriving, and makes no progress. */
+  readonly stuck?: readonly string[] | undefined
 }
 
 export interface LoadedNode extends PlannedNode {
@@ -23,9 +35,13 @@ export interface LoadedNode extends PlannedNode {
   copies: number
   /** Number of moves to this node, under way or planned. */
   arrivals: number
+  /** Number of copies that this node is giving up. */
+  departures: number
 }
 
-export const takesCopies = (node: PlannedNode): boolean => node.state === 'up' && !node.draining
+export const takesCopies = (node: PlannedNode): boolean => node.state === 'up' && !node.draining && node.trouble === undefined
+
+export const isShort = ({ trouble }: PlannedNode): boolean => trouble === 'short' || trouble === 'full'
 
 /** Returns how many of the nodes are in the zone. */
 export function countInZone (nodes: readonly PlannedNode[], zone: string | undefined): number {
@@ -76,9 +92,13 @@ export class Targets {
 
   hasRoom (node: LoadedNode): boolean { return node.arrivals < this.movesPerNode }
 
-  /** Returns the best nodes for a copy next to those that `stay`, or undefined if no node can take it. */
-  choose (namespace: PlannedNamespace, stay: readonly PlannedNode[]): Choice | undefined {
-    const isFree = (node: LoadedNode): boolean => isFreeOf(namespace, node)
+  /** Returns the best nodes for a copy next to those that `stay`, or undefined if no node can take it. `isNeeded`: avoided ones can. */
+  choose (namespace: PlannedNamespace, stay: readonly PlannedNode[], isNeeded = false): Choice | undefined {
+    return this.#best(stay, node => node.avoided !== true && isFreeOf(namespace, node)) ??
+      (isNeeded ? this.#best(stay, node => isFreeOf(namespace, node)) : undefined)
+  }
+
+  #best (stay: readonly PlannedNode[], isFree: (node: LoadedNode) => boolean): Choice | undefined {
     let best: Choice | undefined
     for (const [name, zone] of this.#zones) {
       const neighbours = countInZone(stay, name)
@@ -97,7 +117,10 @@ export class Targets {
   book (from: LoadedNode | undefined, to: LoadedNode): void {
     to.copies++
     to.arrivals++
-    if (from !== undefined) from.copies--
+    if (from !== undefined) {
+      from.copies--
+      from.departures++
+    }
     for (const node of from === undefined ? [to] : [from, to]) {
       const zone = this.#zones.get(node.zone)
       if (zone !== undefined) zone.withRoom = zone.all.sort(byLoad).filter(each => this.hasRoom(each))

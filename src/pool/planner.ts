@@ -2,9 +2,10 @@
  * Decides where the copies of a pool's namespaces belong. The same input always gives the same plan.
  *
  * Plans cannot oscillate. Each move takes a copy off a node that must give it up, or spreads a namespace over more zones, or narrows the
- * gap between two nodes without making the spread worse.
+ * gap between two nodes without making the spread worse. A node that has given up copies for lack of space asks to be avoided, so the
+ * balance does not bring them back.
  */
-import { byLoad, countInZone, isFreeOf, takesCopies, Targets } from './planned-load.js'
+import { byLoad, countInZone, isFreeOf, isShort, takesCopies, Targets } from './planned-load.js'
 import type { Choice, LoadedNode, PlannedNamespace, PlannedNode } from './planned-load.js'
 
 export type { PlannedNamespace, PlannedNode }
@@ -14,7 +15,7 @@ export interface Move {
   /** Undefined if the namespace gets one copy more. */
   readonly from: string | undefined
   readonly to: string
-  readonly why: 'repair' | 'drain' | 'zone' | 'balance'
+  readonly why: 'repair' | 'drain' | 'space' | 'zone' | 'balance'
 }
 
 export interface PlanInput {
@@ -44,13 +45,14 @@ export function place ({ nodes, replicas, random }: PlaceInput): string[] {
   const left = nodes.filter(takesCopies).map(node => ({ ...node, lot: random() }))
   const chosen: PlannedNode[] = []
   while (chosen.length < replicas && left.length > 0) {
-    left.sort((a, b) => countInZone(chosen, a.zone) - countInZone(chosen, b.zone) || a.copies - b.copies || a.lot - b.lot)
+    left.sort((a, b) => Number(a.avoided === true) - Number(b.avoided === true) ||
+      countInZone(chosen, a.zone) - countInZone(chosen, b.zone) || a.copies - b.copies || a.lot - b.lot)
     chosen.push(...left.splice(0, 1))
   }
   return chosen.map(({ peer }) => peer)
 }
 
-/** Returns the moves to begin now: repairs, then drains, then the spread over zones, then the balance. */
+/** Returns the moves to begin now: repairs, then drains, then relief for short disks, then the spread over zones, then the balance. */
 export function plan (input: PlanInput): Plan {
   const survey = new Survey(input)
   const nodes = [...survey.nodes.values()]
@@ -62,21 +64,25 @@ export function plan (input: PlanInput): Plan {
   const planning = new Planning(survey, new Targets(nodes, isOutage ? Math.min(1, input.movesPerNode) : input.movesPerNode))
   const unrepaired = planning.replace(survey.repairs.sort((a, b) => a.live - b.live), 'repair')
   const undrained = planning.replace(survey.drains, 'drain')
+  planning.relieve()
   if (!isOutage) {
     planning.spread()
     planning.balance()
   }
 
+  const remedy = nodes.some(({ trouble }) => trouble !== undefined) ? 'Mend the disks, start the nodes' : 'Start the nodes'
   const alarms = [
-    ...alarm(survey.withoutMajority, 'No majority of copies is up', 'The pool cannot repair that. Start the nodes, or recover the data.'),
+    ...alarm(survey.withoutMajority, 'No majority of copies is up', `The pool cannot repair that. ${remedy}, or recover the data.`),
     ...isOutage ? [`${absent} of ${total} nodes are down or lost. The pool repairs slowly and does not balance. Check the network.`] : [],
-    ...alarm(unrepaired, 'No node can take a missing copy', 'Add a node to the pool.'),
+    ...alarm(unrepaired, 'No node can take a missing copy', `Add a node to the pool${nodes.some(isShort) ? ', or free disk space' : ''}.`),
     ...alarm(undrained, 'No node can take the copy of a draining node', 'Add a node to the pool, or cancel the drain.')
   ]
   return { moves: planning.moves, alarms }
 }
 
 const NAMES_IN_ALARM = 3
+/** Number of copies that a node which is short of space gives up at a time. The next one may end the shortage. */
+const RELIEFS_PER_NODE = 2
 
 function alarm (names: readonly string[], what: string, advice: string): string[] {
   if (names.length === 0) return []
@@ -98,13 +104,15 @@ class Survey {
   readonly withoutMajority: string[] = []
   readonly repairs: Need[] = []
   readonly drains: Need[] = []
+  /** Copies on nodes that are short of space, but still store. */
+  readonly cramped: Array<Need & { readonly from: LoadedNode }> = []
   /** Healthy namespaces with several copies in one zone. */
   readonly crowded: PlannedNamespace[] = []
   /** The healthy namespaces of each node: they have all their copies up, and no move under way. */
   readonly healthy = new Map<LoadedNode, PlannedNamespace[]>()
 
   constructor ({ nodes, namespaces, replicas }: PlanInput) {
-    for (const { peer, zone, state, draining } of nodes) this.nodes.set(peer, { peer, zone, state, draining, copies: 0, arrivals: 0 })
+    for (const node of nodes) this.nodes.set(node.peer, unloaded(node))
     for (const node of this.nodes.values()) this.healthy.set(node, [])
     for (const namespace of namespaces) this.#add(namespace, replicas)
   }
@@ -113,34 +121,40 @@ class Survey {
 
   #node (peer: string): LoadedNode {
     let node = this.nodes.get(peer)
-    if (node === undefined) this.nodes.set(peer, node = { peer, zone: undefined, state: 'lost', draining: false, copies: 0, arrivals: 0 })
+    if (node === undefined) this.nodes.set(peer, node = unloaded({ peer, zone: undefined, state: 'lost', draining: false }))
     return node
   }
 
   #add (namespace: PlannedNamespace, replicas: number): void {
     const holders = this.holders(namespace)
     for (const node of holders) node.copies++
+    const { failed, stuck } = namespace
     const { voters, live } = this.#votes(namespace, holders)
     if (voters > 0 && live * 2 <= voters) {
       // Its move cannot end, so it must not use up the room of its target.
       this.withoutMajority.push(namespace.name)
       return
     }
+    for (const peer of namespace.leaving) this.#node(peer).departures++
     if (namespace.arriving.length > 0) {
       const arriving = namespace.arriving.map(peer => this.#node(peer))
       for (const node of arriving) node.arrivals++
-      const from = arriving.find(node => node.state !== 'up')
+      const from = arriving.find(node => node.state !== 'up' || isShort(node) || stuck?.includes(node.peer) === true)
       // A namespace without voters is still being created, and has no group that could move.
       if (from !== undefined && voters > 0) this.repairs.push({ namespace, from, live })
       return
     }
     if (voters === 0) return
-    const lost = holders.find(node => node.state === 'lost')
+    const lost = holders.find(node => node.state === 'lost') ??
+      holders.find(({ peer, trouble }) => trouble === 'full' || (failed?.includes(peer) === true && stuck?.includes(peer) === true))
+    const short = holders.find(isShort)
     const draining = holders.find(node => node.draining && node.state === 'down') ?? holders.find(node => node.draining)
     if (lost !== undefined || holders.length < replicas) {
       this.repairs.push({ namespace, from: lost, live })
     } else if (draining !== undefined) {
       this.drains.push({ namespace, from: draining, live })
+    } else if (short !== undefined) {
+      if (live === voters) this.cramped.push({ namespace, from: short, live })
     } else if (live === voters) {
       if (holders.some(node => countInZone(holders, node.zone) > 1)) this.crowded.push(namespace)
       for (const node of holders) this.healthy.get(node)?.push(namespace)
@@ -148,17 +162,31 @@ class Survey {
   }
 
   /** Counts the group's voters. A leaving node votes until the node that replaces it has arrived. */
-  #votes ({ arriving, leaving }: PlannedNamespace, holders: readonly LoadedNode[]): { voters: number, live: number } {
-    if (arriving.length === 0) return { voters: holders.length, live: countUp(holders) }
+  #votes (namespace: PlannedNamespace, holders: readonly LoadedNode[]): { voters: number, live: number } {
+    const { arriving } = namespace
+    if (arriving.length === 0) return { voters: holders.length, live: countWorking(namespace, holders) }
+    const givers = giversOf(namespace).map(peer => this.#node(peer))
     const confirmed = holders.filter(({ peer }) => !arriving.includes(peer))
     return {
-      voters: confirmed.length + Math.min(arriving.length, leaving.length),
-      live: countUp(confirmed) + Math.min(arriving.length, countUp(leaving.map(peer => this.#node(peer))))
+      voters: confirmed.length + Math.min(arriving.length, givers.length),
+      live: countWorking(namespace, confirmed) + Math.min(arriving.length, countWorking(namespace, givers))
     }
   }
 }
 
-const countUp = (nodes: readonly PlannedNode[]): number => nodes.reduce((count, node) => count + (node.state === 'up' ? 1 : 0), 0)
+/** Returns the leaving nodes that may still vote. */
+export const giversOf = ({ leaving, abandoned }: Pick<PlannedNamespace, 'leaving' | 'abandoned'>): readonly string[] =>
+  abandoned === undefined ? leaving : leaving.filter(peer => !abandoned.includes(peer))
+
+const unloaded = ({ peer, zone, state, draining, trouble, avoided }: PlannedNode): LoadedNode =>
+  ({ peer, zone, state, draining, trouble, avoided, copies: 0, arrivals: 0, departures: 0 })
+
+/** Returns whether a node's copy stores the entries of its group. On a full disk, only a leader does. */
+const works = ({ nodes, failed }: PlannedNamespace, { peer, state, trouble }: PlannedNode): boolean =>
+  state === 'up' && trouble !== 'stalled' && (trouble !== 'full' || nodes.length === 1) && failed?.includes(peer) !== true
+
+const countWorking = (namespace: PlannedNamespace, nodes: readonly PlannedNode[]): number =>
+  nodes.reduce((count, node) => count + (works(namespace, node) ? 1 : 0), 0)
 
 /** Collects the moves of one plan. */
 class Planning {
@@ -176,7 +204,7 @@ class Planning {
     const stuck: string[] = []
     for (const { namespace, from } of needs) {
       const stay = this.survey.holders(namespace).filter(node => node !== from && node.state !== 'lost' && !node.draining)
-      const choice = this.targets.choose(namespace, stay)
+      const choice = this.targets.choose(namespace, stay, true)
       const back = choice === undefined ? this.#wayBack(namespace, from) : undefined
       if (choice !== undefined) this.#moveOrWait(namespace, from, choice, why)
       else if (back !== undefined) this.#move(namespace, from, back, why)
@@ -185,10 +213,25 @@ class Planning {
     return stuck
   }
 
-  /** Returns a leaving node that can keep its copy, if the target of the move is lost. It would wait for that target forever. */
-  #wayBack ({ arriving, leaving }: PlannedNamespace, from: LoadedNode | undefined): LoadedNode | undefined {
-    if (from?.state !== 'lost' || !arriving.includes(from.peer)) return undefined
-    return leaving.map(peer => this.survey.nodes.get(peer)).findLast(node => node !== undefined && takesCopies(node))
+  /**
+   * Returns a leaving node that can keep its copy, if the target of the move is lost or cannot take it. The move would wait for that target
+   * forever. A node that still votes needs no room for this. An earlier target gets another try only if there is no such node.
+   */
+  #wayBack (namespace: PlannedNamespace, from: LoadedNode | undefined): LoadedNode | undefined {
+    if (from === undefined || from.state === 'down' || !namespace.arriving.includes(from.peer)) return undefined
+    const fit = (peers: readonly string[]): LoadedNode[] =>
+      peers.flatMap(peer => this.survey.nodes.get(peer) ?? []).filter(node => !node.draining && works(namespace, node))
+    return fit(giversOf(namespace)).at(-1) ??
+      fit(namespace.leaving).find(node => takesCopies(node) && (from.state === 'lost' || !node.avoided))
+  }
+
+  /** Moves copies off nodes that are short of space, to nodes with ample room. */
+  relieve (): void {
+    for (const { namespace, from } of this.survey.cramped) {
+      if (from.departures >= RELIEFS_PER_NODE) continue
+      const choice = this.targets.choose(namespace, this.survey.holders(namespace).filter(node => node !== from))
+      if (choice !== undefined) this.#moveOrWait(namespace, from, choice, 'space')
+    }
   }
 
   spread (): void {
@@ -205,7 +248,7 @@ class Planning {
     // The moves that wait will change the load.
     if (this.#isBehind) return
     const sources = [...this.targets.nodes]
-    const takers = [...this.targets.nodes]
+    const takers = this.targets.nodes.filter(({ avoided }) => avoided !== true)
     // The load of the lightest node without room. A copy for a heavier node might have to move again.
     let ceiling = Infinity
     while (takers.length > 0) {
@@ -244,9 +287,9 @@ class Planning {
     return undefined
   }
 
-  /** A repair takes any node with room. Other moves wait for a light node, so that the balance need not move the copy again. */
+  /** A repair or a relief takes any node with room. Other moves wait for a light node, so that the balance need not move the copy again. */
   #moveOrWait (namespace: PlannedNamespace, from: LoadedNode | undefined, { lightest, withRoom }: Choice, why: Move['why']): void {
-    if (withRoom !== undefined && (why === 'repair' || withRoom.copies - lightest.copies < this.targets.tolerance)) {
+    if (withRoom !== undefined && (why === 'repair' || why === 'space' || withRoom.copies - lightest.copies < this.targets.tolerance)) {
       this.#move(namespace, from, withRoom, why)
     } else {
       this.#isBehind = true

@@ -1,4 +1,4 @@
-import type { Raft } from '../api/api.js'
+import type { DiskStats, Raft } from '../api/api.js'
 import type { Clock } from '../base/async/clock.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Log } from '../base/log.js'
@@ -25,6 +25,10 @@ export interface PoolPorts {
   readonly memory: PoolMemory | undefined
   /** Returns whether a write to this node's disk is overdue. */
   readonly isDiskStalled: () => boolean
+  /** Returns the free space of this node's disk. */
+  readonly disk: () => Omit<DiskStats, 'directoryBytes'> | undefined
+  /** Returns whether a node that shares a group with this one is below its reserve of disk space. */
+  readonly isShortOfSpace: (peer: string) => boolean
   /** Returns the multiaddrs of this node. */
   readonly addresses: () => string[]
   /** Connects to a peer, unless there is a connection. Resolves with false if that fails. */

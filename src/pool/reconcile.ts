@@ -9,6 +9,8 @@ export interface GroupMembers {
   readonly learners: readonly string[]
   /** Peers that were removed, and cannot join until they are invited. */
   readonly removed: readonly string[]
+  /** Learners that are short of disk space. */
+  readonly short?: readonly string[]
 }
 
 export type Step =
@@ -24,7 +26,7 @@ export type Step =
  * voters do not survive the loss of one.
  */
 export function nextStep (
-  placement: Placement, { leader, voters, learners, removed }: GroupMembers, replicas: number, isLate = false
+  placement: Placement, { leader, voters, learners, removed, short = [] }: GroupMembers, replicas: number, isLate = false
 ): Step {
   const { state, nodes, arriving } = placement
   const voting = nodes.filter(peer => voters.includes(peer))
@@ -37,7 +39,9 @@ export function nextStep (
   // A wished node that is down may have lost its vote. It must not keep the move from ending, or the planner could never replace it.
   const isHeldUp = state === 'ready' && arriving.length > 0 && awaited.length === 0 && waiting.length > 0
   if (isHeldUp) return { type: 'confirm', placement: { ...placement, arriving: [] } }
-  const learner = (awaited.length > 0 ? awaited : waiting).find(peer => learners.includes(peer))
+  // The planner finds another target for a move to a node without room.
+  const unfit = state === 'ready' ? awaited.filter(peer => short.includes(peer)) : []
+  const learner = without(awaited.length > 0 ? awaited : waiting, unfit).find(peer => learners.includes(peer))
   const old = others.find(peer => voters.includes(peer))
   if (learner !== undefined && old !== undefined) {
     return old === leader && voting.length > 0 ? { type: 'hand-over' } : { type: 'replace', old, peer: learner }

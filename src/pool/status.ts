@@ -1,11 +1,12 @@
 import { NO_NODE_FACTS, safetyOf } from '../base/group-safety.js'
 import { without } from './directory.js'
+import { diskAlarms } from './disk-alarms.js'
 import { DEFAULT_REPLICAS } from './options.js'
-import { plan } from './planner.js'
+import { giversOf, plan } from './planner.js'
 import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
 import type { PlannedNamespace, PlannedNode } from './planner.js'
-import type { PoolStatus } from '../api/api.js'
-import type { Absence } from '../base/group-safety.js'
+import type { PoolNode, PoolStatus } from '../api/api.js'
+import type { Absence, Shortage } from '../base/group-safety.js'
 
 /** Maximum number of copies that one node gets at a time. */
 const MOVES_PER_NODE = 8
@@ -22,17 +23,31 @@ export interface Contents {
 
 export function plannedNodes ({ records, presence }: Pick<Contents, 'records' | 'presence'>): PlannedNode[] {
   return [...records].map(([peer, { value: { zone, draining = false, lost = false } }]) => {
-    return { peer, zone, draining, state: presence.has(peer) ? 'up' : lost ? 'lost' : 'down' }
+    const present = presence.get(peer)?.value
+    if (present === undefined) return { peer, zone, draining, state: lost ? 'lost' : 'down' }
+    const trouble = present.diskStalled === true ? 'stalled' : shortageOf(present)
+    return { peer, zone, draining, state: 'up', trouble, avoided: present.avoided }
   })
+}
+
+const shortageOf = ({ disk }: Presence): Shortage | undefined => disk?.state === 'ok' ? undefined : disk?.state
+
+/** Returns for each name the nodes that have it in one list of their presence. */
+function reporters (presence: Contents['presence'], list: 'failed' | 'stuck'): Map<string, string[]> {
+  const peers = new Map<string, string[]>()
+  for (const [peer, { value }] of presence) for (const name of value[list] ?? []) peers.set(name, [...peers.get(name) ?? [], peer])
+  return peers
 }
 
 /** Returns the next moves for a directory, and the peers that any namespace should be on. */
 export function planFor (contents: Contents): ReturnType<typeof plan> & { readonly hosts: ReadonlySet<string> } {
   const namespaces: PlannedNamespace[] = []
   const hosts = new Set<string>()
-  for (const [name, { value: { state, id, nodes, arriving, leaving } }] of contents.placements) {
+  const [failed, stuck] = [reporters(contents.presence, 'failed'), reporters(contents.presence, 'stuck')]
+  for (const [name, { value: { state, id, nodes, arriving, leaving, abandoned } }] of contents.placements) {
     for (const peer of nodes) hosts.add(peer)
-    if (id !== undefined && state !== 'deleting') namespaces.push({ name, nodes, arriving, leaving })
+    if (id === undefined || state === 'deleting') continue
+    namespaces.push({ name, nodes, arriving, leaving, abandoned, failed: failed.get(name), stuck: stuck.get(name) })
   }
   // Nodes that were lost long ago must not count as an outage.
   const nodes = plannedNodes(contents).filter(({ peer, state }) => state === 'up' || hosts.has(peer))
@@ -47,17 +62,23 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
   const lacking: Array<PoolStatus['lacking'][number]> = []
   const moves: Array<PoolStatus['moves'][number]> = []
   const stalled = new Set([...presence].flatMap(([peer, { value }]) => value.diskStalled === true ? peer : []))
-  const facts = { ...NO_NODE_FACTS, stalled }
-  const works = (peer: string): boolean => presence.has(peer) && !stalled.has(peer)
-  const absenceOf = (peer: string): Absence | undefined => presence.has(peer) ? undefined : 'silent'
+  const shortages = new Map<string, Shortage>()
+  for (const [peer, { value }] of presence) {
+    const shortage = shortageOf(value)
+    if (shortage !== undefined) shortages.set(peer, shortage)
+  }
+  const facts = { ...NO_NODE_FACTS, stalled, shortages }
   let namespaces = 0
-  for (const [name, { value: { state, nodes, arriving, leaving } }] of placements) {
+  for (const [name, { value: { state, nodes, arriving, leaving, abandoned } }] of placements) {
     const giving = leaving.filter(peer => presence.has(peer))
     for (const peer of [...nodes, ...giving]) copies.set(peer, (copies.get(peer) ?? 0) + 1)
     if (state !== 'deleted') namespaces++
     if (state !== 'ready') continue
+    const absenceOf = (peer: string): Absence | undefined => absenceOfCopy(presence.get(peer)?.value, name)
+    const works = (peer: string): boolean => absenceOf(peer) === undefined && !stalled.has(peer) && !shortages.has(peer)
+    const rank = (peer: string): number => Number(works(peer)) + Number(absenceOf(peer) === undefined)
     // Until a move is confirmed, the node that gives up its copy still votes.
-    const givers = leaving.toSorted((a, b) => Number(works(b)) - Number(works(a))).slice(0, arriving.length)
+    const givers = giversOf({ leaving, abandoned }).toSorted((a, b) => rank(b) - rank(a)).slice(0, arriving.length)
     const voters = [...without(nodes, arriving), ...givers]
     const live = voters.filter(works).length
     if (live < replicas) {
@@ -68,15 +89,28 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
   }
   return {
     replicas,
-    nodes: plannedNodes(contents).map(node => ({ ...node, name: records.get(node.peer)?.value.name, copies: copies.get(node.peer) ?? 0 })),
+    nodes: plannedNodes(contents).map(node => viewNode(node, contents, copies.get(node.peer) ?? 0)),
     namespaces,
     lacking: lacking.slice(0, MAX_LISTED),
     lackingCount: lacking.length,
     moves: moves.slice(0, MAX_LISTED),
     moveCount: moves.length,
-    alarms: [...planFor(contents).alarms, ...[...stalled].map(peer => {
-      const name = records.get(peer)?.value.name ?? peer
-      return `The disk of node ${name} does not finish its writes, so its copies do not count. Check that disk`
-    })]
+    alarms: [
+      ...planFor(contents).alarms,
+      ...[...records].flatMap(([peer, { value }]) => diskAlarms(peer, value, presence.get(peer)?.value))
+    ]
   }
+}
+
+/** If a node has more failed copies than it lists, none of its copies is known to work. */
+function absenceOfCopy (presence: Presence | undefined, name: string): Absence | undefined {
+  if (presence === undefined) return 'silent'
+  const { failed, failedCount = 0 } = presence
+  return failed !== undefined && (failedCount > failed.length || failed.includes(name)) ? 'failed' : undefined
+}
+
+function viewNode ({ peer, zone, state, draining }: PlannedNode, { records, presence }: Contents, copies: number): PoolNode {
+  const { name, failure } = records.get(peer)?.value ?? {}
+  const { disk, diskStalled, failedCount: failedCopies } = presence.get(peer)?.value ?? {}
+  return { peer, name, zone, state, draining, copies, disk, diskStalled, failedCopies, failure }
 }

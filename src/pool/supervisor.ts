@@ -129,17 +129,22 @@ class Supervisor implements Contents {
   }
 
   /**
-   * Gives up a creation if one of its nodes is down, because the group may need that node for a majority. The group is still empty. A
-   * waiting `open` begins again with other nodes.
+   * Gives up a creation if one of its nodes is down or cannot store, because the group may need that node for a majority. The group is
+   * still empty. A waiting `open` begins again with other nodes.
    */
   async #discardStalled (signal: AbortSignal): Promise<void> {
     const stalled = new Map<string, Versioned<Placement>>()
     for (const [name, placement] of this.placements) {
       const { state, nodes } = placement.value
-      if (state === 'creating' && !nodes.every(peer => this.presence.has(peer))) stalled.set(name, placement)
+      if (state === 'creating' && !nodes.every(peer => this.#canCreate(peer, name))) stalled.set(name, placement)
     }
     const { init: { directory }, fence } = this
     for (const [name, before] of stalled) await directory.change(name, before, deleted(before.value), { signal, fence })
+  }
+
+  #canCreate (peer: string, name: string): boolean {
+    const presence = this.presence.get(peer)?.value
+    return presence !== undefined && presence.disk?.state !== 'full' && presence.failed?.includes(name) !== true
   }
 
   async #start ({ name, from, to, why }: Move, signal: AbortSignal): Promise<void> {
@@ -149,9 +154,12 @@ class Supervisor implements Contents {
     // Its group may have lost its majority with that node. A move would hide this from `#discardStalled`.
     if (state === 'creating') return
     const gone = from === undefined ? [] : [from]
+    const leavers = [...without(leaving, [to]), ...gone]
+    const givenUp = [...before.value.abandoned ?? [], ...gone.filter(peer => arriving.includes(peer))]
+    const abandoned = leavers.filter(peer => givenUp.includes(peer))
     const after = {
       ...before.value, nodes: [...without(nodes, gone), to], arriving: [...without(arriving, gone), to],
-      leaving: [...without(leaving, [to]), ...gone]
+      leaving: leavers, abandoned: abandoned.length === 0 ? undefined : abandoned
     }
     const written = await directory.change(name, before, after, { signal, fence: this.fence })
     if (written === undefined) return
@@ -195,9 +203,11 @@ export function chooseSeats (nodes: readonly PlannedNode[], votes: ReadonlyMap<s
   const fit = nodes.filter(({ peer, state, draining }) => !draining && (state === 'up' || (state === 'down' && votes.has(peer))))
   const chosen: PlannedNode[] = []
   while (chosen.length < SEATS && fit.length > 0) {
-    const rank = ({ peer, zone }: PlannedNode): number => {
+    const rank = ({ peer, zone, trouble }: PlannedNode): number => {
       const standing = votes.get(peer) === true ? 0 : votes.has(peer) ? 1 : 2
-      return 3 * chosen.filter(other => zone !== undefined && other.zone === zone).length + standing
+      // New names need a majority of the members with room. A stall is mostly short, and a long one ends the node's presence.
+      const lack = trouble === 'full' ? 2 : trouble === 'short' || (trouble === 'stalled' && standing > 0) ? 1 : 0
+      return 3 * SEATS * lack + 3 * chosen.filter(other => zone !== undefined && other.zone === zone).length + standing
     }
     const best = fit.reduce((a, b) => rank(b) < rank(a) ? b : a)
     chosen.push(...fit.splice(fit.indexOf(best), 1))

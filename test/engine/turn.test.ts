@@ -59,7 +59,7 @@ function made (messagesPerTurn = 256): { core: FakeCore, group: ActiveGroup, eng
   const init = { namespace: '/raft/a', storage, machine: new Journal().hosted(), peerId: 'a', timings, snapshots: noSnapshots }
   const clusterId = new Uint8Array(32)
   const owner = new HostedGroup(engine, init, clusterId, '1')
-  const counters = { strangers: 0, proposals: 0, applied: 0, reads: 0, elections: 0, leaderChanges: 0, snapshotsTaken: 0, snapshotsInstalled: 0 }
+  const counters = { strangers: 0, proposals: 0, applied: 0, reads: 0, elections: 0, leaderChanges: 0, snapshotsTaken: 0, snapshotsInstalled: 0, snapshotProgress: 0 }
   const group = new ActiveGroup(engine, {
     owner, init, clusterId, core: core as unknown as Core, plan: tickPlan(timings), limits: defaultGroupLimits,
     events: new GroupEventQueue(), counters, latency: new ApplyLatency()

@@ -84,7 +84,7 @@ describe('the notice of a stop', () => {
     const clock = new ManualClock()
     const view = viewOf({ voters: 'ABC', learners: 'D', stopping: 'B' })
     const steward: StopPorts['steward'] = {
-      shortages: undefined, storing: (live: ReadonlySet<string>) => live, leadingFor: 10_000,
+      storing: (live: ReadonlySet<string>) => live, leadingFor: 10_000,
       changed: () => {},
       view: () => ({ ...view, wall: 0, applicants: [] }),
       make: async (_plan, _status, signal) => await new Promise((_resolve, reject) => {

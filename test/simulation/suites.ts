@@ -114,6 +114,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'pool-disks',
+    seeds: 0,
+    longSeeds: 200,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runPoolDisks }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
+      return await inMacrotask(() => runPoolDisks(seed))
+    }
+  },
+  {
     name: 'pool-steps',
     seeds: 0,
     longSeeds: 1_080,

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkNamespace } from '../../api/validate.js'
+import { mebibytes } from '../../base/values.js'
 import { ConflictError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { keyRing } from '../key-file.js'
@@ -62,12 +63,17 @@ function poolStatusLines (status: PoolStatus): string[] {
     return count === 0 ? [] : ['', ...table([heading, ...rows]), ...count > rows.length ? [`and ${count - rows.length} more`] : []]
   }
   const nodeRows = nodes.map(node => {
-    return [node.name ?? '-', node.zone ?? '-', `${node.state}${node.draining ? ', draining' : ''}`, String(node.copies), node.peer]
+    const { disk, failedCopies } = node
+    const notes = [node.draining && 'draining', node.failure !== undefined && 'store failed', node.diskStalled === true && 'disk stalled']
+    const state = [node.state, ...notes.filter(note => note !== false)].join(', ')
+    const copies = `${node.copies}${failedCopies === undefined ? '' : ` (${failedCopies} failed)`}`
+    const free = disk === undefined ? '-' : `${mebibytes(disk.freeBytes)}${disk.state === 'ok' ? '' : ` (${disk.state})`}`
+    return [node.name ?? '-', node.zone ?? '-', state, copies, free, node.peer]
   }).sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
   const lackingRows = lacking.map(one => [one.name, `${one.copies} of ${replicas}`, one.hasMajority ? 'yes' : 'LOST'])
   return [
     `${name}   namespaces: ${namespaces}   replicas: ${replicas}   planner: ${planner === undefined ? 'none' : nameOf([planner])}`,
-    ...section(['NODE', 'ZONE', 'STATE', 'COPIES', 'PEER'], nodeRows),
+    ...section(['NODE', 'ZONE', 'STATE', 'COPIES', 'FREE', 'PEER'], nodeRows),
     ...section(['LACKS A COPY', 'COPIES', 'MAJORITY'], lackingRows, lackingCount),
     ...section(['MOVING', 'FROM', 'TO'], moves.map(move => [move.name, nameOf(move.from), nameOf(move.to)]), moveCount),
     ...alarms.flatMap(alarm => ['', `ALARM: ${alarm}`])

@@ -38,7 +38,7 @@ export interface SnapshotParts {
   /** Only for reading. Changes go through `group.run`, which carries out their effects. */
   readonly core: Core
   readonly applies: ApplyQueue
-  readonly counters: Pick<GroupCounters, 'snapshotsTaken' | 'snapshotsInstalled'>
+  readonly counters: Pick<GroupCounters, 'snapshotProgress' | 'snapshotsTaken' | 'snapshotsInstalled'>
 }
 
 /**
@@ -90,7 +90,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.#parts = parts
     this.snapshotPhase = host.random()
     this.#updateNewest()
-    this.installs = new SnapshotInstalls(init.storage, init.machine, core.id, () => { group.requestTurn() })
+    this.installs = new SnapshotInstalls(init.storage, init.machine, core.id, parts.counters, () => { group.requestTurn() })
   }
 
   get namespace (): string { return this.#parts.init.namespace }

@@ -34,7 +34,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   readonly #events = new GroupEventQueue()
   readonly #latency = new ApplyLatency()
   readonly #counters: GroupCounters = {
-    strangers: 0, proposals: 0, applied: 0, reads: 0, elections: 0, leaderChanges: 0, snapshotsTaken: 0, snapshotsInstalled: 0
+    strangers: 0, proposals: 0, applied: 0, reads: 0, elections: 0, leaderChanges: 0, snapshotsTaken: 0, snapshotsInstalled: 0,
+    snapshotProgress: 0
   }
 
   #active: ActiveGroup | undefined

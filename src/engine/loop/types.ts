@@ -8,6 +8,8 @@ export interface GroupCounters {
   reads: number
   snapshotsTaken: number
   snapshotsInstalled: number
+  /** Number of chunks of an incoming snapshot that are stored, plus the parts that the state machine has read. 0 while none comes. */
+  snapshotProgress: number
   elections: number
   leaderChanges: number
   /** Frames and snapshot offers that were dropped because their sender is not a member. */

@@ -1,6 +1,7 @@
 import { defer } from '../../base/async/deferred.js'
 import { asError } from '../../errors.js'
 import type { SnapshotInstall } from '../loop/pending-writes.js'
+import type { GroupCounters } from '../loop/types.js'
 import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
 import type { InstallSnapshot, MemberId, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types.js'
@@ -43,11 +44,15 @@ export class SnapshotInstalls {
   readonly #machine: HostedMachine
   readonly #self: MemberId
   readonly #wake: () => void
+  readonly #counters: Pick<GroupCounters, 'snapshotProgress'>
   #current: Install | undefined
   #stopped = false
 
   /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
-  constructor (storage: GroupStorage, machine: HostedMachine, self: MemberId, wake: () => void) {
+  constructor (
+    storage: GroupStorage, machine: HostedMachine, self: MemberId, counters: Pick<GroupCounters, 'snapshotProgress'>, wake: () => void
+  ) {
+    this.#counters = counters
     this.#storage = storage
     this.#machine = machine
     this.#self = self
@@ -64,7 +69,22 @@ export class SnapshotInstalls {
    */
   async stage (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
     if (this.#current !== undefined || this.#stopped) return undefined
-    return await this.#storage.stage(offer.manifest)
+    const staging = await this.#storage.stage(offer.manifest)
+    return {
+      get next () { return staging.next },
+      write: async chunk => {
+        await staging.write(chunk)
+        this.#counters.snapshotProgress = chunk.seq + 1
+      },
+      finish: async () => { await staging.finish() }
+    }
+  }
+
+  async * #counted (parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      this.#counters.snapshotProgress++
+      yield part
+    }
   }
 
   /** Installs a snapshot that was received completely. Resolves when it is installed, or dropped because it is no longer needed. */
@@ -73,7 +93,7 @@ export class SnapshotInstalls {
     const install = new Install(offer, this.#storage)
     this.#current = install
     try {
-      install.prepared = await this.#machine.prepareRestore(this.#storage.openStaged(offer.manifest), install.meta)
+      install.prepared = await this.#machine.prepareRestore(this.#counted(this.#storage.openStaged(offer.manifest)), install.meta)
       install.phase = 'prepared'
     } catch (thrown) {
       // The state machine cannot read it. This member keeps its state. The leader gets the error, and sends a snapshot again.
@@ -160,6 +180,7 @@ export class SnapshotInstalls {
 
   #end (install: Install): void {
     if (this.#current === install) this.#current = undefined
+    this.#counters.snapshotProgress = 0
     install.ended.resolve()
   }
 }

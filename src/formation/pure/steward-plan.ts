@@ -5,6 +5,7 @@ import { isAppointed, recordAbsent, recordReturn } from './group-record.js'
 import { MAX_VOTERS, voterCount, votersAfter } from './voters.js'
 import type { GroupRecord } from './group-record.js'
 import type { HealthOptions, MemberHealth } from './member-health.js'
+import type { NodeFacts } from '../../base/group-safety.js'
 import type { MemberChange, MemberId, RaftStatus } from '../../raft/types.js'
 
 export interface StewardOptions extends HealthOptions {
@@ -20,6 +21,8 @@ export interface StewardOptions extends HealthOptions {
   readonly removeMs: number
   /** Maximum number of members that the leader admits automatically, learners included. */
   readonly maxMembers: number
+  /** Whether a learner that is short of disk space gets no vote. A pool finds another node instead. */
+  readonly needsRoom?: boolean | undefined
 }
 
 /** A node that has sent a signed join request. */
@@ -44,6 +47,8 @@ export interface StewardView {
   readonly candidates: ReadonlySet<MemberId>
   readonly record: GroupRecord
   readonly options: StewardOptions
+  /** The nodes that are below their reserve of disk space. */
+  readonly shortages?: NodeFacts['shortages'] | undefined
 }
 
 /** A change of the membership, with the reason for it. */
@@ -76,7 +81,8 @@ export function mayChange (status: RaftStatus): boolean {
  * Returns the next membership change that the leader should make, if any. It plans one change at a time, and only while a majority of the
  * voters responds.
  */
-export function planStewardship (view: StewardView): Plan | undefined {
+export function planStewardship (facts: StewardView): Plan | undefined {
+  const view = withRoomyCandidates(facts)
   const { status, record } = view
   if (!mayChange(status) || !isHealthy(view, status.configuration.voters)) return undefined
   const plan = admit(view) ?? dropDoubles(view) ?? promoteReplacement(view) ?? revote(view) ?? dropAbsent(view) ??
@@ -86,6 +92,12 @@ export function planStewardship (view: StewardView): Plan | undefined {
   const isNews = plan.changes.length > 0 || plan.record !== undefined ||
     Object.keys(noted.absent).join() !== Object.keys(record.absent).join()
   return isNews ? { ...plan, ...(noted === record ? {} : { record: noted }) } : undefined
+}
+
+function withRoomyCandidates (view: StewardView): StewardView {
+  const { candidates, shortages, options } = view
+  if (options.needsRoom !== true || shortages === undefined || shortages.size === 0) return view
+  return { ...view, candidates: new Set([...candidates].filter(member => !shortages.has(peerOf(member)))) }
 }
 
 /**

@@ -3,14 +3,13 @@ import { peerOf } from '../../wire/link/member-id.js'
 import { changesToVoters, heirsOf, hopefulLearners } from './steward-plan.js'
 import { unsafeReason, votersAfter } from './voters.js'
 import type { Plan, StewardView } from './steward-plan.js'
-import type { NodeFacts, Shortage } from '../../base/group-safety.js'
+import type { Shortage } from '../../base/group-safety.js'
 import type { MemberId } from '../../raft/types.js'
 
 /** The facts from which the leader plans for members that have announced their stop. */
-export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'> {
+export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options' | 'shortages'> {
   /** Members that responded to a request sent for this plan. Those that stop respond until their notice is answered. */
   readonly liveMembers: ReadonlySet<MemberId>
-  readonly shortages?: NodeFacts['shortages'] | undefined
 }
 
 /**

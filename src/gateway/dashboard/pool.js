@@ -1,6 +1,6 @@
 import { request } from './api.js'
 import { act, confirmed, el, say, svg } from './dom.js'
-import { count, labelsOf, plural } from './format.js'
+import { bytes, count, labelsOf, plural } from './format.js'
 import { refreshing } from './refresh.js'
 
 const REFRESH_MS = 2_000
@@ -50,13 +50,21 @@ function drawState ({ state, draining, copies }) {
   return el('span', { class: `pill ${draining ? '' : 'good'}` }, !draining ? 'up' : copies > 0 ? 'draining' : 'drained')
 }
 
+function drawDisk ({ disk, diskStalled, failure }) {
+  if (failure !== undefined) return el('span', { class: 'pill bad', title: failure }, 'failed')
+  if (diskStalled === true) return el('span', { class: 'pill bad' }, 'stalled')
+  if (disk === undefined) return '–'
+  const free = `${bytes(disk.freeBytes)} free`
+  return disk.state === 'ok' ? free : el('span', { class: `pill ${disk.state === 'full' ? 'bad' : 'warn'}` }, `${disk.state}: ${free}`)
+}
+
 function drawNodes (app, { name, nodes, planner }, labelOf) {
   const hasActions = app.mayChange && app.isAdmin
   const most = Math.max(1, ...nodes.map(({ copies }) => copies))
   const sorted = nodes.toSorted((a, b) => labelOf(a.peer).localeCompare(labelOf(b.peer), 'en', { numeric: true }))
   return el('section', { class: 'card' },
     el('h2', null, 'Nodes', el('span', { class: 'note' }, planner === undefined ? 'no node plans moves now' : `${labelOf(planner)} plans the moves`)),
-    drawTable(['Node', 'Zone', 'State', 'Copies', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])], sorted.map(node => {
+    drawTable(['Node', 'Zone', 'State', 'Copies', 'Disk', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])], sorted.map(node => {
       return el('tr', { 'data-key': node.peer },
         el('td', { title: node.peer }, labelOf(node.peer)),
         el('td', null, node.zone ?? '–'),
@@ -64,7 +72,8 @@ function drawNodes (app, { name, nodes, planner }, labelOf) {
         el('td', null,
           svg('svg', { viewBox: '0 0 100 8', preserveAspectRatio: 'none', class: `bar ${node.state === 'up' ? '' : 'late'}`, 'aria-hidden': 'true' },
             svg('rect', { width: 100, height: 8, class: 'ground' }), svg('rect', { width: Math.round(100 * node.copies / most), height: 8 })),
-          count(node.copies)),
+          count(node.copies), node.failedCopies !== undefined && ` (${count(node.failedCopies)} failed)`),
+        el('td', null, drawDisk(node)),
         hasActions && drawDrain(app, name, node, labelOf(node.peer)))
     })))
 }

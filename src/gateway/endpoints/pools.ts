@@ -35,7 +35,11 @@ const status = z.object({
     zone: z.string().optional(),
     state: z.enum(['up', 'down', 'lost']),
     draining: z.boolean(),
-    copies: z.int()
+    copies: z.int(),
+    disk: z.object({ state: z.enum(['ok', 'short', 'full']), freeBytes: z.number(), reserveBytes: z.number() }).optional(),
+    diskStalled: z.boolean().optional(),
+    failedCopies: z.int().optional(),
+    failure: z.string().optional().describe('Why its store has failed')
   })),
   namespaces: z.int(),
   lacking: z.array(z.object({ name: z.string(), copies: z.int(), hasMajority: z.boolean() })).describe('The first 100 that lack a copy'),

@@ -110,6 +110,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     leaderChanges: stats.leaderChanges,
     snapshotsTaken: stats.snapshotsTaken,
     snapshotsInstalled: stats.snapshotsInstalled,
+    ...stats.snapshotProgress > 0 ? { snapshotProgress: stats.snapshotProgress } : {},
     refused,
     strangers: stats.strangers,
     progress: status.progress.map(({ member, match, state, recentlyActive }) => {

@@ -659,6 +659,9 @@ export const nodeKeys = (raft: Raft | undefined): NodeKeys => raft instanceof Ra
 /** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
 export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftService && raft.running?.node.health?.isStalled === true
 
+/** Returns what the node of a raft service knows about disk space. */
+export const spaceOf = (raft: Raft): NodeSpace | undefined => raft instanceof RaftService ? raft.running?.node.space : undefined
+
 /** Connects to a peer with the dialer of a node's raft service. */
 export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
   const dialer = raft instanceof RaftService ? raft.running?.node.dialer : undefined

@@ -1,4 +1,5 @@
 import { peerIdFromString } from '@libp2p/peer-id'
+import { mebibytes } from '../../base/values.js'
 import { Repeater } from '../../base/async/repeater.js'
 import { DiskFullError, messageOf, NotAuthorizedError, SHORT_OF_SPACE } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
@@ -166,8 +167,6 @@ export class SpaceReports {
     })?.member
   }
 }
-
-const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`
 
 export const describeShortage = ({ freeBytes, reserveBytes }: DiskReport): string => {
   return `${mebibytes(freeBytes)} free, less than its reserve of ${mebibytes(reserveBytes)}`

@@ -128,7 +128,7 @@ export class Mesh {
     link.dialling = true
     this.scheduler.after(this.delay(a, b) + this.random.int(1, 20), () => {
       link.dialling = false
-      if (link.up || !this.reachable(a, b) || (!a.wants(b) && !b.wants(a))) return
+      if (link.up || a.network.isClosed || b.network.isClosed || !this.reachable(a, b) || (!a.wants(b) && !b.wants(a))) return
       link.up = true
       this.tell(a, b, 'onPeerUp')
     })

@@ -8,6 +8,7 @@ import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../../.
 export class SimNetwork implements Network {
   handler: NetworkHandler | undefined
   wanted: ReadonlySet<string> = new Set()
+  isClosed = false
 
   constructor (private readonly world: World, private readonly node: SimNode) {}
 
@@ -19,6 +20,12 @@ export class SimNetwork implements Network {
       const other = this.world.nodeOf(peer)
       if (other !== undefined) this.world.mesh.refresh(this.node, other)
     }
+  }
+
+  /** Ends all links for good, as a node does whose store has failed. */
+  close (): void {
+    this.isClosed = true
+    for (const other of this.world.nodes) if (other !== this.node) this.world.mesh.reset(this.node, other)
   }
 
   isUp (peer: string): boolean {

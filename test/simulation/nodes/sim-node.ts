@@ -30,6 +30,7 @@ import { identities, protocolsOf, SimComponents } from './sim-components.js'
 import { SimDisk } from './sim-disk.js'
 import { SimNetwork } from './sim-network.js'
 import { SimPort } from './sim-port.js'
+import { simulatedSpace } from './sim-space.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Identity } from './sim-components.js'
 import type { EntryPoint } from '../../../src/formation/index.js'
@@ -65,6 +66,8 @@ export class SimNode {
   damaged = false
   /** The incarnations whose log or vote was lost in a way that the node can detect, by namespace. */
   forgets: ReadonlyMap<string, string | undefined> = new Map()
+  /** The free space on its disk. Undefined: its processes do not measure it. */
+  freeBytes: number | undefined
   private context: NodeContext | undefined
   private engine: Engine | undefined
   private clients = new Set<Client>()
@@ -83,7 +86,7 @@ export class SimNode {
   get up (): boolean { return this.life !== undefined }
 
   /** The services for requests without a namespace. */
-  get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' | 'health'> { return this.context as NodeContext }
+  get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' | 'health' | 'space'> { return this.context as NodeContext }
 
   /** The parts of the current process that all namespaces share. */
   get shared (): NodeContext { return this.context as NodeContext }
@@ -119,7 +122,9 @@ export class SimNode {
     // Every other node has budgets so small that a short run exceeds them.
     const isTight = this.index % 2 === 1
     const options = isTight ? { spareEntries: 16 } : {}
-    const engine = store === undefined ? undefined : new Engine({ store, network: this.network, clock, random, options, logger: this.components.logger.forComponent('engine') })
+    const hasRoom = (bytes: number): boolean => space?.gauge.hasRoom(bytes) !== false
+    const onFailure = (): void => { if (this.life === life && this.freeBytes !== undefined) this.network.close() }
+    const engine: Engine | undefined = store === undefined ? undefined : new Engine({ store, network: this.network, clock, random, options, hasRoom, onFailure, logger: this.components.logger.forComponent('engine') })
     this.engine = engine
     const deadlines = new Deadlines(clock)
     const port = new SimPort(world, this)
@@ -133,12 +138,16 @@ export class SimNode {
     const { routers } = world.mesh
     const relayTo = (peer: string): string | undefined => routers.relayOf(this, world.nodeOf(peer) ?? this)?.peer
     const ownRelays = (): string[] => routers.placesOf(this).map(({ peer }) => peer)
-    // Older versions report nothing.
-    const health = engine === undefined || this.commandSet < COMMAND_SET
+    const space: NodeContext['space'] = engine === undefined || this.freeBytes === undefined
       ? undefined
-      : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, relayTo, ownRelays, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
+      : simulatedSpace(this, { clock, log, port, engine, describe: peer => world.nodeOf(peer)?.name ?? peer, onChange: () => { health?.onSpace() } })
+    // Older versions report nothing.
+    const health: NodeHealth | undefined = engine === undefined || this.commandSet < COMMAND_SET
+      ? undefined
+      : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, relayTo, ownRelays, shortages: () => space?.reports.shortages, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
     this.context = {
       health,
+      space,
       self: this.identity.peerId,
       components,
       logger: this.components.logger,
@@ -173,6 +182,7 @@ export class SimNode {
       makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId)
     }
     engine?.start()
+    space?.start()
     rendezvous.start()
     if (store !== undefined) for (const service of [deletions, addressBook, exchange]) service?.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
     for (const plan of this.wanted.values()) this.join(plan)

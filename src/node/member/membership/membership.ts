@@ -543,7 +543,7 @@ export class Membership {
       nodes: () => this.init.node.health?.facts,
       onFaultTolerance: (faultTolerance, faults) => { health.measured({ faultTolerance, faults }, activePeers(group)) },
       onProgress: detail => { this.#report('membership', detail) }
-    }, { maxVoters, minVoters, replaceMs, removeMs })
+    }, { maxVoters, minVoters, replaceMs, removeMs, needsRoom: this.init.options.keepsVotes })
   }
 
   #makeJoiner (own: Incarnation): Joiner {

@@ -10,6 +10,7 @@ import { NEEDED_SETS } from '../../../base/command-set.js'
 import { CatchUp } from './catch-up.js'
 import { proposeKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
+import { ReserveAllowance } from './reserve-allowance.js'
 import { proposeWithoutGrowth } from './space-gate.js'
 import { append, SharedEntries, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../membership/member-changes.js'
@@ -48,7 +49,7 @@ export interface MemberOperationsInit {
   readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
   readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'random' | 'space'>
-  readonly options: Pick<ResolvedJoinOptions, 'leaseReads' | 'limits'>
+  readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'leaseReads' | 'limits'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
   /** Returns the scrubber of the open group. */
@@ -73,6 +74,8 @@ export class MemberOperations {
   /** Created for the first request that needs them, because a node may have thousands of groups that get none. */
   #entries: SharedEntries | undefined
   #forwards: SharedForwards | undefined
+  /** Exists during a shortage of disk space, in the directory of a pool. */
+  #allowance: ReserveAllowance | undefined
   #reads: SharedReads | undefined
   #madeCatchUp: CatchUp | undefined
 
@@ -156,7 +159,8 @@ export class MemberOperations {
             if (sets === undefined || sets.isComplete) return entries.append(bytes, options.leaseOwner, waitMs)
             return proposeKnown(sets, bytes, async known => await entries.append(known, options.leaseOwner, waitMs))
           }
-          const done = noSpace === undefined ? propose(command) : proposeWithoutGrowth(command, noSpace, propose)
+          this.#allowance = noSpace === undefined ? undefined : this.#allowance ?? this.#newAllowance()
+          const done = noSpace === undefined ? propose(command) : proposeWithoutGrowth(command, noSpace, propose, this.#allowance)
           return done.then(proposed => {
             const result = withQuotaErrors(proposed, namespace)
             return this.init.datesCheckedAfter(command)?.then(() => result) ?? result
@@ -170,6 +174,11 @@ export class MemberOperations {
     } catch (error) {
       throw explainError(error, command, { namespace, peer: member.leader })
     }
+  }
+
+  #newAllowance (): ReserveAllowance | undefined {
+    const { options: { isBookkeeping }, node: { space } } = this.init
+    return isBookkeeping === undefined ? undefined : new ReserveAllowance(isBookkeeping, space?.gauge.reserveBytes ?? 0)
   }
 
   #entriesOf (group: GroupHandle): SharedEntries {

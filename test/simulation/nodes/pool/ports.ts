@@ -60,12 +60,14 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
   }
 
   return {
-    raft: { join, client, dropData },
+    raft: { join, client, dropData, get failure () { return context.engine?.failure } },
     self: node.peer,
     nodeName: node.name,
     clock, random, log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
     isDiskStalled: () => life.alive && node.shared.health?.isStalled === true,
+    disk: () => context.space?.stats(),
+    isShortOfSpace: peer => context.space?.reports.isShort(peer) === true,
     addresses: () => [],
     reach: async peer => {
       await life.sleep(1)

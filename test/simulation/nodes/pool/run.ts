@@ -1,5 +1,6 @@
 import { assertDrains } from '../drain.js'
 import { chaos } from './chaos.js'
+import { diskChaos } from './disk-chaos.js'
 import { crashAtStep, CRASHES, MAX_STEPS, OPERATIONS } from './steps.js'
 import { SimulationError, tailOf } from '../../replay.js'
 import type { RunOptions } from '../world.js'
@@ -9,6 +10,9 @@ const TAIL = 120
 
 /** Runs a pool under the random faults of one seed. Call it from a macrotask. */
 export function runPool (seed: number): SeedResult { return explained(`--suite pool --seed ${seed}`, options => chaos(seed, options)) }
+
+/** Runs a pool whose disks fill up, stall and fail. */
+export function runPoolDisks (seed: number): SeedResult { return explained(`--suite pool-disks --seed ${seed}`, options => diskChaos(seed, options)) }
 
 /** The seeds from 1 on go through every operation, step and kind of crash, and then begin again with other timings. */
 export function runPoolStep (seed: number): SeedResult {

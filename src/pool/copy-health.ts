@@ -1,0 +1,63 @@
+import { messageOf } from '../errors.js'
+import type { Cluster, ClusterStats } from '../api/api.js'
+import type { Clock } from '../base/async/clock.js'
+
+/** A copy that has failed counts again once it has worked for this long, in ms. One that fails at each join would come and go otherwise. */
+const RECOVERED_MS = 3_000
+
+export interface CopyCondition {
+  /** Why the copy does not work. Undefined if it does, or is still arriving. */
+  readonly failure: string | undefined
+  /** The copy has failed or is arriving, and has made no progress for a long time. */
+  readonly isStuck: boolean
+}
+
+export const WORKING: CopyCondition = { failure: undefined, isStuck: false }
+
+/** The part of a member that shows whether it works. */
+export type WatchedMember = Pick<Cluster, 'state'> & {
+  readonly stats: () => Pick<ClusterStats, 'appliedIndex' | 'configuration' | 'damage' | 'snapshotProgress' | 'storedIndex'>
+}
+
+/** Finds out whether one copy on this node works, and whether one that does not work yet is getting there. */
+export class CopyHealth {
+  #failure: string | undefined
+  #failedAt = -Infinity
+  /** The highest values since the copy began to wait. A transfer that starts again and again makes no progress. */
+  #progress: { readonly index: number, readonly snapshot: number, readonly at: number } | undefined
+
+  constructor (private readonly clock: Pick<Clock, 'now'>, private readonly self: string) {}
+
+  /** Call it when the member has failed, or could not be opened. */
+  failed (error: unknown): void {
+    this.#failure = messageOf(error)
+    this.#failedAt = this.clock.now()
+  }
+
+  /** Call it when the data is dropped. */
+  reset (): void { this.#failure = this.#progress = undefined }
+
+  /** Call it regularly. For a copy that works, it reads only the member's state. */
+  look (member: WatchedMember | undefined, isArriving: boolean, patienceMs: number): CopyCondition {
+    const state = member?.state()
+    // A member with damaged data is `joining` while it repairs itself.
+    const stats = isArriving || this.#failure !== undefined || state === 'joining' ? member?.stats() : undefined
+    const now = this.clock.now()
+    if (stats?.damage !== undefined) this.failed(stats.damage)
+    const votes = state !== 'failed' && state !== 'closed' && stats?.configuration.voters.some(voter => voter.startsWith(`${this.self}.`))
+    const isCalm = now - this.#failedAt >= RECOVERED_MS
+    if (votes === true && isCalm) this.#failure = undefined
+    if (this.#failure === undefined && (!isArriving || votes === true)) {
+      this.#progress = undefined
+      return WORKING
+    }
+    // A member that fails again and again gets nowhere, and the indexes of damaged data say nothing about its replacement.
+    const index = stats === undefined || !isCalm ? 0 : stats.storedIndex + stats.appliedIndex
+    const snapshot = stats?.snapshotProgress ?? 0
+    const before = this.#progress
+    const progress = this.#progress = before === undefined || index > before.index
+      ? { index, snapshot, at: now }
+      : snapshot > before.snapshot ? { ...before, snapshot, at: now } : before
+    return { failure: this.#failure, isStuck: now - progress.at >= patienceMs }
+  }
+}

@@ -1,0 +1,111 @@
+import { PoolWorld } from './pool-world.js'
+import { Violation } from '../oracle.js'
+import { FREE } from '../sim-space.js'
+import { StoreCorruptError } from '../../../../src/errors.js'
+import type { PoolSetting } from './pool-world.js'
+import type { SimNode } from '../sim-node.js'
+import type { RunOptions } from '../world.js'
+import type { SeedResult } from '../../suites.js'
+import type { PoolStatus } from '../../../../src/api/api.js'
+import type { Pool } from '../../../../src/pool/pool.js'
+
+export const DISK_FAULTS = ['short', 'full', 'stalled', 'failed'] as const
+export type DiskFault = typeof DISK_FAULTS[number]
+
+const DIRECTORY = '/raft/pool'
+const LIMIT_MS = 180_000
+const LOOK_MS = 500
+const FOR_GOOD_MS = 1e9
+
+/** A pool whose disks fill up, stall and fail while the programs run on. */
+export class DiskWorld extends PoolWorld {
+  readonly faults = new Map<SimNode, DiskFault>()
+
+  constructor (seed: number, setting: PoolSetting, options: RunOptions = {}) {
+    super(seed, setting, options)
+    for (const node of this.nodes) node.freeBytes = FREE.ok
+  }
+
+  override failed (node: SimNode, error: Error): void {
+    if (this.faults.get(node) === 'failed' || node.damaged) this.trace(`${node.name} fails: ${error.message}`)
+    else super.failed(node, error)
+  }
+
+  /** Gives a disk a fault that lasts until {@link mend}. */
+  break (node: SimNode, fault: DiskFault): void {
+    this.trace(`the disk of ${node.name} is ${fault}`)
+    this.faults.set(node, fault)
+    if (fault === 'short' || fault === 'full') {
+      node.freeBytes = FREE[fault]
+      if (node.up) void node.shared.space?.gauge.measure()
+      return
+    }
+    if (fault === 'stalled') node.disk.stall(FOR_GOOD_MS)
+    else node.disk.failNextWrite()
+    // Only a write shows the fault.
+    for (const host of node.hosts.values()) host.cluster.set('probe', '').catch((error: Error) => { this.trace(`a write fails: ${error.message}`) })
+  }
+
+  mend (node: SimNode): void {
+    this.trace(`the disk of ${node.name} is mended`)
+    node.freeBytes = FREE.ok
+    node.disk.heal()
+    if (this.faults.get(node) === 'failed') this.crash(node)
+    this.faults.delete(node)
+    this.start(node)
+  }
+
+  /** Stops one copy as if its data were damaged. Returns false if the node has no such group. */
+  damage (node: SimNode, name: string): boolean {
+    const group = node.hosts.get(`${DIRECTORY}/${name}`)?.group
+    node.damaged = true
+    group?.stopDamaged(new StoreCorruptError(`The data of ${name} is damaged`))
+    return group !== undefined
+  }
+
+  /** The nodes that run and have a sound disk. */
+  get fit (): SimNode[] { return this.nodes.filter(node => node.up && !this.faults.has(node)) }
+
+  /** Returns the nodes that vote in a group, as its leader knows them. Without a name: in the directory. */
+  votersOf (name?: string): SimNode[] {
+    const clusters = this.nodes.flatMap(node => node.hosts.get(name === undefined ? DIRECTORY : `${DIRECTORY}/${name}`)?.cluster ?? [])
+    const members = clusters.find(cluster => cluster.isLeader())?.members() ?? []
+    return this.nodes.filter(node => members.some(({ peer, voter }) => voter && peer.toString() === node.peer))
+  }
+
+  /** Makes a call, and returns its result or its error. */
+  outcome<T> (node: SimNode, use: (pool: Pool) => Promise<T>): T | Error {
+    return this.await('a call ends', LIMIT_MS, async () => await use(this.pools.get(node) as Pool).catch((error: Error) => error))
+  }
+
+  /** Returns the first status that `holds` accepts. */
+  whenStatus (oracle: string, holds: (status: PoolStatus) => boolean): PoolStatus {
+    const endsAt = this.scheduler.now + LIMIT_MS
+    for (;;) {
+      this.pass(LOOK_MS)
+      const asked = [...this.fit, ...this.nodes].find(node => this.pools.has(node))
+      const status = asked === undefined ? new Error('no pool is open') : this.outcome(asked, async pool => await pool.status())
+      if (!(status instanceof Error) && holds(status)) return status
+      if (this.scheduler.now < endsAt) continue
+      const text = status instanceof Error ? status.message : JSON.stringify(status)
+      throw new Violation(oracle, `${this.nodes.reduce((all, { peer, name }) => all.replaceAll(peer, name), text)}: ${this.describe()}`)
+    }
+  }
+
+  /** Waits until each name has three voters with sound disks, and each faulty disk has an alarm. The faults last meanwhile. */
+  whenRepaired (names: readonly string[]): PoolStatus {
+    return this.whenStatus('tenants are repaired while a disk is faulty', ({ lackingCount, moveCount, alarms, planner }) => {
+      const { fit } = this
+      const planning = this.faults.get(this.nodeOf(planner ?? '') as SimNode)
+      return lackingCount + moveCount === 0 && planner !== undefined && planning !== 'failed' && planning !== 'stalled' &&
+        names.map(name => this.votersOf(name)).every(voters => voters.length === 3 && voters.every(node => fit.includes(node))) &&
+        [...this.faults.keys()].every(({ name }) => alarms.some(alarm => alarm.includes(`node ${name} `)))
+    })
+  }
+
+  override finish (): SeedResult {
+    for (const node of [...this.faults.keys()]) this.mend(node)
+    this.whenStatus('no alarm outlasts its cause', ({ alarms }) => alarms.length === 0)
+    return super.finish()
+  }
+}
