@@ -79,10 +79,11 @@ export interface SnapshotOptions {
   threshold?: number | undefined
   /**
    * Number of log entries to keep before a snapshot, but at most 64 MiB. A member that is behind by less catches up from the log, without a
-   * snapshot. Default 10,240. The built-in KV keeps fewer if the logs of all namespaces together are too long.
+   * snapshot. Default 10,240. The built-in KV keeps fewer if the logs of all namespaces together are too long. By default, a
+   * quota below 64 MiB lowers the limit in bytes.
    */
   trailing?: number | undefined
-  /** Maximum number of snapshots to keep. Default 3. */
+  /** Maximum number of snapshots to keep. Default 3, and 2 with a quota below 64 MiB. */
   retain?: number | undefined
 }
 
@@ -95,7 +96,7 @@ export interface HistoryOptions {
   revisions?: number | undefined
   /** Maximum age of a change in ms. Default: no limit. */
   age?: Duration | undefined
-  /** Approximate maximum size in bytes. Default 64 MiB. */
+  /** Approximate maximum size in bytes. Default: the namespace's quota of bytes, but 4 to 64 MiB. Without a quota, 64 MiB. */
   bytes?: Size | undefined
 }
 

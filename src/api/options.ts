@@ -47,6 +47,8 @@ export interface ResolvedJoinOptions {
   readonly snapshots: SnapshotPolicy
   readonly limits: InNumbers<LimitOptions>
   readonly history: HistoryPolicy
+  /** The limits that the program has set, and that therefore do not follow the quota. */
+  readonly fixedLimits?: { readonly history: boolean, readonly trailing: boolean, readonly retain: boolean }
   readonly machine?: StateMachine
   readonly role: 'voter' | 'learner'
   readonly maxVoters: number
@@ -143,6 +145,11 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     snapshots: resolveSnapshots(options.snapshots),
     limits: resolveLimits(options.limits),
     history: resolveHistory(options.history),
+    fixedLimits: {
+      history: options.history?.bytes !== undefined,
+      trailing: options.snapshots?.trailing !== undefined,
+      retain: options.snapshots?.retain !== undefined
+    },
     machine: checkMachine(options.machine),
     role: checkOneOf(options.role, ['voter', 'learner'], 'voter', 'role'),
     maxVoters,

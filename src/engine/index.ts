@@ -5,3 +5,4 @@ export type { EngineInit, EngineOptions, GroupInit, GroupLimits } from './loop/o
 export type * from './loop/types.js'
 export type * from './group/group-handle.js'
 export { successor } from './group/successor.js'
+export type { Retention } from './loop/options.js'

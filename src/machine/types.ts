@@ -132,6 +132,8 @@ export interface KvObserver {
   compacted?: (revision: number) => void
   /** Called when a namespace without a quota has got one. */
   quotaSet?: () => void
+  /** Called in a namespace with a quota, when the quota or its usage has changed, and when more history is in the store. */
+  resized?: () => void
   /** Called when a snapshot has replaced the whole state. Everything that the observer knew must be read again. */
   replaced?: () => void
 }

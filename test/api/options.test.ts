@@ -53,6 +53,7 @@ describe('resolveJoinOptions', () => {
       snapshots: { intervalMs: 120_000, threshold: 8_192, trailing: 10_240, retain: 3 },
       limits: { key: 4_096, value: 1 << 20, command: 4 << 20, batch: 10_000, uncommitted: 64 << 20, append: 1 << 20 },
       history: { revisions: 100_000, age: Infinity, bytes: 64 << 20 },
+      fixedLimits: { history: false, trailing: false, retain: false },
       machine: undefined,
       role: 'voter',
       maxVoters: 5,

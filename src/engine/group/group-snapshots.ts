@@ -5,7 +5,7 @@ import type { Clock } from '../../base/async/clock.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
-import type { GroupInit, GroupLimits } from '../loop/options.js'
+import type { GroupInit, GroupLimits, Retention } from '../loop/options.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { WriteQueue, Writer } from '../loop/write-queue.js'
 import type { Buildable, Purpose, SnapshotBuilder } from '../snapshots/snapshot-builder.js'
@@ -101,6 +101,11 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   get snapshotIntervalMs (): number { return this.#parts.init.snapshots.intervalMs }
   get retryMs (): number { return this.#parts.init.timings.heartbeatMs }
 
+  get #retention (): Retention {
+    const { limits: { maxLogBytes, maxTrailingBytes }, init } = this.#parts
+    return { maxLogBytes, maxTrailingBytes, retain: init.snapshots.retain, ...init.retention?.() }
+  }
+
   /**
    * Checks after each apply whether a snapshot is due. A group that applies nothing costs nothing.
    *
@@ -109,7 +114,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * the log at each start, so that part stays shorter.
    */
   considerBuild (): void {
-    const { applies, limits, init: { snapshots, storage, machine } } = this.#parts
+    const { applies, init: { snapshots, storage, machine } } = this.#parts
+    const limits = this.#retention
     const isWorthwhile = applies.applied - this.#newest >= snapshots.threshold
     if (!isWorthwhile && storage.logBytes <= limits.maxLogBytes / 2) return
     const grown = storage.logBytesAfter(this.#newest)
@@ -165,7 +171,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (meta === undefined) return
     this.#updateNewest()
     this.#parts.counters.snapshotsTaken++
-    await this.#compact(meta, this.#beforeTrailing(meta.index, this.#parts.limits.maxTrailingBytes))
+    await this.#compact(meta, this.#beforeTrailing(meta.index, this.#retention.maxTrailingBytes))
+    // A small log may be too long again well before the pause has ended.
+    if (this.#retention.maxLogBytes < this.#parts.limits.maxLogBytes) this.#lastBuildAt = -Infinity
   }
 
   /** Returns the last entry before those that the log keeps behind a snapshot of `index`. */
@@ -195,7 +203,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (upTo === 0 || group.ended || this.installs.isBusy) return
     // The checkpoint would delete the snapshot, and a member that lacks it may resume its transfer.
     if (!urgent && this.#newestBytes > 0 && core.replicated < this.#newest) return
-    const trailingBytes = limits.maxTrailingBytes * (urgent ? URGENT_PART : 1)
+    const trailingBytes = Math.min(this.#retention.maxTrailingBytes, limits.maxTrailingBytes * (urgent ? URGENT_PART : 1))
     const last = Math.min(upTo, Math.max(core.replicated, this.#beforeTrailing(machine.appliedIndex, trailingBytes)))
     const hasOldSnapshot = this.storage.snapshots().some(({ meta }) => meta.index < upTo)
     if (machine.isInStore === true && (urgent || hasOldSnapshot || this.#newest < last)) await this.#saveCheckpoint()
@@ -242,7 +250,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
     const index = Math.min(...needed)
-    return storage.logBytesAfter(index) <= 2 * LARGE_STATE * limits.maxLogBytes ? index : Infinity
+    // However small the log is meant to be, it must outlast the transfer of a snapshot under heavy writes.
+    const maxBytes = Math.max(limits.maxLogBytes, 2 * LARGE_STATE * this.#retention.maxLogBytes)
+    return storage.logBytesAfter(index) <= maxBytes ? index : Infinity
   }
 
   #updateNewest (): void {
@@ -263,7 +273,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     try {
       // A restart knows no configuration from before the snapshot's, and the machine's rules depend on the command set in it.
       if (machine.isInStore === true && machine.durableIndex < view.meta.configurationIndex) await machine.flush()
-      await this.storage.saveSnapshot(view.meta, this.#whileRoom(view.source), { retain: this.#parts.init.snapshots.retain, signal })
+      await this.storage.saveSnapshot(view.meta, this.#whileRoom(view.source), { retain: this.#retention.retain, signal })
     } finally {
       await view.close()
     }

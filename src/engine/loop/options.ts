@@ -109,6 +109,9 @@ export function groupLimits ({ limits }: Pick<GroupInit, 'limits'>): GroupLimits
   return limits === undefined ? defaultGroupLimits : { ...defaultGroupLimits, ...limits }
 }
 
+/** How much of its log and its snapshots a group keeps. */
+export type Retention = Pick<GroupLimits, 'maxLogBytes' | 'maxTrailingBytes'> & Pick<SnapshotPolicy, 'retain'>
+
 export interface GroupInit {
   readonly namespace: string
   /** The group's storage. Formation has written the group's identity to it already. */
@@ -119,6 +122,8 @@ export interface GroupInit {
   readonly timings: GroupTimings
   readonly snapshots: SnapshotPolicy
   readonly limits?: Partial<GroupLimits>
+  /** Returns values that replace those of `limits` and `snapshots` for now. Called after each apply. */
+  readonly retention?: (() => Partial<Retention> | undefined) | undefined
   /** Allow reads that rely on the leader's lease. Default false. */
   readonly leaseReads?: boolean
   /** See {@link RaftOptions}. */

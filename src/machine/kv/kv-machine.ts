@@ -24,6 +24,7 @@ import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, leaseIdOf } from './rules/leases.js'
+import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, QUOTA_KEY } from './rules/quota-record.js'
 import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
@@ -158,9 +159,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Leases that were granted and that ended since observers were last called. */
   #granted: Array<{ id: number, ttl: number }> = []
   #ended: number[] = []
-  /** The record of the quota, and whether it was created since observers were last called. */
+  /** The record of the quota, and whether it was created or changed since observers were last called. */
   #quota: Uint8Array | undefined
   #isQuotaNew = false
+  #isQuotaChanged = false
   /** The compacted revision that observers know. */
   #reportedCompacted = 0
 
@@ -376,6 +378,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
     else if (cell.table === 'answer' && name === QUOTA_NAME) {
       this.#isQuotaNew ||= this.#quota === undefined
+      this.#isQuotaChanged = true
       this.#quota = cell.value
     }
   }
@@ -423,8 +426,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       if (isCompacted) observer.compacted?.(this.compacted)
       if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
       if (this.#isQuotaNew) observer.quotaSet?.()
+      if (this.#isQuotaChanged) observer.resized?.()
     }
-    this.#isQuotaNew = false
+    this.#isQuotaNew = this.#isQuotaChanged = false
     if (this.#history.windowBytes > 0) this.#reportCaches()
     this.#planWrite()
     this.#pendingBudget?.set(this, this.#newest.bytes)
@@ -492,6 +496,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
+    if (this.hasQuota) for (const observer of this.#observers) observer.resized?.()
   }
 
   /** Whether there are so many changes that nothing more must be applied until they are written. */
@@ -513,7 +518,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #planWrite (): void {
-    if (this.#plan.isDue(this.#newest)) this.startWrite()
+    // Only history that is in the store can be compacted, so a small quota needs earlier writes.
+    if (this.#plan.isDue(this.#newest) || this.#newest.bytes >= (quotaBudget(this.quota) ?? Infinity) / 2) this.startWrite()
     else if (this.#writing === undefined && !this.#isHeld && this.#durable < this.#applied) this.#scheduleWrite()
   }
 

@@ -6,6 +6,8 @@ import type { Log } from '../../base/log.js'
 export interface HistoryKeeperInit {
   readonly state: Pick<KvState, 'revision' | 'compacted' | 'history' | 'observe'>
   readonly policy: HistoryPolicy
+  /** Returns the limit in bytes that follows from the quota, if that replaces the one of the policy. */
+  readonly quotaBytes?: (() => number | undefined) | undefined
   readonly clock: Clock
   /** Proposes the compaction of history up to a revision. */
   readonly compact: (revision: number) => Promise<void>
@@ -46,7 +48,7 @@ export class HistoryKeeper {
 
   constructor (private readonly init: HistoryKeeperInit) {
     const onWrite = (): void => { this.#onWrite() }
-    this.#stopObserving = init.state.observe({ changed: onWrite, replaced: onWrite })
+    this.#stopObserving = init.state.observe({ changed: onWrite, replaced: onWrite, resized: () => { this.#onResized() } })
   }
 
   /** Starts or stops the checks. Only the leader makes them. */
@@ -74,6 +76,14 @@ export class HistoryKeeper {
       this.#dueBytes = bytes + BURST_BYTES
       this.#plan(0)
     } else if (this.#isIdle) this.#plan(LOOK_MS)
+  }
+
+  /** A tenant can write many times its quota between two regular checks. */
+  #onResized (): void {
+    if (!this.#leading || this.#isCompacting) return
+    const { state: { history, compacted }, quotaBytes } = this.init
+    const limit = quotaBytes?.() ?? Infinity
+    if (history.bytes > limit * (1 + SLACK) && history.compactionRevision(limit) > compacted) this.#plan(0)
   }
 
   #plan (ms: number): void {
@@ -105,7 +115,13 @@ export class HistoryKeeper {
     const onError = (error: Error): void => {
       log('compacting history up to revision %d failed, and is tried again: %s', revision, error.message)
     }
-    compact(revision).catch(onError).finally(() => { this.#isCompacting = false })
+    compact(revision).then(() => {
+      this.#isCompacting = false
+      this.#onResized()
+    }, (error: Error) => {
+      this.#isCompacting = false
+      onError(error)
+    })
   }
 
   #byRevisions (): number {
@@ -120,8 +136,9 @@ export class HistoryKeeper {
   }
 
   #byBytes (): number {
-    const { state, policy } = this.init
-    return state.history.bytes > policy.bytes * (1 + SLACK) ? state.history.compactionRevision(policy.bytes) : 0
+    const { state, policy, quotaBytes } = this.init
+    const limit = quotaBytes?.() ?? policy.bytes
+    return state.history.bytes > limit * (1 + SLACK) ? state.history.compactionRevision(limit) : 0
   }
 
   /**

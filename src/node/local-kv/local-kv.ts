@@ -1,6 +1,6 @@
 import { InvalidArgumentError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { encodeKvCommand } from '../../machine/index.js'
+import { encodeKvCommand, quotaBudget } from '../../machine/index.js'
 import { hasDatedPush } from '../../machine/kv/commands/dated-pushes.js'
 import { withStamp } from '../../machine/kv/commands/needs-time.js'
 import { ChangeFeed } from './change-feed.js'
@@ -40,7 +40,7 @@ const CRON_ROWS = new TextEncoder().encode(CRON_PREFIX)
 
 export interface LocalKvInit {
   readonly member: ReadingMember
-  readonly options: Pick<ResolvedJoinOptions, 'history' | 'machine' | 'timings'>
+  readonly options: Pick<ResolvedJoinOptions, 'history' | 'fixedLimits' | 'machine' | 'timings'>
   readonly clock: Clock
   readonly log: Log
   /**
@@ -244,6 +244,7 @@ function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit):
     history: new HistoryKeeper({
       state, clock, log,
       policy: options.history,
+      quotaBytes: () => options.fixedLimits?.history === true ? undefined : quotaBudget(state.quota),
       compact: async revision => { await propose(encodeKvCommand({ type: 'compact', revision })) }
     })
   }

@@ -23,6 +23,7 @@ import { Repair } from './damage/repair.js'
 import { Salvage } from './requests/salvage.js'
 import { Scrubber } from './damage/scrubber.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
+import { retentionFor } from './quota-retention.js'
 import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import { splitWarning } from './membership/split-warning.js'
 import { closesLog, isDeleted } from '../access/policy.js'
@@ -449,6 +450,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       peerId: node.self.toString(),
       closes: closesLog,
       onMark: index => this.scrubber?.onMark(index),
+      retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, this.options) : undefined,
       limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
     })
     member.group = group
