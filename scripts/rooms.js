@@ -29,7 +29,7 @@ export const layers = {
   'backup': { uses: ['raft', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'recipes'] },
-  'pool': { uses: ['raft', 'recipes', 'api'] },
+  'pool': { uses: ['raft', 'recipes', 'api'], rooms: ['.', 'workers', 'pool.ts'] },
   'node': {
     uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool'],
     rooms: [

@@ -66,6 +66,30 @@ export interface PoolDrainOptions extends AbortOptions {
   cancel?: boolean | undefined
 }
 
+/**
+ * The function of {@link Pool.work}. `tenant` is a handle on the namespace `name`, which the pool closes after the function has ended.
+ * `signal` aborts when the function must end. A function that returns earlier keeps the name and its handle until then.
+ */
+export type PoolWorkFunction = (tenant: Client, name: string, signal: AbortSignal) => unknown
+
+/** Options of `work`. The signal closes the worker. */
+export interface PoolWorkOptions extends AbortOptions {
+  /** Called if the function throws, or overruns `grace`. Default: the error is logged. */
+  onError?: ((error: Error, name: string) => unknown) | undefined
+  /** Time in ms after which other nodes take over if this one dies or cannot reach the directory. Default 10,000. */
+  ttl?: Duration | undefined
+  /** Time in ms that a function has to return after its signal has aborted. Then its handle is closed. Default 10,000. */
+  grace?: Duration | undefined
+}
+
+/** This node's part in a work of a pool. From {@link Pool.work}. */
+export interface PoolWorker extends AsyncDisposable {
+  /** Returns the names that this node has now, sorted. */
+  names: () => string[]
+  /** Aborts the signals of all its functions, waits for them for at most `grace`, and leaves their names to the other nodes. */
+  close: () => Promise<void>
+}
+
 /** Where a namespace of a pool lives. */
 export interface PoolPlacement {
   /** Its name in the pool, such as `anna`. */
@@ -161,6 +185,24 @@ export interface Pool extends AsyncDisposable {
    * @throws UnknownNamespaceError if there is no such name
    */
   client: (name: string, options?: PoolClientOptions) => Promise<Client>
+  /**
+   * Runs a function for each namespace of the pool, on one of the nodes that make this call with the same `work`. It starts for new
+   * namespaces, moves when nodes come and go, and is called again after a pause if it throws. The call does not wait for the directory.
+   *
+   * Two calls for one name overlap only if the first one goes on after its signal has aborted, or its process is paused for about `ttl`.
+   *
+   * @param work - names the function, so that a pool can have several
+   * @throws InvalidArgumentError, also if this node runs a work of this name already
+   *
+   * @example
+   *
+   * ```ts
+   * await pool.work('mail', async (tenant, name, signal) => {
+   *   await tenant.queue('mail').consume(item => { console.log(name, item.id) }, { signal })
+   * })
+   * ```
+   */
+  work: (work: string, run: PoolWorkFunction, options?: PoolWorkOptions) => Promise<PoolWorker>
   /** Returns whether a name has an `encryptionKey` on this node. Without a name: whether the directory has one. */
   isEncrypted: (name?: string) => boolean
   /** Returns where a namespace lives, or undefined if there is none of this name. */
@@ -183,6 +225,6 @@ export interface Pool extends AsyncDisposable {
   drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>
   /** Returns the nodes with their load, and what is wrong or under way. It reads the whole directory. */
   status: (options?: AbortOptions) => Promise<PoolStatus>
-  /** Closes all handles, and stops hosting. The node keeps its data, and counts as down until it opens the pool again. */
+  /** Closes all workers and handles, and stops hosting. The node keeps its data, and counts as down until it opens the pool again. */
   close: () => Promise<void>
 }

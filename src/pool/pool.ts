@@ -7,11 +7,12 @@ import { Handles } from './handles.js'
 import { Host } from './host.js'
 import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
 import { DirectorySeat } from './seat.js'
+import { Workers } from './workers/workers.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
 import type {
   Client, Pool as PoolApi, PoolClientOptions, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions,
-  PoolPlacement, PoolStatus
+  PoolPlacement, PoolStatus, PoolWorker, PoolWorkFunction, PoolWorkOptions
 } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
@@ -45,6 +46,7 @@ export class Pool implements PoolApi {
   readonly #directory: Directory
   readonly #admin: PoolAdmin
   readonly #handles: Handles
+  readonly #workers: Workers
   readonly #host: Host | undefined
   #stopping: Promise<void> | undefined
   #closing: Promise<void> | undefined
@@ -57,6 +59,7 @@ export class Pool implements PoolApi {
     const directory = this.#directory = new Directory(client)
     const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self })
     this.#handles = new Handles({ ports, directory, admin, options })
+    this.#workers = new Workers({ ports, directory, handles: this.#handles })
     this.#host = seat === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, seat, options })
   }
 
@@ -83,6 +86,11 @@ export class Pool implements PoolApi {
     return await this.#handles.client(name, options)
   }
 
+  async work (work: string, run: PoolWorkFunction, options?: PoolWorkOptions): Promise<PoolWorker> {
+    this.#checkOpen()
+    return this.#workers.add(work, run, options)
+  }
+
   isEncrypted (name?: string): boolean {
     return (name === undefined ? this.options.directory : this.options.optionsOf(name).join).encryptionKey !== undefined
   }
@@ -100,7 +108,9 @@ export class Pool implements PoolApi {
 
   /** Ends all work of the pool, and leaves its groups open. A node that stops closes them together with its others. */
   async stop (): Promise<void> {
-    this.#stopping ??= Promise.all([this.#host?.stop(), this.seat?.stop(), this.#handles.close()]).then(async () => {
+    // The workers first, because their functions may use the handles and copies while they end.
+    this.#stopping ??= this.#workers.close().then(async () => {
+      await Promise.all([this.#host?.stop(), this.seat?.stop(), this.#handles.close()])
       await this.#client.close()
     })
     await this.#stopping

@@ -29,6 +29,8 @@ export interface PoolPorts {
   readonly disk: () => Omit<DiskStats, 'directoryBytes'> | undefined
   /** Returns whether a node that shares a group with this one is below its reserve of disk space. */
   readonly isShortOfSpace: (peer: string) => boolean
+  /** Aborts when the node's `drain` has ended its consumers and cron workers. */
+  readonly shutdown?: AbortSignal | undefined
   /** Returns the multiaddrs of this node. */
   readonly addresses: () => string[]
   /** Connects to a peer, unless there is a connection. Resolves with false if that fails. */

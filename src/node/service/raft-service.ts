@@ -662,6 +662,11 @@ export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftServic
 /** Returns what the node of a raft service knows about disk space. */
 export const spaceOf = (raft: Raft): NodeSpace | undefined => raft instanceof RaftService ? raft.running?.node.space : undefined
 
+/** Returns a signal that aborts when a `drain` has given the node's consumers and cron workers their time. */
+export const shutdownSignal = (raft: Raft): AbortSignal | undefined => {
+  return raft instanceof RaftService ? raft.running?.node.work?.overdue : undefined
+}
+
 /** Connects to a peer with the dialer of a node's raft service. */
 export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
   const dialer = raft instanceof RaftService ? raft.running?.node.dialer : undefined

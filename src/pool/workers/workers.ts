@@ -1,0 +1,95 @@
+import { ClosedError, InvalidArgumentError, messageOf } from '../../errors.js'
+import { checkDuration, checkOptions, describe } from '../../base/arguments.js'
+import { whenAborted } from '../../base/async/signals.js'
+import { logFailure } from '../../base/log.js'
+import { revokeSoon } from '../../recipes/lock/ticket.js'
+import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
+import { checkName } from '../../recipes/shared/names.js'
+import { loop } from '../loop.js'
+import { Shift } from './shift.js'
+import type { ShiftInit } from './shift.js'
+import type { PoolWorker, PoolWorkFunction, PoolWorkOptions } from '../../api/api.js'
+import type { Repeater } from '../../base/async/repeater.js'
+
+const GRACE_MS = 10_000
+
+export type WorkersInit = Pick<ShiftInit, 'ports' | 'directory' | 'handles'>
+
+/** The workers of a pool on this node, by the names of their work. */
+export class Workers {
+  readonly #open = new Map<string, Worker>()
+
+  constructor (private readonly init: WorkersInit) {}
+
+  /** See `Pool.work`. */
+  add (work: string, run: PoolWorkFunction, options: PoolWorkOptions = {}): PoolWorker {
+    const { ports, directory: { pool } } = this.init
+    checkName(work, 'The name of the work')
+    if (typeof run !== 'function') throw new InvalidArgumentError(`The second argument of work must be a function, got ${describe(run)}`)
+    checkOptions(options, ['onError', 'ttl', 'grace', 'signal'], 'the options of work')
+    const { onError, signal } = options
+    if (onError !== undefined && typeof onError !== 'function') {
+      throw new InvalidArgumentError(`onError must be a function, got ${describe(onError)}`)
+    }
+    const [ttl, graceMs] = [resolveTtl(options.ttl), checkDuration(options.grace, GRACE_MS, 'grace', { min: 0, max: 24 * 3_600_000 })]
+    signal?.throwIfAborted()
+    ports.shutdown?.throwIfAborted()
+    if (this.#open.has(work)) {
+      throw new InvalidArgumentError(`This node runs the work "${work}" of ${pool} already: close that worker, or choose another name`)
+    }
+    const warn = (message: string, error: unknown): void => { logFailure(ports.log, { kind: 'handler', source: work, message, error }) }
+    const report = (error: Error, name: string): void => {
+      if (onError === undefined) warn(`the work for ${pool}/${name} has failed`, error)
+      else Promise.resolve().then(() => onError(error, name)).catch((thrown: unknown) => { warn('onError has thrown', thrown) })
+    }
+    const onClosed = (): void => { this.#open.delete(work) }
+    const worker = new Worker({ ...this.init, work, run, graceMs, report }, ttl, [signal, ports.shutdown], onClosed)
+    this.#open.set(work, worker)
+    return worker
+  }
+
+  async close (): Promise<void> { await Promise.all([...this.#open.values()].map(async worker => { await worker.close() })) }
+}
+
+/** Takes one lease after the other, and works under each until it is lost. */
+class Worker implements PoolWorker {
+  readonly #shifts: Repeater
+  readonly #listeners: ReadonlyArray<() => void>
+  #shift: Shift | undefined
+  #closing: Promise<void> | undefined
+
+  constructor (
+    private readonly init: ShiftInit, private readonly ttl: number, endings: ReadonlyArray<AbortSignal | undefined>,
+    private readonly onClosed: () => void
+  ) {
+    this.#shifts = loop(init.ports, `the work "${init.work}" in ${init.directory.pool}`, async signal => await this.#workShift(signal))
+    this.#listeners = endings.filter(signal => signal !== undefined).map(signal => whenAborted(signal, () => { void this.close() }))
+    this.#shifts.kick()
+  }
+
+  names (): string[] { return this.#shift?.names ?? [] }
+
+  async close (): Promise<void> {
+    for (const stopListening of this.#listeners) stopListening()
+    this.#closing ??= this.#shifts.stop(new ClosedError(`The worker "${this.init.work}" is closed on this node`)).then(this.onClosed)
+    await this.#closing
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  async #workShift (signal: AbortSignal): Promise<number> {
+    const { ports, directory, work } = this.init
+    const lease = await directory.kv.lease({ ttl: this.ttl, signal })
+    try {
+      this.#shift = new Shift(this.init, lease)
+      await this.#shift.run(signal)
+    } catch (error) {
+      if (!lease.signal.aborted) throw error
+      ports.log.error('the work "%s" stops on this node until %s responds again: %s', work, directory.pool, messageOf(lease.signal.reason))
+    } finally {
+      this.#shift = undefined
+      await revokeSoon(ports, lease)
+    }
+    return 0
+  }
+}
