@@ -91,6 +91,23 @@ groups:
           summary: '{{ $value }} cron jobs of {{ or $labels.exported_namespace $labels.namespace }} rest, because a clock was ahead'
           description: Correct the clocks of the nodes. "raftmesh cron ls" marks the jobs, and "raftmesh cron rewind" lets one go on.
 
+      - alert: RaftBackupOverdue
+        # An unchanged namespace is never overdue, however old its backup is.
+        expr: max by (namespace, exported_namespace) (raft_backup_overdue) == 1 or max by (namespace, exported_namespace) (raft_backup_failing) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The backups of {{ or $labels.exported_namespace $labels.namespace }} are overdue or failing
+          description: '"raftmesh status" shows the last backup and the last failure. See docs/guide/backups.md.'
+
+      - alert: RaftPoolBackupsBehind
+        expr: max by (pool) (raft_pool_backups_behind) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The backups of {{ $value }} namespaces of {{ $labels.pool }} are overdue or failing
+          description: '"raftmesh pool status" has their names and the cause.'
+
       - alert: RaftPoolLacksCopies
         expr: max by (pool) (raft_pool_lacking) > 0
         # Longer than the pool's repairAfter, because a repair begins only then.

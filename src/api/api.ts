@@ -14,6 +14,7 @@ export type * from './quota.js'
 export type { RelayOptions, RelayStats } from './relay.js'
 export type * from './stats.js'
 export type * from './verification.js'
+export type { BackupKeep } from '../backup/store/index.js'
 export type { Duration, Size } from '../base/values.js'
 // All of its types except those that only recipes need.
 export type {

@@ -1,4 +1,41 @@
+import type { BackupKeep } from '../backup/store/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
+import type { Duration } from '../base/values.js'
+
+/** Backups that happen by themselves. See docs/guide/backups.md. */
+export interface BackupOptions {
+  /** A directory, or a bucket such as `s3://bucket/prefix`. */
+  to: string
+  /** Time between two backups of a namespace that changes, in ms. Default 3,600,000 (1 hour). */
+  every?: Duration | undefined
+  /** The backups of each group that are kept: a number, an age such as `30d`, or both. The newest one always stays. Default 24. */
+  keep?: BackupKeep | undefined
+}
+
+/** A group's scheduled backups, as one member knows them. Times are in ms since 1970, by this member's clock. */
+export interface BackupStats {
+  /**
+   * - `current`: the last backup has everything that this member has applied, however old it is.
+   * - `pending`: there are changes that the next backup will have.
+   * - `failing`: the same, but an attempt has failed since the last backup.
+   * - `overdue`: changes have had no backup for twice `every` and another 30 s.
+   * - `unknown`: this member has just started, or has no leader.
+   */
+  readonly state: 'current' | 'pending' | 'failing' | 'overdue' | 'unknown'
+  /** How long changes may have been without a backup, in ms. 0 if there are no changes. */
+  readonly lagMs: number
+  /** The last backup that was written and read back. `peer` has made it. Absent if this member knows none. */
+  readonly last?: {
+    readonly at: number
+    readonly ageMs: number
+    readonly peer: string
+    readonly path: string
+    readonly bytes: number
+    readonly revision?: number | undefined
+  } | undefined
+  /** The last failure that this member has had or heard of since it started. It stays after a good backup. */
+  readonly lastFailure?: { readonly at: number, readonly peer: string, readonly message: string } | undefined
+}
 
 export interface BackupOperations {
   /**
@@ -15,4 +52,20 @@ export interface BackupOperations {
    * ```
    */
   backup: (options?: AbortOptions) => AsyncIterable<Uint8Array>
+}
+
+/** Options of `pool.backup`. */
+export interface PoolBackupOptions extends AbortOptions {
+  /** Called whenever one of the numbers changes. */
+  onProgress?: ((progress: PoolBackupProgress) => void) | undefined
+}
+
+/** Progress of `pool.backup`, in numbers of namespaces. */
+export interface PoolBackupProgress {
+  /** The namespaces that existed at the call, without those that were deleted since. */
+  readonly total: number
+  /** Those that have a backup of everything that was written before the call. */
+  readonly done: number
+  /** Those on which all their nodes have failed. */
+  readonly failed: number
 }

@@ -1,3 +1,4 @@
+import type { BackupOptions } from './backup.js'
 import type { KeyRing, KeyRingInit, Secret } from '../crypto/index.js'
 import type { StateMachine } from '../machine/types.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -191,6 +192,8 @@ export interface JoinOptions extends AbortOptions {
    * while ago merge with `keep-both`. See docs/guide/two-groups.md.
    */
   onSplit?: OnSplit | undefined
+  /** Makes backups by itself. One of the members that have this option makes each. See docs/guide/backups.md. Default: none. */
+  backups?: BackupOptions | undefined
 }
 
 /** A key that two groups have set to different values. `own` is the value of the group that stays, `other` that of the group that ends. */

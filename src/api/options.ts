@@ -7,6 +7,7 @@ import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, che
 import { KeyRing } from '../crypto/index.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, MAX_REQUEST_MS, presets } from './presets.js'
+import { resolveBackupOptions } from './backup-options.js'
 import { checkAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
 import { FOR_POOL, POOL_RIGHTS } from './pool-rights.js'
@@ -15,6 +16,7 @@ import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
   SplitFunction, TimeoutOptions
 } from './api.js'
+import type { ResolvedBackupOptions } from './backup-options.js'
 import type { NodeLimits } from './node-limits.js'
 import type { StateMachine } from '../machine/types.js'
 import type { GroupTimings, SnapshotPolicy } from '../engine/loop/types.js'
@@ -75,6 +77,7 @@ export interface ResolvedJoinOptions {
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
   readonly onSplit?: OnSplit
   readonly clusterId?: string
+  readonly backups?: ResolvedBackupOptions
 }
 
 /** The checked options of `client`, with all defaults. */
@@ -115,7 +118,7 @@ export const REST_AFTER = Symbol('rest after')
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'minVoters',
   'replaceAfter', 'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise',
-  'useDht'
+  'useDht', 'backups'
 ]
 
 /**
@@ -169,6 +172,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     ...(BOOKKEEPING in options ? { isBookkeeping: options[BOOKKEEPING] as BookkeepingTest } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),
+    ...(options.backups === undefined ? {} : { backups: resolveBackupOptions(options.backups) }),
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),

@@ -1,3 +1,4 @@
+import type { BackupOptions, PoolBackupOptions, PoolBackupProgress } from './backup.js'
 import type { Client, ClientOptions } from './client.js'
 import type { DiskStats } from './disk.js'
 import type { JoinOptions, Preset } from './join-options.js'
@@ -38,6 +39,8 @@ export interface PoolOptions extends AbortOptions {
   encryptionKey?: JoinOptions['encryptionKey']
   /** Options of `join` for the directory, which is the namespace with the pool's name. */
   directory?: PoolDirectoryOptions | undefined
+  /** Backs up each namespace regularly: see `backups` of `join`. Set it alike on all nodes that host. Default: none. */
+  backups?: BackupOptions | undefined
   /** Options of all namespaces, or a function that returns those of a name. */
   namespaces?: PoolNamespaceOptions | ((name: string) => PoolNamespaceOptions) | undefined
 }
@@ -155,6 +158,8 @@ export interface PoolStatus {
   readonly moves: ReadonlyArray<{ readonly name: string, readonly from: readonly string[], readonly to: readonly string[] }>
   /** Number of all moves that are under way. */
   readonly moveCount: number
+  /** The first 100 namespaces whose backups are overdue, failing or made by no node, and the number of all. Absent without backups. */
+  readonly backups?: { readonly behind: readonly string[], readonly behindCount: number } | undefined
   /** Trouble that a person should look at, in words. */
   readonly alarms: readonly string[]
 }
@@ -223,6 +228,13 @@ export interface Pool extends AsyncDisposable {
    * @throws NotFoundError if the pool has no such node
    */
   drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>
+  /**
+   * Resolves once each namespace has a backup of everything that was written before the call. An unchanged one gets no new backup. The
+   * nodes that have the option `backups` do the work.
+   *
+   * @throws BackupError if no node has that option, or if some namespaces got no backup. The others have theirs then
+   */
+  backup: (options?: PoolBackupOptions) => Promise<PoolBackupProgress>
   /** Returns the nodes with their load, and what is wrong or under way. It reads the whole directory. */
   status: (options?: AbortOptions) => Promise<PoolStatus>
   /** Closes all workers and handles, and stops hosting. The node keeps its data, and counts as down until it opens the pool again. */

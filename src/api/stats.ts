@@ -1,3 +1,4 @@
+import type { BackupStats } from './backup.js'
 import type { QuotaStatus } from './quota.js'
 import type { RelayStats } from './relay.js'
 import type { DiskStats } from './disk.js'
@@ -110,6 +111,8 @@ export interface ClusterStats {
   readonly outdated?: readonly string[] | undefined
   /** The quota and its usage, as this member has applied them. Absent if the namespace has no quota. */
   readonly quota?: QuotaStatus | undefined
+  /** Scheduled backups. Absent if this member lacks the option `backups`, and has not heard from a member that has it. */
+  readonly backups?: BackupStats | undefined
   /** Whether the group is idle. Its members then send no heartbeats until there is something to do. */
   readonly quiesced: boolean
   /** Size of this member's log on disk, in bytes. */

@@ -3,7 +3,7 @@ import { decodeKvSnapshot } from '../machine/kv/store/kv-snapshot.js'
 import { decompress } from '../storage/group/chunks.js'
 import { encodeBackup } from './backup-file.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { BackupManifest } from './backup-file.js'
+import type { BackupHeader, BackupManifest } from './backup-file.js'
 
 /** A member that has taken a snapshot for a backup. */
 export interface SnapshotReader {
@@ -19,12 +19,13 @@ export interface SnapshotReader {
 export interface BackupInit {
   readonly namespace: string
   readonly keys: KeyRing | undefined
+  readonly poolSettings?: BackupHeader['poolSettings']
   /** Takes a snapshot that contains everything that was committed before the call. */
   readonly takeSnapshot: () => Promise<SnapshotReader>
 }
 
 /** Takes a backup of a namespace. Returns the file as a stream. */
-export async function * backupStream ({ namespace, keys, takeSnapshot }: BackupInit): AsyncGenerator<Uint8Array> {
+export async function * backupStream ({ namespace, keys, poolSettings, takeSnapshot }: BackupInit): AsyncGenerator<Uint8Array> {
   const { clusterId, manifest, chunk, roundTripMs = 0, close } = await takeSnapshot()
   try {
     const first = manifest.chunks === 0 ? undefined : await chunk(0)
@@ -34,7 +35,7 @@ export async function * backupStream ({ namespace, keys, takeSnapshot }: BackupI
       yield * readAhead(chunk, { from: 1, to: manifest.chunks, roundTripMs })
     }
     const createdAt = new Date().toISOString()
-    yield * encodeBackup({ namespace, clusterId, createdAt, ...(revision === undefined ? {} : { revision }) }, manifest, chunks(), keys)
+    yield * encodeBackup({ namespace, clusterId, createdAt, revision, poolSettings }, manifest, chunks(), keys)
   } finally {
     close?.()
   }

@@ -36,6 +36,7 @@ export interface NamespaceView {
   readonly needsDecision?: string | undefined
   readonly missingPath?: string | undefined
   readonly quota?: QuotaStatus | undefined
+  readonly backups?: ClusterStats['backups']
   /** Number of other groups under this name. */
   readonly otherGroups: number
   readonly members: readonly MemberView[]
@@ -106,6 +107,7 @@ export class MeshView {
       relayed: own.relayed,
       missingPath: own.missingPath === undefined ? undefined : fitAdvice(own.missingPath, 'cli'),
       quota: own.quota,
+      backups: own.backups,
       otherGroups: otherGroups.length,
       members: cluster.members().map(member => {
         const { name, voter, self } = member

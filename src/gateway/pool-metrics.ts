@@ -27,6 +27,7 @@ const gauges: ReadonlyArray<readonly [name: string, help: string, read: (status:
     status => status.nodes.filter(({ disk }) => disk !== undefined && disk.state !== 'ok').length],
   ['raft_pool_room_bytes', 'Free disk space above the reserves, on the nodes that are up and not draining',
     status => status.nodes.reduce((sum, node) => sum + roomOf(node), 0)],
+  ['raft_pool_backups_behind', 'Number of namespaces whose backups are overdue or failing', status => status.backups?.behindCount ?? 0],
   ['raft_pool_alarms', 'Number of alarms of the pool', status => status.alarms.length]
 ]
 

@@ -19,6 +19,7 @@ export class MachineAdapter implements HostedMachine {
   readonly #machine: StateMachine
   #applied = 0
   #durable = 0
+  #changed = 0
   /** Ends when the machine has applied its last entries. Until then it gets no other call. */
   #busy: Promise<unknown> = Promise.resolve()
 
@@ -31,10 +32,13 @@ export class MachineAdapter implements HostedMachine {
   /** Index of the newest snapshot, or the index that the machine reports. The log may be compacted up to it. */
   get durableIndex (): number { return this.#durable }
 
+  /** Index of the last command, or a later one after a restore. The entries after it have not changed the state. */
+  get changedIndex (): number { return this.#changed }
+
   async open (latest?: { meta: SnapshotMeta, source: () => AsyncIterable<Uint8Array> }): Promise<number> {
     const own = await this.#ownIndex()
     if (latest !== undefined && (own ?? 0) < latest.meta.index) await this.#restore(latest.source(), latest.meta)
-    else this.#applied = this.#durable = own ?? 0
+    else this.#applied = this.#durable = this.#changed = own ?? 0
     return this.#applied
   }
 
@@ -113,13 +117,14 @@ export class MachineAdapter implements HostedMachine {
     }
     let next = 0
     const results = entries.map(({ kind }) => kind === 'command' ? copyOf(answers[next++]) : EMPTY)
+    this.#changed = commands.at(-1)?.index ?? this.#changed
     this.#applied = entries.at(-1)?.index ?? this.#applied
     return results
   }
 
   async #restore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     await this.#machine.restore(source, meta)
-    this.#applied = meta.index
+    this.#applied = this.#changed = meta.index
     this.#durable = await this.#ownIndex() ?? meta.index
   }
 

@@ -4,6 +4,7 @@ import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../base/ar
 import { LinkedSignal, pause } from '../base/async/signals.js'
 import { majority } from '../raft/quorum.js'
 import { isTransient } from '../recipes/shared/waiting.js'
+import { BackupRequest } from './backup-request.js'
 import { deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
@@ -15,6 +16,7 @@ import type { PoolPorts } from './ports.js'
 import type {
   KeyValue, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolNamespaceSettings, PoolPlacement, PoolStatus
 } from '../api/api.js'
+import type { PoolBackupOptions, PoolBackupProgress } from '../api/backup.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Recipes } from '../recipes/recipes.js'
 import type { PeerId } from '@libp2p/interface'
@@ -123,6 +125,10 @@ export class PoolAdmin {
       if (before === undefined) throw missing()
       return { ...before, draining }
     }, options)
+  }
+
+  async backup (options?: PoolBackupOptions): Promise<PoolBackupProgress> {
+    return await new BackupRequest(this.#directory, this.init.clock).run(options)
   }
 
   async status (options: AbortOptions = {}): Promise<PoolStatus> {

@@ -2,6 +2,7 @@ import { NamespaceDeletedError } from '../errors.js'
 import { CopyHealth, WORKING } from './copy-health.js'
 import { deleted, NODES, without } from './directory.js'
 import { expel } from './expel.js'
+import { backupsOfCopy } from './host-backups.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
 import { KEEP_VOTES } from '../api/options.js'
@@ -70,6 +71,8 @@ export class Copy {
     const patienceMs = Math.min(PATIENCE.max, Math.max(PATIENCE.min, repairMs)) * 2 ** abandoned.length
     return this.#health.look(this.#cluster, state === 'ready' && arriving.includes(self), patienceMs)
   }
+
+  get cluster (): Cluster | undefined { return this.#cluster }
 
   /** Continues as before a restart, without the directory. */
   restore (remembered: string): void {
@@ -157,6 +160,7 @@ export class Copy {
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
       ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights },
+      backups: backupsOfCopy(options.backups, () => this.#assigned?.value),
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,
       advertise: false,

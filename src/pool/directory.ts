@@ -1,6 +1,8 @@
 import { InvalidNamespaceError, InvalidValueError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { checkNamespace } from '../api/validate.js'
+import { deletionTasks } from './backup-rows.js'
+import type { BackupPresence } from './backup-rows.js'
 import type { Comparison, DiskStats, KeyValue, PoolNamespaceSettings, Row, TxnOperation } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
@@ -46,6 +48,8 @@ export interface NodeRecord {
   readonly lost?: boolean
   /** Why the node has given up its presence although its program runs. */
   readonly failure?: string
+  /** Whether the node had the option `backups` at its last start. */
+  readonly backups?: true | undefined
   /** The node's {@link POOL_VERSION} at its last start. */
   readonly version?: number
 }
@@ -63,6 +67,8 @@ export interface Presence {
   readonly stuck?: readonly string[] | undefined
   /** The node has little room, or has had trouble lately. It gets a copy only if no other node can take it. */
   readonly avoided?: true | undefined
+  /** Absent if the node makes no backups. */
+  readonly backups?: BackupPresence | undefined
   readonly version?: number
 }
 
@@ -137,9 +143,16 @@ export class Directory {
       ...named.map(peer => ({ type: 'set' as const, key: assignmentsOf(peer) + name, value })),
       ...dismissed.map(peer => ({ type: 'delete' as const, key: assignmentsOf(peer) + name }))
     ]
+    if (after.state === 'deleted' && before?.value.id !== undefined) then.push(...await this.#deletionTasks(name, before.value.id, options))
     const compare = [unchanged(key, before), ...options.fence === undefined ? [] : [options.fence]]
     const { succeeded, revision } = await this.kv.txn({ compare, then }, { signal: options.signal })
     return succeeded ? { value: after, revision } : undefined
+  }
+
+  /** These are written with the deletion, so no crash loses them, and they do not depend on the nodes of the deleted group. */
+  async #deletionTasks (name: string, clusterId: string, options: AbortOptions): Promise<TxnOperation[]> {
+    const records = await this.readAll<NodeRecord>(NODES, options)
+    return deletionTasks([...records].flatMap(([peer, { value }]) => value.backups === true ? peer : []), name, clusterId)
   }
 
   /** Changes the record of a node, and tries again if another change comes first. `also`: more operations of the same step. */

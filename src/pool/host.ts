@@ -7,6 +7,7 @@ import { Copy, HOSTED } from './copy.js'
 import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS } from './directory.js'
 import { follow } from './follow.js'
 import { Guard } from './guard.js'
+import { HostBackups } from './host-backups.js'
 import { loop } from './loop.js'
 import { NodeReport } from './node-report.js'
 import { DEFAULT_REPLICAS } from './options.js'
@@ -40,6 +41,7 @@ export class Host {
   readonly #copyInit: CopyInit
   readonly #guard: Guard
   readonly #presence: Repeater
+  readonly #backups: HostBackups | undefined
   /** These begin once the directory has named the number of replicas. */
   readonly #later: readonly Repeater[]
   readonly #report: NodeReport
@@ -59,6 +61,8 @@ export class Host {
     this.#copyInit = { ports, memory, directory, options, rights, replicas: () => this.#replicas, onEnd }
     this.#report = new NodeReport(ports, options.repairMs)
     this.#presence = loop(ports, `the presence in ${directory.pool}`, async signal => await this.#stayPresent(signal))
+    const copies = (): Copy[] => [...this.#copies.values()].filter(copy => copy.isWished)
+    this.#backups = options.backups === undefined ? undefined : new HostBackups({ ports, directory, copies, options: options.backups })
     this.#later = [
       loop(ports, `the watch of ${directory.pool}`, async signal => await this.#followAssignments(signal)),
       loop(ports, `the election in ${directory.pool}`, async signal => await this.#standForPlanner(signal))
@@ -76,6 +80,7 @@ export class Host {
 
   async stop (): Promise<void> {
     await Promise.all([this.#guard, this.#presence, ...this.#later].map(async each => { await each.stop() }))
+    await this.#backups?.stop()
     await Promise.all([...this.#copies.values()].map(async copy => { await copy.stop() }))
   }
 
@@ -94,10 +99,13 @@ export class Host {
     const lease = await client.lease({ signal: stopping })
     using ended = new LinkedSignal([stopping, lease.signal])
     const { signal } = ended
-    const look = (): string => JSON.stringify(this.#report.presence([...this.#copies.values()].map(copy => {
-      const { failure, isStuck } = copy.look()
-      return { name: copy.name, isWished: copy.isWished, failure, isStuck }
-    })))
+    const look = (): string => JSON.stringify({
+      ...this.#report.presence([...this.#copies.values()].map(copy => {
+        const { failure, isStuck } = copy.look()
+        return { name: copy.name, isWished: copy.isWished, failure, isStuck }
+      })),
+      backups: this.#backups?.presence()
+    })
     const present = (value: string): TxnOperation => ({ type: 'set', key: PRESENCE + self, value, lease: lease.id })
     try {
       let reported = look()
@@ -119,7 +127,8 @@ export class Host {
 
   #record (before: NodeRecord | undefined): NodeRecord {
     const { ports: { nodeName: name, addresses }, options: { zone } } = this.init
-    return { name, zone, addresses: addresses(), draining: before?.draining, version: POOL_VERSION }
+    const backups = this.#backups !== undefined || undefined
+    return { name, zone, backups, addresses: addresses(), draining: before?.draining, version: POOL_VERSION }
   }
 
   /** Without a presence, the node counts as down and then as lost, also for a planner of an older version. */
@@ -159,6 +168,7 @@ export class Host {
     this.#replicas = replicas
     this.#hasSettings = true
     for (const each of this.#later) each.kick()
+    this.#backups?.kick()
   }
 
   async #followAssignments (signal: AbortSignal): Promise<never> {

@@ -1,9 +1,11 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe } from '../base/arguments.js'
 import { BOOKKEEPING, KEEP_VOTES, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
+import { resolveBackupOptions } from '../api/backup-options.js'
 import { checkQuota } from '../api/validate.js'
 import { isBookkeeping } from './bookkeeping.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
+import type { ResolvedBackupOptions } from '../api/backup-options.js'
 
 export const DEFAULT_REPLICAS = 3
 /** Number of nodes that are members of the directory. */
@@ -21,13 +23,14 @@ export interface ResolvedPoolOptions {
   readonly repairMs: number
   readonly hosts: boolean
   readonly directory: JoinOptions
+  readonly backups: ResolvedBackupOptions | undefined
   /** @throws InvalidArgumentError if the program's function returns a wrong option */
   readonly optionsOf: (name: string) => NamespaceOptions
 }
 
 /** @throws InvalidArgumentError, EncryptionKeyError */
 export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): ResolvedPoolOptions {
-  const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'signal']
+  const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'backups', 'signal']
   refuseMachine(options)
   refuseMachine(options?.directory)
   checkOptions(options, known, 'the options of pool')
@@ -58,7 +61,8 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   }
   const common = complete(typeof namespaces === 'function' ? {} : namespaces)
   const optionsOf = (name: string): NamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
-  return { replicas, zone, repairMs, hosts, directory, optionsOf }
+  const backups = options.backups === undefined ? undefined : resolveBackupOptions(options.backups)
+  return { replicas, zone, repairMs, hosts, backups, directory, optionsOf }
 }
 
 /** Says why the option `machine` of `join` is missing, which the list of known options would not. */

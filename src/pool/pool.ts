@@ -14,6 +14,7 @@ import type {
   Client, Pool as PoolApi, PoolClientOptions, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions,
   PoolPlacement, PoolStatus, PoolWorker, PoolWorkFunction, PoolWorkOptions
 } from '../api/api.js'
+import type { PoolBackupOptions, PoolBackupProgress } from '../api/backup.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -98,6 +99,7 @@ export class Pool implements PoolApi {
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }
   async list (options?: PoolListOptions): Promise<PoolPlacement[]> { return await this.#open.list(options) }
   async drain (node: PeerId | string, options?: PoolDrainOptions): Promise<void> { await this.#open.drain(node, options) }
+  async backup (options?: PoolBackupOptions): Promise<PoolBackupProgress> { return await this.#open.backup(options) }
   async status (options?: AbortOptions): Promise<PoolStatus> { return await this.#open.status(options) }
 
   async delete (name: string, options?: PoolDeleteOptions): Promise<boolean> {

@@ -31,6 +31,8 @@ export interface PoolPorts {
   readonly isShortOfSpace: (peer: string) => boolean
   /** Aborts when the node's `drain` has ended its consumers and cron workers. */
   readonly shutdown?: AbortSignal | undefined
+  /** Leaves the marker of a deleted group among the backups. Resolves once a restart would not lose it. Absent in simulations. */
+  readonly markDeleted?: (target: { readonly to: string }, namespace: string, clusterId: string) => Promise<void>
   /** Returns the multiaddrs of this node. */
   readonly addresses: () => string[]
   /** Connects to a peer, unless there is a connection. Resolves with false if that fails. */

@@ -1,4 +1,5 @@
 import { NO_NODE_FACTS, safetyOf } from '../base/group-safety.js'
+import { backupStatusOf } from './backup-status.js'
 import { without } from './directory.js'
 import { diskAlarms } from './disk-alarms.js'
 import { DEFAULT_REPLICAS } from './options.js'
@@ -87,8 +88,10 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
     }
     if (arriving.length > 0) moves.push({ name, from: leaving, to: arriving })
   }
+  const backups = backupStatusOf(contents)
   return {
     replicas,
+    ...backups === undefined ? {} : { backups: backups.backups },
     nodes: plannedNodes(contents).map(node => viewNode(node, contents, copies.get(node.peer) ?? 0)),
     namespaces,
     lacking: lacking.slice(0, MAX_LISTED),
@@ -97,6 +100,7 @@ export function statusOf (contents: Contents): Omit<PoolStatus, 'name' | 'planne
     moveCount: moves.length,
     alarms: [
       ...planFor(contents).alarms,
+      ...backups?.alarms ?? [],
       ...[...records].flatMap(([peer, { value }]) => diskAlarms(peer, value, presence.get(peer)?.value))
     ]
   }

@@ -114,6 +114,11 @@ describe('resolveJoinOptions', () => {
     ['NaN', { timeouts: { request: NaN } }, /timeouts.request/],
     ['a number as a string', { maxVoters: '3' }, /maxVoters/],
     ['an unknown role', { role: 'boss' }, /role/],
+    ['a text as backups', { backups: '/var/backups' }, /backups must be an object/],
+    ['backups without a place', { backups: { every: '1h' } }, /backups\.to must be a directory or s3:/],
+    ['backups at an unknown kind of URL', { backups: { to: 'ftp://host/backups' } }, /Name a directory, or s3:/],
+    ['backups more often than once a second', { backups: { to: 'b', every: 60 } }, /backups\.every must be/],
+    ['backups of which none is kept', { backups: { to: 'b', keep: 0 } }, /backups\.keep must be/],
     ['an unknown value of onSplit', { onSplit: 'loser' }, /onSplit must be one of keep-both, last-writer, winner/],
     ['a machine without restore', { machine: { apply: () => [], snapshot: () => [] } }, /no method restore/],
     ['a command larger than a frame', { limits: { command: 64 << 20 } }, /limits.command/]

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
+import { emptyStats } from '../../src/node/protocol/group-view.js'
 import { poolReading } from '../gateway/pool-reading.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
@@ -13,7 +14,15 @@ const recorded = JSON.parse(readFileSync(`${root}api/metrics.json`, 'utf8')) as 
 /** The recorded node is not a relay. */
 const relay: NodeStats['relay'] = { circuits: 0, reservations: 0, bytes: 0, refusedForKey: 0, refusedAtLimit: 0 }
 const writeRelay = prometheusMetrics({ stats: () => ({ relay }) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
-const series = [...recorded, ...(await writeRelay(() => true)).match(/^raft_relay\{.*\}/mg) ?? []]
+/** It makes no backups either. */
+const backups = { state: 'current', lagMs: 0, last: { at: 0, ageMs: 0, peer: 'a', path: 'a', bytes: 1 } }
+const saved = { namespace: '/raft/a', stats: () => ({ ...emptyStats('/raft/a', 'leader'), backups }) }
+const writeBackups = prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => [saved] } as unknown as ServedNamespaces)
+const series = [
+  ...recorded,
+  ...(await writeRelay(() => true)).match(/^raft_relay\{.*\}/mg) ?? [],
+  ...(await writeBackups(() => true)).match(/^raft_backup_\w+\{.*\}/mg) ?? []
+]
 const metrics = rowsOf(text, 'metric', 'type').map(([name, type, label]) => ({ name: namesIn(name)[0], type, labels: namesIn(label) }))
 
 const ofPools = rowsOf(text, 'metric of a pool', 'type').map(([name, , label]) => [namesIn(name)[0], ...namesIn(label)])

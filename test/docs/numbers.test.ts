@@ -81,6 +81,7 @@ describe('the numbers in the manual are those of the code', () => {
   it('for the defaults of raftmesh start', () => {
     const found = page('reference/command-line.md').matchAll(/^\| `--([\w-]+).*\(default ([\d.]+)\) \|$/mg)
     expect(Object.fromEntries([...found].map(([, flag, value]) => [flag, Number(value)]))).toEqual({
+      'backup-keep': resolveJoinOptions({ backups: { to: 'backups' } }).backups?.keep.count,
       'relay-circuits': resolveRelay(true)?.maxCircuits,
       'relay-reservations': resolveRelay(true)?.maxReservations,
       'repair-after': resolvePoolOptions({}, true).repairMs,

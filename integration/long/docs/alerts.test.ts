@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -8,7 +8,7 @@ import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { alertRules, alertsFile, firingAlerts, parseMetrics } from '../../support/promql.js'
 import type { HttpServer } from '../../../src/gateway/index.js'
-import type { Cluster, JoinOptions, Pool, RaftNode, StateMachine } from '../../../src/index.js'
+import type { Cluster, JoinOptions, Pool, PoolOptions, RaftNode, StateMachine } from '../../../src/index.js'
 import type { Scrape } from '../../support/promql.js'
 
 const wait = { timeout: 60_000, interval: 100 }
@@ -64,9 +64,9 @@ async function form (namespace: string, optionsOf: (instance: string) => JoinOpt
 }
 
 /** Opens a pool on all three nodes. No alert fires for it. */
-async function openPools (name: string): Promise<Pool[]> {
+async function openPools (name: string, options: PoolOptions = {}): Promise<Pool[]> {
   const pools = await Promise.all(targets.map(async ({ node }) => {
-    return await node.pool(name, { directory: { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } })
+    return await node.pool(name, { ...options, directory: { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } })
   }))
   await expect.poll(async () => (await pools[0].status()).nodes.length, wait).toBe(3)
   await expect.poll(alerts, wait).toEqual([])
@@ -187,6 +187,23 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual(['RaftNoLeader /raft/left'])
     await expect.poll(() => alone.stats().faultTolerance, wait).toBe(-1)
     expect(await alerts()).toEqual(['RaftNoLeader /raft/left'])
+  },
+
+  RaftBackupOverdue: async () => {
+    const to = join(directory, 'backups')
+    const [first] = await form('/raft/saved', () => ({ backups: { to, every: '1s' } }))
+    await expect.poll(() => first.stats().backups?.state, wait).toBe('current')
+    await rename(to, `${to}.away`)
+    await writeFile(to, 'not a directory')
+    await first.set('key', 'value')
+    await expect.poll(alerts, wait).toEqual(['RaftBackupOverdue /raft/saved'])
+  },
+
+  RaftPoolBackupsBehind: async () => {
+    const to = join(directory, 'a-file')
+    await writeFile(to, 'not a directory')
+    await (await openPools('/raft/unsaved', { backups: { to } }))[0].open('anna')
+    await expect.poll(alerts, wait).toContain('RaftPoolBackupsBehind /raft/unsaved')
   },
 
   RaftPoolLacksCopies: async () => {

@@ -9,6 +9,7 @@ import { reachNode, requestTimeout } from '../reach.js'
 import { reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import type { PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
+import type { PoolBackupProgress } from '../../api/backup.js'
 import type { PoolAdmin } from '../../pool/admin.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 
@@ -76,6 +77,7 @@ function poolStatusLines (status: PoolStatus): string[] {
     ...section(['NODE', 'ZONE', 'STATE', 'COPIES', 'FREE', 'PEER'], nodeRows),
     ...section(['LACKS A COPY', 'COPIES', 'MAJORITY'], lackingRows, lackingCount),
     ...section(['MOVING', 'FROM', 'TO'], moves.map(move => [move.name, nameOf(move.from), nameOf(move.to)]), moveCount),
+    ...status.backups === undefined ? [] : ['', `backups overdue or failing: ${status.backups.behindCount}`],
     ...alarms.flatMap(alarm => ['', `ALARM: ${alarm}`])
   ]
 }
@@ -100,6 +102,16 @@ const removeName: PoolHandler = async (admin, parsed, { signal, output, json }) 
     throw new UnknownNamespaceError(`The pool ${pool} has no namespace "${name}": "raftmesh pool ls ${pool}" lists the names`)
   }
   output.out(json ? toJson({ deleted: `${pool}/${name}` }) : `${pool}/${name} is deleted`)
+  return 0
+}
+
+const backUp: PoolHandler = async (admin, parsed, { signal, output, json }) => {
+  const onProgress = ({ total, done, failed }: PoolBackupProgress): void => {
+    const text = `raftmesh: ${done} of ${total} namespaces are backed up${failed === 0 ? '' : `, ${failed} have failed`}`
+    if (done < total) output.err(json ? toJson({ level: 'info', total, done, failed }) : text)
+  }
+  const progress = await admin.backup({ signal, onProgress })
+  output.out(json ? toJson(progress) : `all ${progress.total} namespaces of ${parsed.positionals[0]} are backed up`)
   return 0
 }
 
@@ -142,6 +154,9 @@ async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, js
   }
 }
 
+/** The option `--timeout` of a command that waits for the pool. */
+const eachRequest = { type: 'string', value: 'MS', least: 1, help: 'give up a single request after this many ms (default 10000)' } as const
+
 export const poolCommands = {
   'pool ls': { positionals: ['POOL'], summary: 'list the namespaces of a pool with their nodes', options: reach, run: withPool(listNames) },
   'pool status': {
@@ -174,6 +189,12 @@ export const poolCommands = {
       throw new UsageError(`This deletes ${parsed.positionals.join('/')} with all its data, for good: add --yes to confirm`, 'pool rm')
     }
   },
+  'pool backup': {
+    positionals: ['POOL'],
+    summary: 'back up all namespaces of a pool that have changed, to the place of --backup-to of its nodes, and wait for that',
+    options: { ...reach, timeout: eachRequest },
+    run: withPool(backUp)
+  },
   'pool drain': {
     positionals: ['POOL', 'NODE'],
     summary: 'move all copies off a node, given by its name or peer id, and wait until it is empty',
@@ -181,7 +202,7 @@ export const poolCommands = {
       'no-wait': { type: 'boolean', help: 'only begin the drain; "pool status" shows its progress' },
       cancel: { type: 'boolean', help: 'end the drain, so that the node takes copies again' },
       ...reach,
-      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up a single request after this many ms (default 10000)' }
+      timeout: eachRequest
     },
     run: withPool(drainNode)
   }

@@ -39,13 +39,14 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
   const idle = namespaces.length === 0 ? firstGiven(ONLY_FOR_NAMESPACES) : undefined
   if (idle !== undefined) throw new UsageError(`--${idle} has no effect on a pool: leave it out, or add a --namespace`, 'start')
 
-  const { bootstrap, preset, timeouts, snapshots, encryptionKey } = join
+  const { bootstrap, preset, timeouts, snapshots, encryptionKey, backups } = join
   const admission = join.admission as Extract<JoinOptions['admission'], string> | undefined
   const options = {
     zone: parsed.text('zone'),
     replicas: parsed.number('replicas'),
     repairAfter: parsed.number('repair-after'),
     encryptionKey,
+    backups,
     directory: { bootstrap, admission, preset, timeouts },
     namespaces: { preset, timeouts, snapshots }
   }

@@ -5,6 +5,7 @@ import { FORMS, parseSize } from '../../base/values.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
 import { httpOptions, httpServerOptions } from './http.js'
+import { backupOptionsOf, startBackupOptions } from './start-backups.js'
 import { poolOptionsOf, startPoolOptions } from './start-pool.js'
 import { relayOptionsOf, startRelayOptions } from './start-relay.js'
 import { commandLogger } from '../logger.js'
@@ -33,7 +34,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   if (namespaces.length === 0 && poolName === undefined && !parsed.flag('relay')) {
     throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo, or a --pool, or --relay', 'start')
   }
-  const options = { ...joinOptions(parsed), encryptionKey: await keyRing(parsed) }
+  const options = { ...joinOptions(parsed), backups: backupOptionsOf(parsed), encryptionKey: await keyRing(parsed) }
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
   // Check all options before the node starts.
   for (const namespace of namespaces) checkNamespace(namespace)
@@ -187,6 +188,9 @@ const FLAGS: Readonly<Record<string, string>> = {
   'replaceAfter': '--replace-after',
   'removeAfter': '--remove-after',
   'repairAfter': '--repair-after',
+  'backups.to': '--backup-to',
+  'backups.every': '--backup-every',
+  'backups.keep': '--backup-keep',
   'timeouts.heartbeat': '--heartbeat',
   'timeouts.election': '--election',
   'timeouts.request': '--request-timeout',
@@ -260,6 +264,7 @@ const startOptions = withEnvironment({
   namespace: { type: 'string', multiple: true, short: 'n', value: 'NS', help: 'join this namespace, such as /raft/demo (repeatable)' },
   ...startPoolOptions,
   ...startRelayOptions,
+  ...startBackupOptions,
   listen: {
     type: 'string', multiple: true, short: 'l', value: 'MULTIADDR',
     help: 'listen on this address, such as 0.0.0.0:4001 (repeatable; default 127.0.0.1:0, this machine only)'

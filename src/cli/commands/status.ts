@@ -5,7 +5,7 @@ import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import { quotaRows } from './quota.js'
-import type { Client, ClusterStats, RemoteMembers } from '../../api/api.js'
+import type { BackupStats, Client, ClusterStats, RemoteMembers } from '../../api/api.js'
 import type { RelayedLink } from '../../api/stats.js'
 import type { Command, Context, Parsed } from '../command.js'
 
@@ -42,6 +42,27 @@ function relayedText ({ between, relay, spares }: RelayedLink, nameOf = (peer: s
 function diskText ({ state, directoryBytes, freeBytes, reserveBytes }: NonNullable<ClusterStats['disk']>): string {
   const free = freeBytes === undefined ? '' : `, ${freeBytes} free, ${reserveBytes} in reserve`
   return `${directoryBytes} bytes used by this node${free}${state === 'ok' ? '' : `: ${state === 'full' ? 'FULL' : 'SHORT OF SPACE'}`}`
+}
+
+const BACKUP_STATES: Readonly<Record<BackupStats['state'], string>> = {
+  current: 'up to date',
+  pending: 'changes wait for the next one',
+  failing: 'FAILING',
+  overdue: 'OVERDUE',
+  unknown: 'this member does not know now'
+}
+
+function backupRows (backups: BackupStats | undefined): string[][] {
+  if (backups === undefined) return []
+  const { state, last, lastFailure } = backups
+  const age = last === undefined ? 'none is known' : `the last one is ${Math.round(last.ageMs / 1_000)} s old`
+  return [
+    ['backups', `${BACKUP_STATES[state]}; ${age}`],
+    ...last === undefined ? [] : [['last backup', `${last.path} (${last.bytes} bytes, by ${last.peer})`]],
+    ...lastFailure === undefined
+      ? []
+      : [['backup failure', `${new Date(lastFailure.at).toISOString()} on ${lastFailure.peer}: ${fitAdvice(lastFailure.message, 'cli')}`]]
+  ]
 }
 
 function plainMembers ({ members, leader, ...rest }: RemoteMembers): object {
@@ -89,6 +110,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['committed', String(commitIndex)],
     ['applied', String(appliedIndex)],
     ...stats.quota === undefined ? [] : quotaRows(stats.quota),
+    ...backupRows(stats.backups),
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
   if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)

@@ -250,6 +250,8 @@ export class ActiveGroup {
 
   async salvage (id: string): Promise<MemorySnapshot> { return await this.#snapshots.salvage(id) }
 
+  async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> { return await this.#snapshots.copyToMemory(id, maxBytes) }
+
   async shrinkLog (options: ShrinkOptions): Promise<void> { await raceSignal(this.#snapshots.shrinkLog(options), options.signal) }
 
   trimLog (): void { this.#host.builder.requestInBackground(this.#snapshots, 'trim') }

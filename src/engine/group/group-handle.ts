@@ -80,6 +80,8 @@ export interface GroupHandle {
   snapshot: (options?: WaitOptions) => Promise<void>
   /** Copies the applied state into memory, as the snapshot `id`. Only for a group that has failed because its directory is lost. */
   salvage: (id: string) => Promise<MemorySnapshot>
+  /** The same for a running group with the built-in KV, whose disk has no room. `maxBytes` limits the compressed size. */
+  copyToMemory: (id: string, maxBytes: number) => Promise<MemorySnapshot>
   /**
    * Removes the entries that all members have, whatever the snapshot policy says, and snapshots that are out of date. A leader keeps the
    * trailing entries for a member that is away. Resolves when the deletion is on disk.

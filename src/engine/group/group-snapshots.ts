@@ -267,7 +267,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {
-    const view = await this.#betweenApplies(async () => await this.#capture())
+    const view = await this.#betweenApplies(async () => await this.#capture(this.storage.snapshots()[0]?.meta.index ?? 0))
     if (view === undefined) return undefined
     const { machine } = this.#parts.init
     try {
@@ -289,6 +289,17 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       return await MemorySnapshot.of(id, core.snapshotMeta(index), source)
     } finally {
       await close()
+    }
+  }
+
+  /** See `GroupHandle.copyToMemory`. */
+  async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> {
+    const view = await this.#betweenApplies(async () => await this.#capture(0))
+    if (view === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
+    try {
+      return await MemorySnapshot.of(id, view.meta, view.source, maxBytes)
+    } finally {
+      await view.close()
     }
   }
 
@@ -323,10 +334,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return machine.appliedIndex > index ? core.snapshotMeta(machine.appliedIndex) : undefined
   }
 
-  /** Gets a view of the state. Undefined if the newest snapshot contains everything that is applied. */
-  async #capture (): Promise<View | undefined> {
+  /** Gets a view of the state. Undefined if nothing was applied after the entry `after`. */
+  async #capture (after: number): Promise<View | undefined> {
     const { applies, init: { machine } } = this.#parts
-    const meta = this.#appliedAfter(this.storage.snapshots()[0]?.meta.index ?? 0)
+    const meta = this.#appliedAfter(after)
     if (meta === undefined) return undefined
     const { index } = meta
     // The machine may need some time to create the view, and must not apply entries meanwhile.

@@ -96,6 +96,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   async salvage (id: string): Promise<MemorySnapshot> { return await this.wake().salvage(id) }
 
+  async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> { return await this.wake().copyToMemory(id, maxBytes) }
+
   async shrinkLog (options: ShrinkOptions): Promise<void> { if (!this.#isOver) await this.wake().shrinkLog(options) }
 
   usage (): GroupUsage {

@@ -1,3 +1,4 @@
+import { drawBackups, isBehind } from './backups.js'
 import { el, svg } from './dom.js'
 import { colourOf, count, duration, plural, shortNamespace, shortPeer, timeOfDay } from './format.js'
 import { drawMembers } from './group.js'
@@ -6,7 +7,7 @@ import { drawQuota } from './quota.js'
 import { drawTimeline } from './timeline.js'
 
 /** Returns what is wrong with a group, in words, or undefined. */
-export function problemOf ({ faultTolerance, faults = [], leader, members, otherGroups, needsDecision, missingPath, state }) {
+export function problemOf ({ faultTolerance, faults = [], leader, members, otherGroups, needsDecision, missingPath, state, backups }) {
   const why = faults.length === 0 ? '' : `: ${faults.join(', and ')}`
   if (needsDecision !== undefined) return { level: 'bad', text: needsDecision }
   if (missingPath !== undefined) return { level: 'bad', text: `No leader here: ${missingPath}` }
@@ -21,6 +22,7 @@ export function problemOf ({ faultTolerance, faults = [], leader, members, other
   if (faultTolerance !== undefined && faultTolerance < 1 && voters > 1) {
     return { level: 'warn', text: `If one more voter fails, writes stop${why}` }
   }
+  if (isBehind(backups)) return { level: 'warn', text: `The backups are ${backups.state}` }
   return undefined
 }
 
@@ -106,6 +108,7 @@ export function overview (app) {
       drawFigures(group, samples.get(group.namespace) ?? [], peers)),
     drawMembers(app),
     group.quota !== undefined && drawQuota(group),
+    group.backups !== undefined && drawBackups(group.backups),
     el('section', { class: 'card' },
       el('h2', null, 'Leaders over time', el('span', { class: 'note legend' }, peers.map(peer => el('span', null, drawPeer(peer, peers))))),
       drawTimeline({ namespaces: mesh.namespaces, events, now: mesh.at, peers }),

@@ -22,7 +22,7 @@ const drawTable = (headings, rows) => el('div', { class: 'scroll' }, el('table',
 
 const drawRest = (shown, all) => all > shown && el('p', { class: 'note' }, `and ${count(all - shown)} more`)
 
-function drawFigures ({ nodes, namespaces, lackingCount, moveCount }) {
+function drawFigures ({ nodes, namespaces, lackingCount, moveCount, backups }) {
   const up = nodes.filter(({ state }) => state === 'up').length
   const figure = (title, value, isBad = false) => el('div', { class: `figure ${isBad ? 'warn' : ''}` },
     el('h3', null, title), el('p', { class: 'value' }, value))
@@ -30,7 +30,8 @@ function drawFigures ({ nodes, namespaces, lackingCount, moveCount }) {
     figure('Nodes up', `${count(up)} of ${count(nodes.length)}`, up < nodes.length),
     figure('Namespaces', count(namespaces)),
     figure('Lack a copy', count(lackingCount), lackingCount > 0),
-    figure('Moving', count(moveCount)))
+    figure('Moving', count(moveCount)),
+    backups !== undefined && figure('Backups behind', count(backups.behindCount), backups.behindCount > 0))
 }
 
 function drawDrain (app, pool, { peer, draining }, label) {

@@ -46,6 +46,8 @@ const status = z.object({
   lackingCount: z.int(),
   moves: z.array(z.object({ name: z.string(), from: z.array(z.string()), to: z.array(z.string()) })).describe('The first 100'),
   moveCount: z.int(),
+  backups: z.object({ behind: z.array(z.string()), behindCount: z.int() }).optional()
+    .describe('The first 100 namespaces whose backups are overdue or failing. Absent if no node makes backups'),
   alarms: z.array(z.string())
 })
 
@@ -176,6 +178,16 @@ export const poolEndpoints: readonly Endpoint[] = [
       if (!await pool.delete(name, { force: call.query.force, signal: call.signal })) throw notInPool(pool, name)
       return noContent()
     })
+  }),
+  nodeEndpoint({
+    method: 'POST',
+    path: '/v1/pool/backup',
+    tag,
+    summary: 'Back up all namespaces of a pool that have changed, and wait for that',
+    admin: true,
+    query: inPool,
+    answers: { 200: { description: 'All are backed up', body: z.object({ total: z.int(), done: z.int(), failed: z.int() }) } },
+    handle: async call => await change(call, async pool => await pool.backup({ signal: call.signal }))
   }),
   drainEndpoint('PUT', 'Move all copies off a node of a pool, given by its peer id or its name'),
   drainEndpoint('DELETE', 'Let a drained node take copies again')

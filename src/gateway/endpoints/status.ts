@@ -25,6 +25,14 @@ const stats = z.looseObject({
   relayed: z.array(z.object({ between: z.array(z.string()).readonly(), relay: z.string(), spares: z.array(z.string()).readonly() }))
     .readonly().optional().describe('Links between two members that run through a relay'),
   quota: quotaSchema.optional(),
+  backups: z.object({
+    state: z.enum(['current', 'pending', 'failing', 'overdue', 'unknown']),
+    lagMs: z.number(),
+    last: z.object({
+      at: z.number(), ageMs: z.number(), peer: z.string(), path: z.string(), bytes: z.int(), revision: z.int().optional()
+    }).optional(),
+    lastFailure: z.object({ at: z.number(), peer: z.string(), message: z.string() }).optional()
+  }).optional().describe('Scheduled backups, as this node knows them'),
   members: z.array(z.object({ peer: z.string(), voter: z.boolean(), leader: z.boolean() }))
 })
 

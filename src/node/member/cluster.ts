@@ -9,6 +9,7 @@ import { RestartWait } from './requests/restart-wait.js'
 import { emptyPolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../access/policy-edits.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
+import { SCHEDULED_BACKUPS } from '../../api/backup-options.js'
 import { checkPeer } from '../../api/options.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
@@ -27,6 +28,7 @@ import { checkVerify } from '../protocol/verification.js'
 import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { damageIn } from '../../storage/index.js'
 import { CronScheduler } from '../../recipes/cron/scheduler.js'
+import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
 import type { MemberState } from './member-state.js'
@@ -54,6 +56,7 @@ export interface ClusterHost extends MemberParts {
   readonly atRest: AtRest | undefined
   readonly setAside: readonly SetAside[] | undefined
   readonly scrubber: Scrubber | undefined
+  readonly backups: BackupSchedule | undefined
   /** Number of repairs since `join`. */
   readonly repairs: number
   dropSetAside: (incarnation?: string) => Promise<void>
@@ -104,6 +107,8 @@ export class Cluster extends KvHandle implements ClusterApi {
   get clusterId (): string | undefined { return this.#member.clusterId }
   get isEncrypted (): boolean { return this.host.options.keys !== undefined }
   get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
+
+  get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.backups }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
   makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence) }
@@ -312,6 +317,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     if (relayed.length > 0) Object.assign(stats, { relayed })
     const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0
     if (cronJobsAhead > 0) Object.assign(stats, { cronJobsAhead })
+    if (this.host.backups !== undefined) Object.assign(stats, { backups: this.host.backups.stats() })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()

@@ -21,6 +21,7 @@ import { MemberState } from './member-state.js'
 import { Membership } from './membership/membership.js'
 import { Repair } from './damage/repair.js'
 import { Salvage } from './requests/salvage.js'
+import { scheduleBackups } from './scheduled-backups.js'
 import { Scrubber } from './damage/scrubber.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
 import { retentionFor } from './quota-retention.js'
@@ -34,6 +35,7 @@ import { deletedError, untilDeleted } from '../protocol/deletion.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import { requireField } from '../protocol/requests.js'
 import type { Log } from '../../base/log.js'
+import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ClusterHost } from './cluster.js'
 import type { RequestHost } from './requests/command-handlers.js'
 import type { LeaveOptions } from './requests/leaving.js'
@@ -73,6 +75,9 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   readonly formationEvents: FormationEvents
   readonly cluster: Cluster
   scrubber: Scrubber | undefined
+  /** Exists while a group is open, if this member has the option or has heard from a member that has it. */
+  backups: BackupSchedule | undefined
+  #machine: KvMachine | MachineAdapter | undefined
   repairs = 0
   #storage: GroupStorage | undefined
   /** Exists from the moment when damage is found until this node comes back. `#storage` is closed in that time. */
@@ -389,6 +394,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   async #retire (next: ClusterState, successor?: Uint8Array): Promise<void> {
     const { clusterId } = this.group as GroupHandle
     await this.#closeGroup(next, successor)
+    // Otherwise a restore could not tell which of the two groups is meant.
+    if (successor !== undefined) await this.#endBackupsOf(clusterId)
     const reason = successor === undefined ? 'removed from the group' : `merged into cluster ${hex(successor)}`
     await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: successor ?? clusterId })
   }
@@ -398,6 +405,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { member, node, scrubber } = this
     const old = this.group as GroupHandle
     member.group = this.scrubber = undefined
+    this.#stopBackups()
     this.snapshots.close()
     this.kv.close()
     member.follow(undefined, false)
@@ -457,6 +465,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     member.upToDateAt = -Infinity
     if (machine instanceof KvMachine) this.kv.open(group, machine, lastReading)
     this.scrubber = new Scrubber({ group, machine, storage, member, node, peers: this.membership.peers, log: this.log })
+    this.#machine = machine
+    if (this.options.backups !== undefined) this.openBackups()
     let announced: LeaderChange | undefined
     group.addEventListener('leader', ({ detail }) => {
       announced = detail
@@ -469,6 +479,23 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { leader, role, term } = group.status()
     this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
     this.#checkDeleted(group)
+  }
+
+  openBackups (): BackupSchedule | undefined {
+    const [group, machine, storage] = [this.group, this.#machine, this.#storage]
+    if (group === undefined || machine === undefined || storage === undefined || this.member.isStopping) return undefined
+    return this.backups ??= scheduleBackups(this, { group, machine, storage })
+  }
+
+  /** Leaves the marker of a deleted group among the backups. */
+  async #endBackupsOf (clusterId: Uint8Array): Promise<void> {
+    const { backups } = this.options
+    if (backups !== undefined) await this.node.backups?.markDeleted(backups, this.namespace, hex(clusterId))
+  }
+
+  #stopBackups (): void {
+    this.backups?.stop()
+    this.backups = this.#machine = undefined
   }
 
   #makeMachine (storage: GroupStorage, openingScrub: Scrubs | undefined): KvMachine | MachineAdapter {
@@ -498,6 +525,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.membership.onLeader(member.leading)
     this.node.balancer?.changed()
     this.kv.lead(member.leading && !group.closed ? term : undefined)
+    if (leader !== undefined) this.backups?.onLeader()
     this.#emit('leader', { leader: member.leader, term })
     member.wake()
   }
@@ -538,6 +566,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   async #recordDeletion (): Promise<void> {
     const clusterId = this.member.groupId as Uint8Array
     this.node.keyRings?.close(clusterId)
+    // First, because a node that has recorded the deletion never opens this group again.
+    await this.#endBackupsOf(clusterId)
     await this.node.deletions?.record(this.namespace, clusterId)
     await this.options.machine?.reset?.()
   }
@@ -553,6 +583,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { member } = this
     if (member.state === 'failed' || member.state === 'closed') return
     member.setFailure(error)
+    this.#stopBackups()
     this.kv.close()
     void this.scrubber?.close()
     // Ends the calls that wait for other members.
@@ -587,6 +618,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.#forming?.abort(new ClosedError(`${this.namespace} is closing`))
     this.#electionTimer?.cancel()
     this.route.stop()
+    this.#stopBackups()
     this.snapshots.close()
     const storing = this.#storeClock()
     this.kv.close()

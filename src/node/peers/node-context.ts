@@ -15,6 +15,7 @@ import type { StopWindow } from './stop-window.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandPort } from '../protocol/requests.js'
+import type { BackupTargets } from '../backups/backup-targets.js'
 import type { NodeHealth } from '../health/node-health.js'
 import type { NodeSpace } from '../space/node-space.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -108,6 +109,8 @@ export interface NodeContext {
   readonly scrubs: Scrubs
   /** The disk space of this node, and of those that are short of it. Absent without a data directory, and in simulations. */
   readonly space?: NodeSpace | undefined
+  /** The targets of scheduled backups. Absent without a data directory, and in simulations. */
+  readonly backups?: BackupTargets | undefined
   /** Which disks are stalled, and which nodes do not reach each other. Absent without a data directory. */
   readonly health?: NodeHealth | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */

@@ -10,6 +10,11 @@ export function quotaShare (quota: QuotaStatus | undefined): number | undefined 
   return Math.max(share(quota.usage.bytes, quota.limits.bytes), share(quota.usage.keys, quota.limits.keys))
 }
 
+/** Returns undefined if this member does not know. */
+function backupIs ({ backups }: ClusterStats, state: 'failing' | 'overdue'): number | undefined {
+  return backups === undefined || backups.state === 'unknown' ? undefined : Number(backups.state === state)
+}
+
 /** Metrics of each namespace: the Prometheus name, what it means, and where the value comes from. */
 const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>> = {
   raft_has_leader: ['1 if this node knows a leader of the group, otherwise 0', ({ leader }) => leader === undefined ? 0 : 1],
@@ -38,6 +43,12 @@ const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>>
   raft_usage_keys: ['Number of keys of a namespace that has a quota', stats => stats.quota?.usage?.keys],
   raft_quota_used_ratio: ['Used share of the quota, for the limit that is nearest. 1 is full', stats => quotaShare(stats.quota)],
   raft_cron_jobs_ahead: ['Number of cron jobs that rest because a clock was ahead, on the leader', stats => stats.cronJobsAhead ?? 0],
+  raft_backup_age_seconds: [
+    'Age of the last good backup. It also grows while an unchanged namespace needs no new one',
+    ({ backups }) => backups?.last === undefined ? undefined : backups.last.ageMs / 1_000
+  ],
+  raft_backup_overdue: ['1 if changes have had no backup for more than two periods, otherwise 0', stats => backupIs(stats, 'overdue')],
+  raft_backup_failing: ['1 if a backup has failed and is not overdue yet, otherwise 0', stats => backupIs(stats, 'failing')],
   raft_elections_total: ['Number of times that this node stood for election', stats => stats.elections],
   raft_leadership_changes_total: ['Number of times that this node got a new leader', stats => stats.leaderChanges],
   // The name that other Raft systems use.

@@ -3,7 +3,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { systemClock } from '../../base/async/clock.js'
 import { prefixRange } from '../../storage/index.js'
 import { nodeKey } from '../../storage/keys.js'
-import { dialPeer, isDiskStalled, shutdownSignal, spaceOf } from './raft-service.js'
+import { backupTargetsOf, dialPeer, isDiskStalled, shutdownSignal, spaceOf } from './raft-service.js'
 import type { Raft } from '../../api/api.js'
 import type { Log } from '../../base/log.js'
 import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
@@ -31,6 +31,7 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
     disk: () => spaceOf(libp2p.services.raft)?.stats(),
     isShortOfSpace: peer => spaceOf(libp2p.services.raft)?.reports.isShort(peer) === true,
     shutdown: shutdownSignal(libp2p.services.raft),
+    markDeleted: async (...marker) => { await backupTargetsOf(libp2p.services.raft).markDeleted(...marker) },
     addresses: () => libp2p.getMultiaddrs().map(String),
     reach: async (peer, addresses, { signal }) => {
       const id = peerIdFromString(peer)

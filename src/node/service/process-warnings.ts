@@ -14,6 +14,7 @@ const CODES = {
   stall: 'RAFTMESH_DISK_STALLED',
   directory: 'RAFTMESH_DATA_DIRECTORY',
   space: 'RAFTMESH_DISK_SPACE',
+  backup: 'RAFTMESH_BACKUP_FAILED',
   relay: 'RAFTMESH_RELAY',
   openRelay: 'RAFTMESH_OPEN_RELAY',
   stop: 'RAFTMESH_SLOW_STOP',

@@ -10,6 +10,7 @@ import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, P
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
 import { AddressBook } from '../peers/address-book.js'
 import { AddressNotes } from '../peers/address-notes.js'
+import { BackupTargets } from '../backups/backup-targets.js'
 import { Client } from '../client/client.js'
 import { WeakMembers } from '../../base/memory/weak-members.js'
 import { RestingFinder } from '../client/resting-finder.js'
@@ -296,6 +297,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         scrubs: new Scrubs(clock),
         space,
         health,
+        backups: store === undefined
+          ? undefined
+          : new BackupTargets({ store: store.store, clock, random, log, warn: message => { logger.warn(message, 'backup') } }),
         warn: logger.warn,
         names,
         rendezvous,
@@ -324,6 +328,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       // because the other services are starting now, too.
       if (store !== undefined) {
         await deletions?.start()
+        await node.backups?.start()
         node.engine?.start()
         await links.start()
         await server.start()
@@ -390,6 +395,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     node.names?.stop()
     node.health?.stop()
     await node.addressBook?.stop()
+    await node.backups?.stop()
     await node.deletions?.stop()
     node.deadlines.close()
     await server.close()
@@ -672,6 +678,13 @@ export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['op
   const dialer = raft instanceof RaftService ? raft.running?.node.dialer : undefined
   if (dialer === undefined) throw notRunning()
   return await dialer.openConnection(...target)
+}
+
+/** Returns the targets of a node's scheduled backups. */
+export function backupTargetsOf (raft: Raft): BackupTargets {
+  const targets = raft instanceof RaftService ? raft.running?.node.backups : undefined
+  if (targets === undefined) throw notRunning()
+  return targets
 }
 
 /** HTTP clients get this message too, and they cannot start the node. */

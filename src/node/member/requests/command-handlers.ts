@@ -22,6 +22,7 @@ import { checkWrite, fitResults } from './write-checks.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
 import type { Scrubber } from '../damage/scrubber.js'
+import type { BackupSchedule } from '../../backups/backup-schedule.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { NodeContext } from '../../peers/node-context.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
@@ -34,6 +35,8 @@ export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
   /** Undefined while no group is open. */
   readonly scrubber: Scrubber | undefined
+  /** Returns undefined while no group is open. */
+  openBackups: () => BackupSchedule | undefined
   leave: (options: LeaveOptions) => Promise<void>
 }
 
@@ -176,6 +179,7 @@ async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, 
   if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
   if (request.stopping !== undefined) return await stopping(host, request.stopping, options, sender)
   if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
+  if (request.backupReport !== undefined) return backupReport(host, request.backupReport, sender)
   if (request.memberClocks !== undefined) return memberClocks(host, request.memberClocks, sender)
   if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
   throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
@@ -366,6 +370,14 @@ function readDigest ({ member, membership, scrubber }: RequestHost, { index }: {
 function memberClocks ({ member, membership, kv }: RequestHost, clocks: NonNullable<Request['memberClocks']>, { peer }: Caller): Answer {
   if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their clocks`)
   return { memberClocks: kv.compareClocks(clocks) }
+}
+
+function backupReport (host: RequestHost, report: NonNullable<Request['backupReport']>, { peer }: Caller): Answer {
+  const { member: { namespace }, membership } = host
+  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${namespace} may report on its backups`)
+  const backups = host.openBackups()
+  if (backups === undefined) throw new UnavailableError(`${namespace} has no state on this node now: ask another member`)
+  return { backupReport: backups.answer(peer, report) }
 }
 
 const changePolicy: Handler<NonNullable<Request['changePolicy']>> = async (host, { expectedIndex, ...edit }, options, { by }) => {

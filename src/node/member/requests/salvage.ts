@@ -10,6 +10,7 @@ import type { SnapshotReader } from '../../../backup/backup.js'
 import type { BackupManifest } from '../../../backup/backup-file.js'
 import type { Log } from '../../../base/log.js'
 import type { GroupHandle } from '../../../engine/index.js'
+import type { MemorySnapshot } from '../../../storage/group/memory-snapshot.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 
 export interface SalvageInit extends Pick<MemberParts, 'member' | 'membership' | 'node'> { readonly log: Log }
@@ -83,18 +84,22 @@ export class Salvage {
 
   async #ownState (): Promise<SnapshotReader> {
     const { group } = this
-    this.#own ??= group.salvage(this.init.node.newId()).then(({ manifest, chunks }) => ({
-      clusterId: hex(group.clusterId),
-      manifest: describeSnapshot(manifest),
-      chunk: async position => {
-        if (position >= chunks.length) throw new UnavailableError(`Snapshot ${manifest.id} has no chunk ${position}`)
-        return chunks[position]
-      }
-    }), (cause: unknown) => {
+    this.#own ??= group.salvage(this.init.node.newId()).then(snapshot => memoryReader(group, snapshot), (cause: unknown) => {
       this.#own = undefined
       const message = `This node cannot read all of ${group.namespace} any more (${messageOf(cause)}): ask another member`
       throw new UnavailableError(message, { cause })
     })
     return await this.#own
+  }
+}
+
+export function memoryReader (group: Pick<GroupHandle, 'clusterId'>, { manifest, chunks }: MemorySnapshot): SnapshotReader {
+  return {
+    clusterId: hex(group.clusterId),
+    manifest: describeSnapshot(manifest),
+    chunk: async position => {
+      if (position >= chunks.length) throw new UnavailableError(`Snapshot ${manifest.id} has no chunk ${position}`)
+      return chunks[position]
+    }
   }
 }

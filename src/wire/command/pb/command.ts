@@ -544,6 +544,7 @@ export interface Request {
   healthReport?: HealthReport
   introduce?: Introduce
   dialBack?: DialBack
+  backupReport?: BackupReport
 }
 
 export namespace Request {
@@ -819,6 +820,11 @@ export namespace Request {
         if (obj.dialBack != null) {
           w.uint32(730)
           DialBack.codec().encode(obj.dialBack, w)
+        }
+
+        if (obj.backupReport != null) {
+          w.uint32(1002)
+          BackupReport.codec().encode(obj.backupReport, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1134,6 +1140,12 @@ export namespace Request {
               })
               break
             }
+            case 125: {
+              obj.backupReport = BackupReport.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.backupReport
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1190,6 +1202,7 @@ export interface Response {
   quotaState?: QuotaState
   compaction?: CompactionState
   healthReport?: HealthReport
+  backupReport?: BackupReport
   memberClocks?: MemberClocks
 }
 
@@ -1361,6 +1374,11 @@ export namespace Response {
         if (obj.healthReport != null) {
           w.uint32(602)
           HealthReport.codec().encode(obj.healthReport, w)
+        }
+
+        if (obj.backupReport != null) {
+          w.uint32(1002)
+          BackupReport.codec().encode(obj.backupReport, w)
         }
 
         if (obj.memberClocks != null) {
@@ -1567,6 +1585,12 @@ export namespace Response {
             case 75: {
               obj.healthReport = HealthReport.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.healthReport
+              })
+              break
+            }
+            case 125: {
+              obj.backupReport = BackupReport.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.backupReport
               })
               break
             }
@@ -7159,6 +7183,301 @@ export namespace ClockReading {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ClockReading>): ClockReading {
     return decodeMessage(buf, ClockReading.codec(), opts)
+  }
+}
+
+export interface BackupReport {
+  record?: BackupRecord
+  ageMs: number
+  failure?: string
+  isAble: boolean
+  isBusy: boolean
+  isDue: boolean
+  request: number
+}
+
+export namespace BackupReport {
+  let _codec: Codec<BackupReport>
+
+  export const codec = (): Codec<BackupReport> => {
+    if (_codec == null) {
+      _codec = message<BackupReport>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.record != null) {
+          w.uint32(10)
+          BackupRecord.codec().encode(obj.record, w)
+        }
+
+        if ((obj.ageMs != null && obj.ageMs !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.ageMs)
+        }
+
+        if (obj.failure != null) {
+          w.uint32(26)
+          w.string(obj.failure)
+        }
+
+        if ((obj.isAble != null && obj.isAble !== false)) {
+          w.uint32(32)
+          w.bool(obj.isAble)
+        }
+
+        if ((obj.isBusy != null && obj.isBusy !== false)) {
+          w.uint32(40)
+          w.bool(obj.isBusy)
+        }
+
+        if ((obj.isDue != null && obj.isDue !== false)) {
+          w.uint32(48)
+          w.bool(obj.isDue)
+        }
+
+        if ((obj.request != null && obj.request !== 0)) {
+          w.uint32(56)
+          w.uint64Number(obj.request)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          ageMs: 0,
+          isAble: false,
+          isBusy: false,
+          isDue: false,
+          request: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.record = BackupRecord.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.record
+              })
+              break
+            }
+            case 2: {
+              obj.ageMs = reader.uint64Number()
+              break
+            }
+            case 3: {
+              obj.failure = reader.string()
+              break
+            }
+            case 4: {
+              obj.isAble = reader.bool()
+              break
+            }
+            case 5: {
+              obj.isBusy = reader.bool()
+              break
+            }
+            case 6: {
+              obj.isDue = reader.bool()
+              break
+            }
+            case 7: {
+              obj.request = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<BackupReport>): Uint8Array {
+    return encodeMessage(obj, BackupReport.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BackupReport>): BackupReport {
+    return decodeMessage(buf, BackupReport.codec(), opts)
+  }
+}
+
+export interface BackupRecord {
+  index: number
+  serial: number
+  revision?: number
+  settings: string
+  maker: string
+  basis: string
+  path: string
+  bytes: number
+  everyMs: number
+  request: number
+  isWithdrawn: boolean
+}
+
+export namespace BackupRecord {
+  let _codec: Codec<BackupRecord>
+
+  export const codec = (): Codec<BackupRecord> => {
+    if (_codec == null) {
+      _codec = message<BackupRecord>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.index != null && obj.index !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.index)
+        }
+
+        if ((obj.serial != null && obj.serial !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.serial)
+        }
+
+        if (obj.revision != null) {
+          w.uint32(24)
+          w.uint64Number(obj.revision)
+        }
+
+        if ((obj.settings != null && obj.settings !== '')) {
+          w.uint32(34)
+          w.string(obj.settings)
+        }
+
+        if ((obj.maker != null && obj.maker !== '')) {
+          w.uint32(42)
+          w.string(obj.maker)
+        }
+
+        if ((obj.basis != null && obj.basis !== '')) {
+          w.uint32(50)
+          w.string(obj.basis)
+        }
+
+        if ((obj.path != null && obj.path !== '')) {
+          w.uint32(58)
+          w.string(obj.path)
+        }
+
+        if ((obj.bytes != null && obj.bytes !== 0)) {
+          w.uint32(64)
+          w.uint64Number(obj.bytes)
+        }
+
+        if ((obj.everyMs != null && obj.everyMs !== 0)) {
+          w.uint32(72)
+          w.uint64Number(obj.everyMs)
+        }
+
+        if ((obj.request != null && obj.request !== 0)) {
+          w.uint32(80)
+          w.uint64Number(obj.request)
+        }
+
+        if ((obj.isWithdrawn != null && obj.isWithdrawn !== false)) {
+          w.uint32(88)
+          w.bool(obj.isWithdrawn)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          index: 0,
+          serial: 0,
+          settings: '',
+          maker: '',
+          basis: '',
+          path: '',
+          bytes: 0,
+          everyMs: 0,
+          request: 0,
+          isWithdrawn: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.index = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.serial = reader.uint64Number()
+              break
+            }
+            case 3: {
+              obj.revision = reader.uint64Number()
+              break
+            }
+            case 4: {
+              obj.settings = reader.string()
+              break
+            }
+            case 5: {
+              obj.maker = reader.string()
+              break
+            }
+            case 6: {
+              obj.basis = reader.string()
+              break
+            }
+            case 7: {
+              obj.path = reader.string()
+              break
+            }
+            case 8: {
+              obj.bytes = reader.uint64Number()
+              break
+            }
+            case 9: {
+              obj.everyMs = reader.uint64Number()
+              break
+            }
+            case 10: {
+              obj.request = reader.uint64Number()
+              break
+            }
+            case 11: {
+              obj.isWithdrawn = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<BackupRecord>): Uint8Array {
+    return encodeMessage(obj, BackupRecord.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BackupRecord>): BackupRecord {
+    return decodeMessage(buf, BackupRecord.codec(), opts)
   }
 }
 

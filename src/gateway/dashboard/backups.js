@@ -1,0 +1,23 @@
+import { el } from './dom.js'
+import { bytes, duration, shortPeer, timeOfDay } from './format.js'
+
+const STATES = {
+  current: ['good', 'up to date'],
+  pending: ['', 'changes wait for the next backup'],
+  failing: ['warn', 'failing'],
+  overdue: ['bad', 'overdue'],
+  unknown: ['', 'not known on this node']
+}
+
+export const isBehind = backups => backups?.state === 'failing' || backups?.state === 'overdue'
+
+export function drawBackups ({ state, last, lastFailure }) {
+  const [level, text] = STATES[state]
+  return el('section', { class: 'card' },
+    el('h2', null, 'Backups', el('span', { class: `pill ${level}` }, text)),
+    last === undefined
+      ? el('p', { class: 'empty' }, 'This node knows no backup')
+      : el('p', { title: last.path }, `The last one is ${duration(last.ageMs)} old: ${bytes(last.bytes)}, made by ${shortPeer(last.peer)}`),
+    lastFailure !== undefined &&
+      el('p', { class: 'note' }, `Last failure, at ${timeOfDay(lastFailure.at)} on ${shortPeer(lastFailure.peer)}: ${lastFailure.message}`))
+}

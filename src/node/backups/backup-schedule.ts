@@ -1,0 +1,358 @@
+import { raceSignal } from 'race-signal'
+import { backoffMs } from '../../base/async/backoff.js'
+import { Repeater } from '../../base/async/repeater.js'
+import { messageOf } from '../../errors.js'
+import { peerOf } from '../../wire/index.js'
+import { contains, hashOf, isNewer } from './backup-record.js'
+import type { BackupRecord, BackupReport, DatedRecord, StateVersion } from './backup-record.js'
+import type { BackupStats } from '../../api/api.js'
+import type { BackupOutcome, ScheduledBackups } from '../../api/backup-options.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Log } from '../../base/log.js'
+
+/** The first turn comes between these times after the start, in ms. The other members can start meanwhile. */
+const START = { minMs: 1_000, maxMs: 5_000 }
+/** Longest pause of a member that waits for another one's backup, in ms. */
+const WAIT_MS = 30_000
+/** The same while an operator waits too. */
+const REQUEST_WAIT_MS = 3_000
+const RETRY = { minMs: 5_000, maxMs: 5 * 60_000 }
+/** Time between two checks that the last backup is still in the target, in ms. */
+const AUDIT_MS = 24 * 60 * 60_000
+/** A backup is overdue after two periods and this time, in ms. */
+const GRACE_MS = 30_000
+const MAX_MESSAGE = 500
+
+/** A backup that was written and read back. `at`: when its snapshot was taken, in ms since 1970. */
+export type MadeBackup = Pick<DatedRecord, 'index' | 'revision' | 'settings' | 'path' | 'bytes' | 'at'>
+
+/** The work of a member that has the option `backups`. */
+export interface BackupMaker {
+  readonly everyMs: number
+  /** Returns false while the group may still be given up for another one. */
+  readonly isWanted: () => boolean
+  /** See `BackupRecord.basis`. */
+  readonly basis: () => string
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly barrier: (signal: AbortSignal) => Promise<unknown>
+  readonly make: (signal: AbortSignal) => Promise<MadeBackup>
+  readonly prune: (signal: AbortSignal) => Promise<void>
+  readonly exists: (path: string, signal: AbortSignal) => Promise<boolean>
+  readonly load: () => Promise<DatedRecord | undefined>
+  readonly save: (record: DatedRecord) => Promise<void>
+  readonly warn: (message: string) => void
+}
+
+export interface BackupScheduleInit {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly log: Log
+  /** This member's id. */
+  readonly self: string
+  readonly clusterId: string
+  /** Returns the ids of all members. */
+  readonly members: () => readonly string[]
+  readonly hasLeader: () => boolean
+  readonly version: () => StateVersion
+  readonly exchange: (peer: string, report: BackupReport, signal: AbortSignal) => Promise<BackupReport>
+  /** Undefined on a member without the option. It only keeps track of the others' backups. */
+  readonly maker: BackupMaker | undefined
+}
+
+/**
+ * Decides on one member when its group needs a backup, and whether this member makes it.
+ *
+ * The members have a fixed order, which depends on the cluster id. The first one that responds and is able makes the backup, so elections
+ * change nothing, and a group's backups stay on one disk. Members exchange reports when they start and when a backup is due or done.
+ * Nothing enters the log, and an unchanged group sends nothing. Members that do not reach each other may both make a backup, which is
+ * harmless.
+ */
+export class BackupSchedule implements ScheduledBackups {
+  readonly #turns: Repeater
+  readonly #peer: string
+  #startTimer: Timer | undefined
+  #record: DatedRecord | undefined
+  #saved: DatedRecord | undefined
+  /** Whether this member has asked the others since it started. */
+  #isInformed = false
+  #isBusy = false
+  #needsLeader = false
+  /** Whether a later member needs a backup. This one may be behind, and not know of the change. */
+  #isAsked = false
+  #request = 0
+  /** This member's failures since the last good backup. `retryAt` is monotonic. */
+  #failure: { readonly message: string, readonly count: number, readonly retryAt: number, readonly request: number } | undefined
+  #lastFailure: BackupStats['lastFailure']
+  #failingPeers: readonly string[] = []
+  /** The last time at which no change was without a backup, in ms since 1970. Undefined if this member has not seen that yet. */
+  #currentAt: number | undefined
+  readonly #startedAt: number
+  #auditAt = -Infinity
+
+  constructor (private readonly init: BackupScheduleInit) {
+    const { clock, random, log, self } = init
+    this.#peer = peerOf(self)
+    this.#startedAt = clock.wall()
+    this.#turns = new Repeater(clock, async ({ signal }) => await this.#turn(signal), error => {
+      log.error('the schedule of backups has failed, and is tried again: %e', error)
+    }, WAIT_MS)
+    const startMs = START.minMs + random() * (Math.min(START.maxMs, this.#everyMs) - START.minMs)
+    this.#startTimer = clock.setTimer(startMs, () => { this.#kick() })
+  }
+
+  /** Does not wait for a running backup, because its target may hang. */
+  stop (): void {
+    this.#startTimer?.cancel()
+    void this.#turns.stop()
+  }
+
+  onLeader (): void { if (this.#needsLeader) this.#kick() }
+
+  request (request: number): BackupOutcome {
+    this.#noteRequest(request)
+    if ((this.#validRecord?.request ?? 0) >= request) return { isDone: true }
+    return { isDone: false, failure: this.#failure !== undefined && this.#failure.request >= request ? this.#failure.message : undefined }
+  }
+
+  /** Takes the report of another member, and returns this one's. */
+  answer (peer: string, report: BackupReport): BackupReport {
+    const wasFailing = this.#failingPeers.includes(peer)
+    this.#hear(peer, report)
+    if (this.init.maker !== undefined) {
+      // Only a later member wakes an earlier one, or two would wake each other for ever.
+      const isAsked = report.isDue && this.#precedes(this.#peer, peer) && !this.#isBusy && this.#dueInMs() === 0
+      this.#isAsked ||= isAsked
+      if (isAsked || (!wasFailing && report.failure !== undefined)) this.#kick()
+    }
+    return this.#report(false)
+  }
+
+  stats (): BackupStats {
+    const record = this.#record
+    const now = this.init.clock.wall()
+    const isCurrent = this.#look()
+    const lagMs = isCurrent ? 0 : Math.max(0, now - Math.max(this.#currentAt ?? record?.at ?? this.#startedAt, record?.at ?? 0))
+    const stats = { state: this.#stateOf(isCurrent, lagMs), lagMs, lastFailure: this.#lastFailure }
+    if (record === undefined || record.isWithdrawn) return stats
+    const { at, maker, path, bytes, revision } = record
+    return { ...stats, last: { at, ageMs: Math.max(0, now - at), peer: peerOf(maker), path, bytes, revision } }
+  }
+
+  #stateOf (isCurrent: boolean, lagMs: number): BackupStats['state'] {
+    if (!this.#isInformed || !this.init.hasLeader()) return 'unknown'
+    if (isCurrent) return 'current'
+    if (lagMs > 2 * this.#everyMs + GRACE_MS) return 'overdue'
+    return this.#failure !== undefined || this.#failingPeers.length > 0 ? 'failing' : 'pending'
+  }
+
+  get #everyMs (): number { return this.init.maker?.everyMs ?? Math.max(START.minMs, this.#record?.everyMs ?? WAIT_MS) }
+
+  /** The backup of a former member does not count, because it may have been on that member's disk. */
+  get #validRecord (): DatedRecord | undefined {
+    const record = this.#record
+    return record !== undefined && !record.isWithdrawn && this.init.members().includes(record.maker) ? record : undefined
+  }
+
+  get #isRequested (): boolean { return this.#request > (this.#validRecord?.request ?? 0) }
+
+  /** Returns whether the last backup has this member's state. */
+  #look (): boolean {
+    const record = this.#record
+    if (record === undefined || record.isWithdrawn || !contains(record, this.init.version())) return false
+    const isValid = this.#validRecord !== undefined
+    if (isValid) this.#currentAt = this.init.clock.wall()
+    return isValid
+  }
+
+  /** Returns the time until a change gets its backup. */
+  #dueInMs (): number {
+    const record = this.#validRecord
+    if (record === undefined || this.#isRequested) return 0
+    const now = this.init.clock.wall()
+    // A clock that was set back must not postpone backups.
+    if (record.at > now) this.#record = { ...record, at: now }
+    return Math.max(0, Math.min(record.at, now) + this.#everyMs - now)
+  }
+
+  /** Returns 0 if the group needs a backup now, or else the time until the next look. */
+  #idleMs (): number {
+    const isCurrent = this.#look()
+    return this.#dueInMs() || (isCurrent && !this.#isAsked && !this.#isRequested ? this.#everyMs : 0)
+  }
+
+  #kick (): void {
+    this.#startTimer?.cancel()
+    this.#startTimer = undefined
+    this.#turns.kick()
+  }
+
+  async #turn (signal: AbortSignal): Promise<number> {
+    const { maker, hasLeader, clock } = this.init
+    this.#needsLeader = !hasLeader()
+    // An operator's request gets the error of the barrier.
+    if (this.#needsLeader && !this.#isRequested) return Infinity
+    if (!this.#isInformed) {
+      const loaded = await maker?.load()
+      if (loaded !== undefined && isNewer(loaded, this.#record)) this.#record = this.#saved = loaded
+      await this.#exchange(false, signal)
+      this.#isInformed = true
+    }
+    if (maker === undefined) return await this.#observe(signal)
+    if (!this.#mayMake) return START.minMs
+    await this.#save(maker)
+    const retryMs = (this.#failure?.retryAt ?? 0) - clock.now()
+    if (this.#failure !== undefined && retryMs > 0) return retryMs
+    const request = this.#request
+    try {
+      await this.#audit(maker, signal)
+      if (this.#idleMs() > 0) return this.#idleMs()
+      const reports = await this.#exchange(true, signal)
+      if (this.#idleMs() > 0) return 0
+      const defers = [...reports].some(([peer, { isBusy, isAble }]) => {
+        return isBusy || (isAble && (!this.#isAble || this.#precedes(peer, this.#peer)))
+      })
+      this.#isAsked = false
+      if (defers) return Math.min(this.#everyMs, this.#isRequested ? REQUEST_WAIT_MS : WAIT_MS)
+      await this.#backUp(maker, signal)
+    } catch (error) {
+      signal.throwIfAborted()
+      this.#fail(maker, error, request)
+      await this.#exchange(false, signal)
+    }
+    return 0
+  }
+
+  /** The turn of a member without the option. It asks only if it may have missed a report. */
+  async #observe (signal: AbortSignal): Promise<number> {
+    if (!this.#look() && this.#dueInMs() === 0) await this.#exchange(false, signal)
+    return this.#everyMs
+  }
+
+  /** Withdraws a backup of this member that a restore would not find, or could not open with the present key. */
+  async #audit (maker: BackupMaker, signal: AbortSignal): Promise<void> {
+    const { clock, self } = this.init
+    const record = this.#validRecord
+    if (record?.maker !== self) return
+    const isSame = record.basis === maker.basis()
+    if (isSame && clock.now() < this.#auditAt) return
+    const exists = isSame && await maker.exists(record.path, signal)
+    this.#auditAt = clock.now() + AUDIT_MS
+    const newest = this.#record ?? record
+    if (!exists && newest.path === record.path) this.#record = { ...newest, serial: newest.serial + 1, isWithdrawn: true }
+    else if (this.#look()) this.#failure = undefined
+  }
+
+  async #backUp (maker: BackupMaker, signal: AbortSignal): Promise<void> {
+    const { self, version, clock } = this.init
+    const [request, isRequested, basis] = [this.#request, this.#isRequested, maker.basis()]
+    let made: MadeBackup | undefined
+    this.#isBusy = true
+    try {
+      await maker.barrier(signal)
+      const state = version()
+      const old = this.#validRecord
+      // Only the maker of a backup can promise an operator that the file is still there.
+      const isKept = old !== undefined && contains(old, state) &&
+        (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old.path, signal)))
+      made = isKept ? undefined : await maker.make(signal)
+      const next = { serial: (this.#record?.serial ?? 0) + 1, request: Math.max(request, this.#record?.request ?? 0) }
+      if (made !== undefined) {
+        this.#accept({ ...made, ...next, maker: self, basis, everyMs: maker.everyMs, isWithdrawn: false })
+        this.#auditAt = clock.now() + AUDIT_MS
+      } else if (old !== undefined) this.#accept({ ...old, ...next, index: Math.max(old.index, state.index) })
+    } finally {
+      this.#isBusy = false
+    }
+    await this.#save(maker)
+    await this.#exchange(false, signal)
+    if (made === undefined) return
+    await maker.prune(signal).catch((error: unknown) => {
+      signal.throwIfAborted()
+      this.#warn(maker, `old backups were not deleted: ${messageOf(error)}`)
+    })
+  }
+
+  #fail (maker: BackupMaker, error: unknown, request: number): void {
+    const { clock, random } = this.init
+    const count = this.#failure?.count ?? 0
+    const pauseMs = request < this.#request ? 0 : Math.min(this.#everyMs, backoffMs(count, RETRY, random))
+    const message = messageOf(error).slice(0, MAX_MESSAGE)
+    this.#failure = { message, count: count + 1, retryAt: clock.now() + pauseMs, request }
+    this.#warn(maker, message)
+  }
+
+  #warn (maker: BackupMaker, message: string): void {
+    this.#lastFailure = { at: this.init.clock.wall(), peer: this.#peer, message }
+    maker.warn(message)
+  }
+
+  /** A failure only costs one more backup after a restart. */
+  async #save (maker: BackupMaker): Promise<void> {
+    const record = this.#record
+    if (record === undefined || record === this.#saved || this.#turns.signal.aborted) return
+    this.#saved = record
+    await maker.save(record).catch((error: unknown) => { this.init.log('the record of the last backup was not stored: %e', error) })
+  }
+
+  #accept (record: DatedRecord): void {
+    if (!isNewer(record, this.#record)) return
+    this.#record = record
+    if (record.isWithdrawn) return
+    this.#failure = undefined
+    this.#failingPeers = []
+    this.#isAsked = false
+  }
+
+  #noteRequest (request: number): void {
+    if (request <= this.#request || this.init.maker === undefined) return
+    this.#request = request
+    this.#failure = undefined
+    this.#kick()
+  }
+
+  #hear (peer: string, { record, ageMs, failure, request }: BackupReport): void {
+    const now = this.init.clock.wall()
+    if (record !== undefined && isNewer(record, this.#record)) {
+      const isSameFile = record.path === this.#record?.path && record.maker === this.#record.maker
+      this.#accept({ ...record, at: isSameFile ? (this.#record as DatedRecord).at : now - ageMs })
+      if (record.maker === this.init.self) this.#auditAt = -Infinity
+      // It is stored at once, because this member may be the only one that runs after a restart.
+      if (this.init.maker !== undefined) void this.#save(this.init.maker)
+    }
+    const others = this.#failingPeers.filter(other => other !== peer)
+    // A failure from before the newest backup is over, although its member does not know that yet.
+    const isFailing = failure !== undefined && (this.#record === undefined || !isNewer(this.#record, record))
+    if (isFailing && (others.length === this.#failingPeers.length || this.#lastFailure?.peer === peer)) {
+      this.#lastFailure = { at: now, peer, message: failure.slice(0, MAX_MESSAGE) }
+    }
+    this.#failingPeers = isFailing ? [...others, peer] : others
+    this.#noteRequest(request)
+  }
+
+  get #mayMake (): boolean { return this.init.maker?.isWanted() === true && this.init.members().includes(this.init.self) }
+  get #isAble (): boolean { return this.#mayMake && this.#failure === undefined && this.init.hasLeader() }
+
+  #report (isDue: boolean): BackupReport {
+    const record: BackupRecord | undefined = this.#record
+    const ageMs = Math.max(0, Math.round(this.init.clock.wall() - (this.#record?.at ?? Infinity)))
+    return { record, ageMs, isDue, failure: this.#failure?.message, isAble: this.#isAble, isBusy: this.#isBusy, request: this.#request }
+  }
+
+  /** Returns the reports of the members that respond. Those of older versions refuse the request. */
+  async #exchange (isDue: boolean, signal: AbortSignal): Promise<Map<string, BackupReport>> {
+    const { members, exchange, log } = this.init
+    const reports = new Map<string, BackupReport>()
+    const peers = new Set(members().map(peerOf).filter(peer => peer !== this.#peer))
+    await raceSignal(Promise.all([...peers].map(async peer => {
+      try {
+        reports.set(peer, await exchange(peer, this.#report(isDue), signal))
+      } catch (error) {
+        log('%s has sent no report on backups: %s', peer, messageOf(error))
+      }
+    })), signal)
+    for (const [peer, report] of reports) this.#hear(peer, report)
+    return reports
+  }
+
+  #precedes (peer: string, other: string): boolean { return hashOf(this.init.clusterId, peer) < hashOf(this.init.clusterId, other) }
+}

@@ -1,0 +1,122 @@
+import { backupStream } from '../../backup/backup.js'
+import { hex } from '../../base/bytes.js'
+import { DiskFullError } from '../../errors.js'
+import { KvMachine } from '../../machine/index.js'
+import { peerIdOf } from '../../wire/index.js'
+import { hashOf } from '../backups/backup-record.js'
+import { BackupSchedule } from '../backups/backup-schedule.js'
+import { allMembers } from '../protocol/group-view.js'
+import { requireField } from '../protocol/requests.js'
+import { quotaStatus } from '../protocol/quota-results.js'
+import { memoryReader } from './requests/salvage.js'
+import type { MemberParts } from './requests/member-parts.js'
+import type { DatedRecord, StateVersion } from '../backups/backup-record.js'
+import type { BackupMaker } from '../backups/backup-schedule.js'
+import type { BackupTargets } from '../backups/backup-targets.js'
+import type { TargetWork } from '../backups/target-queue.js'
+import type { ResolvedBackupOptions } from '../../api/backup-options.js'
+import type { SnapshotReader } from '../../backup/backup.js'
+import type { GroupHandle } from '../../engine/index.js'
+import type { MachineAdapter } from '../../machine/index.js'
+import type { GroupStorage, StoreOp } from '../../storage/index.js'
+
+/** Name of the last record among the group's stable values. */
+const RECORD = 'backup'
+/** Longest wait for the report of another member, in ms. */
+const REPORT_MS = 5_000
+/** Longest time in which a member takes a snapshot, in ms. */
+const SNAPSHOT_MS = 30 * 60_000
+/** Maximum compressed size of a snapshot that is kept in memory because the disk has no room for it. */
+const MEMORY_BYTES = 256 * 1024 * 1024
+
+export interface OpenGroup { readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter, readonly storage: GroupStorage }
+
+/** Starts the schedule of backups for a member's open group. */
+export function scheduleBackups (parts: MemberParts, open: OpenGroup): BackupSchedule {
+  const { node: { clock, random, backups: targets }, options, member, membership, log } = parts
+  const { group } = open
+  return new BackupSchedule({
+    clock, random, log,
+    self: group.self,
+    clusterId: hex(group.clusterId),
+    members: () => allMembers(group.status().configuration),
+    hasLeader: () => member.leader !== undefined,
+    version: () => versionOf(open),
+    exchange: async (peer, backupReport, signal) => {
+      const response = await membership.peers.request(peer, { backupReport }, signal, REPORT_MS)
+      return requireField(response.backupReport, 'a report on backups', peerIdOf(peer))
+    },
+    maker: options.backups === undefined || targets === undefined ? undefined : makerOf(parts, open, options.backups, targets)
+  })
+}
+
+function versionOf ({ group, machine }: OpenGroup): StateVersion {
+  const { policy = '' } = group.status().committedConfiguration
+  const index = machine.appliedIndex
+  if (!(machine instanceof KvMachine)) return { index, changedIndex: machine.changedIndex, settings: hashOf(policy) }
+  return { index, revision: machine.revision, settings: hashOf(policy, quotaStatus(machine.quota).limits) }
+}
+
+function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOptions, targets: BackupTargets): BackupMaker {
+  const { node, member: { namespace }, operations, options: { keys, requestMs } } = parts
+  const { to, everyMs, keep, pool } = options
+  const clusterId = hex(open.group.clusterId)
+  const { store, queue } = targets.get(to)
+  const use = async <T>(task: (signal: AbortSignal, onProgress: () => void) => Promise<T>, caller: AbortSignal): Promise<T> => {
+    return await queue.run(async ({ signal, onProgress }) => {
+      onProgress()
+      return await task(signal, onProgress)
+    }, caller)
+  }
+  const make = async ({ signal, onProgress }: TargetWork): ReturnType<BackupMaker['make']> => {
+    const [at, before] = [node.clock.wall(), versionOf(open).settings]
+    const snapshot = await takeSnapshot(parts, open, signal)
+    const settings = versionOf(open).settings === before ? before : ''
+    try {
+      onProgress()
+      const poolSettings = pool === undefined ? undefined : pool.settings() ?? {}
+      const stream = backupStream({ namespace, keys, poolSettings, takeSnapshot: async () => ({ ...snapshot, close: () => {} }) })
+      const stored = await store.add(stream, { keys, signal, onProgress })
+      return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
+    } finally {
+      snapshot.close?.()
+    }
+  }
+  return {
+    everyMs,
+    isWanted: () => pool?.isNamed(clusterId) !== false,
+    basis: () => hashOf(to, keys?.current.id),
+    barrier: async signal => await operations.barrier({ timeoutMs: requestMs, signal }),
+    make: async signal => await queue.run(make, signal),
+    prune: async caller => {
+      await use(async (signal, onProgress) => await store.prune(namespace, clusterId, keep, { keys, signal, onProgress }), caller)
+    },
+    exists: async (path, caller) => {
+      return (await use(async signal => await store.list({ namespace, signal }), caller)).some(backup => store.locate(backup) === path)
+    },
+    load: async () => {
+      const stored = await open.storage.getStable(RECORD)
+      if (stored === undefined) return undefined
+      const saved = JSON.parse(new TextDecoder().decode(stored)) as { clusterId: string, record: DatedRecord }
+      return saved.clusterId === clusterId ? saved.record : undefined
+    },
+    save: async record => {
+      const ops: StoreOp[] = []
+      open.storage.putStable(ops, RECORD, Buffer.from(JSON.stringify({ clusterId, record })))
+      await node.store?.batch(ops, { sync: false })
+    },
+    warn: message => { targets.warn(to, namespace, message) }
+  }
+}
+
+async function takeSnapshot (
+  { snapshots, node }: MemberParts, { group, machine }: OpenGroup, signal: AbortSignal
+): Promise<SnapshotReader> {
+  try {
+    return await snapshots.take({ timeoutMs: SNAPSHOT_MS, signal })
+  } catch (error) {
+    // A program's own machine takes a snapshot as a sign that the state is stored.
+    if (!(error instanceof DiskFullError) || !(machine instanceof KvMachine)) throw error
+    return memoryReader(group, await group.copyToMemory(node.newId(), MEMORY_BYTES))
+  }
+}

@@ -1,0 +1,233 @@
+import { describe, expect, it } from 'vitest'
+import { pause } from '../../../src/base/async/signals.js'
+import { silentLog } from '../../../src/base/log.js'
+import { BackupSchedule } from '../../../src/node/backups/backup-schedule.js'
+import { ManualClock } from '../../formation/clock.js'
+import type { DatedRecord } from '../../../src/node/backups/backup-record.js'
+import type { BackupMaker } from '../../../src/node/backups/backup-schedule.js'
+
+const MINUTE = 60_000
+const EVERY = 10 * MINUTE
+
+/** Three members that share one state, and whose backups are only entries in a list. */
+class Group {
+  readonly clock = new ManualClock()
+  readonly running = new Map<string, BackupSchedule>()
+  readonly made: Array<{ peer: string, at: number, path: string }> = []
+  readonly warnings: string[] = []
+  readonly broken = new Set<string>()
+  readonly lostFiles = new Set<string>()
+  readonly #disks = new Map<string, DatedRecord>()
+  members = ['a', 'b', 'c']
+  state = { index: 1, revision: 0, settings: 'none' }
+  /** The states of members that do not follow any more. */
+  readonly behind = new Map<string, Group['state']>()
+  hasLeader = true
+  basis = 'first key'
+  takesMs = 100
+  messages = 0
+  prunes = 0
+
+  static async start (makers = ['a', 'b', 'c']): Promise<Group> {
+    const group = new Group()
+    for (const peer of group.members) group.open(peer, makers.includes(peer))
+    await group.clock.advance(10_000)
+    return group
+  }
+
+  get maker (): string { return (this.made.at(-1) as Group['made'][number]).peer }
+  get states (): string[] { return [...new Set([...this.running.values()].map(schedule => schedule.stats().state))] }
+
+  write (): void { this.state = { ...this.state, index: this.state.index + 1, revision: this.state.revision + 1 } }
+
+  async writeFor (ms: number): Promise<void> {
+    for (let left = ms; left > 0; left -= MINUTE) {
+      this.write()
+      await this.clock.advance(MINUTE)
+    }
+  }
+
+  stop (peer: string): void {
+    this.running.get(peer)?.stop()
+    this.running.delete(peer)
+  }
+
+  open (peer: string, hasOption = true): void {
+    this.stop(peer)
+    this.running.set(peer, new BackupSchedule({
+      clock: this.clock, random: () => 0.5, log: silentLog, self: `${peer}.1`, clusterId: 'c0',
+      members: () => this.members.map(member => `${member}.1`),
+      hasLeader: () => this.hasLeader,
+      version: () => this.behind.get(peer) ?? this.state,
+      exchange: async (other, report) => {
+        this.messages++
+        const schedule = this.running.get(other)
+        if (schedule === undefined) throw new Error('no response')
+        return schedule.answer(peer, report)
+      },
+      maker: hasOption ? this.#makerOf(peer) : undefined
+    }))
+  }
+
+  #makerOf (peer: string): BackupMaker {
+    return {
+      everyMs: EVERY,
+      isWanted: () => true,
+      basis: () => this.basis,
+      barrier: async () => this.behind.delete(peer),
+      make: async signal => {
+        const [state, at] = [this.state, this.clock.wall()]
+        await pause(this.clock, this.takesMs, signal)
+        if (this.broken.has(peer)) throw new Error('the bucket is gone')
+        const path = `file ${this.made.length}`
+        this.made.push({ peer, at, path })
+        return { ...state, at, path, bytes: 1 }
+      },
+      prune: async () => { this.prunes++ },
+      exists: async path => !this.lostFiles.has(path),
+      load: async () => this.#disks.get(peer),
+      save: async record => { this.#disks.set(peer, record) },
+      warn: message => { this.warnings.push(message) }
+    }
+  }
+}
+
+describe('the schedule of backups', () => {
+  it('makes the first backup soon, and then one in each period, always on the same member', async () => {
+    const group = await Group.start()
+    expect([group.made.length, group.states]).toEqual([1, ['current']])
+    await group.writeFor(3 * EVERY + MINUTE)
+    expect(group.made.map(({ at }) => at - group.made[0].at)).toEqual([0, EVERY, 2 * EVERY, 3 * EVERY])
+    expect(new Set(group.made.map(({ peer }) => peer)).size).toBe(1)
+    expect([group.prunes, group.states]).toEqual([4, ['pending']])
+  })
+
+  it('sends nothing for an unchanged group, which stays current through elections', async () => {
+    const group = await Group.start()
+    const { messages } = group
+    group.state = { ...group.state, index: 9 }
+    await group.clock.advance(20 * EVERY)
+    expect([group.made.length, group.messages, group.states]).toEqual([1, messages, ['current']])
+    group.write()
+    expect(group.states).toEqual(['pending'])
+  })
+
+  it('takes a change of the policy or the quota as a change', async () => {
+    const group = await Group.start()
+    group.state = { ...group.state, index: 2, settings: 'a token' }
+    await group.clock.advance(EVERY)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('keeps its rhythm although all members restart again and again', async () => {
+    const group = await Group.start()
+    for (let minute = 0; minute < 21; minute++) {
+      for (const peer of group.members) group.open(peer)
+      await group.writeFor(MINUTE)
+    }
+    expect(group.made.length).toBe(3)
+  })
+
+  it('lets another member take over from one that is down', async () => {
+    const group = await Group.start()
+    const { maker } = group
+    group.stop(maker)
+    await group.writeFor(EVERY + MINUTE)
+    expect(group.made.length).toBe(2)
+    expect(group.maker).not.toBe(maker)
+  })
+
+  it('lets another member take over from one that fails', async () => {
+    const group = await Group.start()
+    const { maker } = group
+    group.broken.add(maker)
+    group.write()
+    await group.clock.advance(EVERY)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+    expect(group.running.get(group.maker)?.stats().lastFailure).toMatchObject({ peer: maker, message: 'the bucket is gone' })
+  })
+
+  it('wakes a maker that has missed the change', async () => {
+    const group = await Group.start()
+    group.behind.set(group.maker, group.state)
+    group.write()
+    await group.clock.advance(EVERY + MINUTE)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('starts no second backup beside a slow one', async () => {
+    const group = await Group.start()
+    group.takesMs = 8 * MINUTE
+    await group.writeFor(2 * EVERY - MINUTE)
+    expect(group.made.length).toBe(2)
+  })
+
+  it.each(['a', 'b', 'c'])('works if only %s has the option, and informs the others', async peer => {
+    const group = await Group.start([peer])
+    group.write()
+    await group.clock.advance(EVERY)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+    for (const schedule of group.running.values()) expect(schedule.stats().last).toMatchObject({ peer, path: 'file 1' })
+  })
+
+  it('reports a dead target as failing and then as overdue, backs off, and recovers', async () => {
+    const group = await Group.start()
+    for (const peer of group.members) group.broken.add(peer)
+    await group.writeFor(EVERY + MINUTE)
+    expect(group.states).toEqual(['failing'])
+    await group.writeFor(2 * EVERY)
+    expect(group.states).toEqual(['overdue'])
+    expect(group.warnings.length).toBeLessThan(45)
+    group.broken.clear()
+    await group.clock.advance(EVERY / 2)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('does not know the state without a leader', async () => {
+    const group = await Group.start()
+    group.hasLeader = false
+    group.write()
+    await group.clock.advance(2 * EVERY)
+    expect([group.made.length, group.states]).toEqual([1, ['unknown']])
+    group.hasLeader = true
+    for (const schedule of group.running.values()) schedule.onLeader()
+    await group.clock.advance(1_000)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it.each<[string, (group: Group) => void]>([
+    ['its file is gone', group => { group.lostFiles.add('file 0'); group.open(group.maker) }],
+    ['the key or the target has changed', group => { group.basis = 'second key' }],
+    ['its maker has left', group => { group.members = group.members.filter(peer => peer !== group.maker); group.stop(group.maker) }]
+  ])('backs up an unchanged group again if %s', async (_what, change) => {
+    const group = await Group.start()
+    change(group)
+    await group.clock.advance(EVERY + MINUTE)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('answers a request with one backup under writes, and with none if nothing has changed', async () => {
+    const group = await Group.start()
+    const ask = (request: number): boolean[] => [...group.running.values()].map(schedule => schedule.request(request).isDone)
+    group.write()
+    expect(ask(7)).toEqual([false, false, false])
+    await group.clock.advance(50)
+    group.write()
+    await group.clock.advance(10_000)
+    expect([ask(7), group.made.length]).toEqual([[true, true, true], 2])
+    for (const request of [8, 9]) {
+      ask(request)
+      await group.clock.advance(10_000)
+      expect([ask(request), group.made.length]).toEqual([[true, true, true], 3])
+    }
+  })
+
+  it('fails a request on every member if the target is dead', async () => {
+    const group = await Group.start()
+    for (const peer of group.members) group.broken.add(peer)
+    group.write()
+    for (const schedule of group.running.values()) schedule.request(7)
+    await group.clock.advance(1_000)
+    for (const schedule of group.running.values()) expect(schedule.request(7)).toEqual({ isDone: false, failure: 'the bucket is gone' })
+  })
+})
