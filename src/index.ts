@@ -59,6 +59,13 @@ export type {
 } from './offline/migrate.js'
 export { restoreGroup } from './offline/restore.js'
 export type { Restored, RestoreOptions } from './offline/restore.js'
+export { openBackups } from './offline/stored-backups.js'
+export type { Backups, OpenBackupsOptions } from './offline/stored-backups.js'
+export type {
+  BackupChoice, BackupKeep, BackupProgress, BackupProgressOptions, BackupSelection,
+  BackupStanding, BackupStoreOptions, ListedBackup, StoredBackup
+} from './backup/store/index.js'
+export type { BackupName } from './backup/store/layout.js'
 export type { BackupHeader } from './backup/backup-file.js'
 export {
   BackupError, BootstrapError, BusyError, ClosedError, ForeignClusterError, FormationError, GroupFailedError, InvalidArgumentError,

@@ -24,6 +24,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/admission "allow-list" needs bootstrap\.mode "founders" or an encryptionKey/g, '--admission allow-list needs --founder or --key-file'],
   [/the same bootstrap\.mode, and the same expect or founders/g, 'the same --bootstrap-mode, and the same --expect or --founder'],
   [/bootstrap\.mode "(\w+)"/g, '--bootstrap-mode $1'],
+  [/Choose one by its cluster id/g, 'Choose one with --cluster ID', 'Choose one by its cluster id'],
   [/\bbootstrap\.expect\b/g, '--expect'],
   [/\bbootstrap\.founders\b/g, '--founder'],
   [/\bbootstrap\.timeout\b/g, '--bootstrap-timeout'],

@@ -20,8 +20,10 @@ import { policyCommands } from './commands/policy.js'
 import { poolCommands } from './commands/pool.js'
 import { queueCommands } from './commands/queue.js'
 import { quotaCommands } from './commands/quota.js'
+import { restoreCommands } from './commands/restore.js'
 import { startCommands } from './commands/start.js'
 import { memberListCommands, statusCommands } from './commands/status.js'
+import { storedBackupCommands } from './commands/stored-backups.js'
 import { watchCommands } from './commands/watch.js'
 import { DASHES } from './shared-options.js'
 import { UsageError } from './usage-error.js'
@@ -45,10 +47,12 @@ export const commands = {
   ...destroyCommands,
   ...poolCommands,
   ...keygenCommands,
+  ...storedBackupCommands,
   ...backupCommands,
   ...compactCommands,
   ...importCommands,
   ...exportCommands,
+  ...restoreCommands,
   ...offlineCommands,
   ...migrateCommands,
   ...idCommands,
@@ -93,7 +97,8 @@ export function parseCommand (
   const unnamed = Object.keys(given).find(option => given[option] === '' && spec.options[option]?.value === 'FILE')
   if (unnamed !== undefined) throw new UsageError(`--${unnamed} is empty: give it the name of a file, or leave it out`, name)
   if (spec.rest !== undefined && behind.length === 0) throw new UsageError(`${name} needs "-- ${spec.rest}" at its end`, name)
-  if (positionals.length !== spec.positionals.length) {
+  const least = spec.positionals.filter(argument => !argument.startsWith('[')).length
+  if (positionals.length < least || positionals.length > spec.positionals.length) {
     const expected = spec.positionals.length === 0 ? 'no arguments' : spec.positionals.join(' ')
     throw new UsageError(`${name} takes ${expected}, got ${positionals.length} argument${positionals.length === 1 ? '' : 's'}`, name)
   }

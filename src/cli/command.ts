@@ -16,7 +16,7 @@ export interface OptionSpec {
 }
 
 export interface CommandSpec {
-  /** Names of the arguments, such as `NS KEY VALUE`. */
+  /** Names of the arguments, such as `NS KEY VALUE`. A last one in brackets is optional. */
   readonly positionals: readonly string[]
   /** Name of what follows `--`, such as `CMD`. It is passed on unread. */
   readonly rest?: string

@@ -88,9 +88,9 @@ export class DirectoryTarget implements Target {
       signal?.throwIfAborted()
       const names = await readdir(this.locate(folder)).catch(unlessMissing) ?? []
       const paths = names.map(name => folder + name).filter(path => path.startsWith(prefix))
-      const found = await Promise.all(paths.map(async path => await stat(this.locate(path)).catch(unlessMissing)))
-      for (const [at, path] of paths.entries()) {
-        const facts = found[at]
+      // One at a time, because calls to a dead file server would block all threads that the node's own store needs.
+      for (const path of paths) {
+        const facts = await stat(this.locate(path)).catch(unlessMissing)
         if (facts?.isDirectory() === true) await visit(`${path}/`)
         else if (facts?.isFile() === true) files.push({ path, bytes: facts.size, modifiedAt: facts.mtimeMs })
       }

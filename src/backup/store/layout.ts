@@ -22,7 +22,7 @@ export interface BackupName {
   /** Log index of the last command in the backup. It orders the backups of one group, whatever the clocks say. */
   readonly index: number
   /** The last revision in the backup. Absent for a state machine of the program's own. */
-  readonly revision?: number
+  readonly revision?: number | undefined
 }
 
 /** A file of a group. Without `backup`, it is the marker of the group's deletion. */

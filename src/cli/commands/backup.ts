@@ -1,8 +1,11 @@
+import { backupProgress, backupStoreOf, fileOrPlace } from '../backup-place.js'
+import { keyRing } from '../key-file.js'
 import { writeNewFile } from '../new-file.js'
 import { toJson } from '../output.js'
 import { reach, rights } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { Command, Handler } from '../command.js'
+import type { Command, Handler, Parsed, RunContext } from '../command.js'
+import type { BackupStore } from '../../backup/store/index.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
 
 /** Writes a backup to a new file. */
@@ -21,15 +24,31 @@ const takeBackup: Handler = async (client, { positionals: [, path = ''] }, { sig
   const sealed = key === undefined ? '' : `, sealed with key ${key.id}`
   output.out(json
     ? toJson({ file: path, bytes, revision, key: key?.id })
-    : `wrote ${client.namespace}${revision === undefined ? '' : ` as of revision ${revision}`} to ${path} (${bytes} bytes${sealed})`)
+    : `wrote ${client.namespace}${asOf(revision)} to ${path} (${bytes} bytes${sealed})`)
   return 0
+}
+
+/** Adds a backup to a directory or bucket. */
+const storeBackup = (store: BackupStore): Handler => async (client, parsed, { signal, output, json }) => {
+  const onProgress = backupProgress(output, json, client.namespace)
+  const backup = await store.add(client.backup({ signal }), { keys: await keyRing(parsed), signal, onProgress })
+  const { namespace, revision, bytes } = backup
+  output.out(json ? toJson(backup) : `wrote ${namespace}${asOf(revision)} to ${store.locate(backup)} (${bytes} bytes), and read it back`)
+  return 0
+}
+
+const asOf = (revision: number | undefined): string => revision === undefined ? '' : ` as of revision ${revision}`
+
+async function runBackup (parsed: Parsed, context: RunContext): Promise<number> {
+  const file = fileOrPlace(parsed, parsed.positionals.at(1), 'to', [])
+  return await withClient(file === undefined ? storeBackup(await backupStoreOf(parsed, 'to')) : takeBackup)(parsed, context)
 }
 
 export const backupCommands = {
   backup: {
-    positionals: ['NS', 'FILE'],
-    summary: 'write a backup of a namespace to a new file, while it is in use',
-    options: { ...rights, ...reach },
-    run: withClient(takeBackup)
+    positionals: ['NS', '[FILE]'],
+    summary: 'write a backup of a namespace to a new file, or with --to to a directory or bucket, while it is in use',
+    options: { to: { type: 'string', value: 'PLACE', help: 'directory or s3://bucket/prefix to add the backup to' }, ...rights, ...reach },
+    run: runBackup
   }
 } as const satisfies Record<string, Command>

@@ -1,9 +1,5 @@
-import { createReadStream } from 'node:fs'
-import { access } from 'node:fs/promises'
 import { createInterface } from 'node:readline/promises'
-import { InvalidArgumentError } from '../../errors.js'
 import { checkNamespace } from '../../api/validate.js'
-import { UsageError } from '../usage-error.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
@@ -11,24 +7,6 @@ import { stopped } from '../shared-options.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { NamespaceReport } from '../../offline/inspect.js'
 import type { RecoveryFacts } from '../../offline/recover.js'
-
-async function runRestore (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
-  const dataDir = await dataDirOf(parsed)
-  const [path = ''] = parsed.positionals
-  const namespace = parsed.text('namespace')
-  if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
-  checkNamespace(namespace)
-  const { restoreGroup } = await import('../../offline/restore.js')
-  await access(path).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${path}`, { cause }) })
-  const encryptionKey = await keyRing(parsed)
-  const { clusterId, header } = await restoreGroup(createReadStream(path), { dataDir, namespace, encryptionKey, signal })
-  printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
-    `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
-    `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
-    '--listen. Other nodes can then join'
-  ])
-  return 0
-}
 
 async function runInspect (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const dataDir = await dataDirOf(parsed)
@@ -108,12 +86,6 @@ function groupLines (group: NamespaceReport): string[] {
 }
 
 export const offlineCommands = {
-  restore: {
-    positionals: ['FILE'],
-    summary: 'make a new group from a backup, on a node that is not running',
-    options: { namespace: { type: 'string', short: 'n', value: 'NS', help: 'name of the new namespace (required)' }, ...stopped },
-    run: runRestore
-  },
   inspect: { positionals: [], summary: 'show and check what a node holds that is not running', options: stopped, run: runInspect },
   recover: {
     positionals: ['NS'],

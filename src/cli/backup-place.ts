@@ -1,0 +1,85 @@
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { systemClock } from '../base/async/clock.js'
+import { BackupError, InvalidArgumentError } from '../errors.js'
+import { toJson } from './output.js'
+import { UsageError } from './usage-error.js'
+import type { BackupProgress, BackupStore, ListedBackup, StoredBackup } from '../backup/store/index.js'
+import type { OptionSpec, Parsed, RunContext } from './command.js'
+import type { Output } from './output.js'
+
+const PROGRESS_MS = 2_000
+
+/** The options that name a place of backups, and choose among those of a namespace. */
+export const backupChoice = {
+  from: { type: 'string', value: 'PLACE', help: 'directory or s3://bucket/prefix that has the backups' },
+  cluster: { type: 'string', value: 'ID', help: 'with --from: only backups of the group with this cluster id, or its beginning' },
+  backup: { type: 'string', value: 'NAME', help: 'with --from: only the backup with this name, or its beginning' }
+} as const satisfies Record<string, OptionSpec>
+
+/** Opens the place that an option names. */
+export async function backupStoreOf (parsed: Parsed, option: 'from' | 'to'): Promise<BackupStore> {
+  const place = parsed.text(option)
+  const { command } = parsed
+  if (place === undefined) throw new UsageError(`${command} needs --${option} with a directory or s3://bucket/prefix`, command)
+  return (await import('../backup/store/index.js')).openBackupStore(place)
+}
+
+/** Returns the argument FILE, or undefined if the option names a place. `others` are the options that need a place. */
+export function fileOrPlace (parsed: Parsed, file: string | undefined, option: 'from' | 'to', others: string[]): string | undefined {
+  const { command } = parsed
+  if ((file === undefined) === (parsed.text(option) === undefined)) {
+    throw new UsageError(`${command} needs either a FILE or --${option} PLACE`, command)
+  }
+  const misplaced = file === undefined ? undefined : others.find(other => parsed.text(other) !== undefined)
+  if (misplaced !== undefined) throw new UsageError(`--${misplaced} needs --${option} in place of a FILE`, command)
+  return file
+}
+
+/** Returns a backup file as a stream, and prints the progress of reading it. */
+export async function readBackupFile (file: string, parsed: Parsed, { signal, output }: RunContext): Promise<AsyncIterable<Uint8Array>> {
+  const facts = await stat(file).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${file}`, { cause }) })
+  if (facts.isDirectory()) throw new InvalidArgumentError(`${file} is a directory: name it with --from`)
+  const onProgress = backupProgress(output, parsed.flag('json'), file)
+  const pieces = async function * (): AsyncGenerator<Uint8Array> {
+    let bytes = 0
+    for await (const piece of createReadStream(file) as AsyncIterable<Buffer>) {
+      signal.throwIfAborted()
+      bytes += piece.length
+      // A pipe has no size.
+      onProgress({ step: 'read', bytes, total: Math.max(bytes, facts.size) })
+      yield piece
+    }
+  }
+  return pieces()
+}
+
+/** Returns the name that `--backup` takes. */
+export const nameOf = ({ path }: StoredBackup): string => path.slice(path.lastIndexOf('/') + 1)
+
+/** Returns the backups that match `--cluster` and `--backup`. */
+export function matching (parsed: Parsed, backups: readonly ListedBackup[]): ListedBackup[] {
+  const empty = ['cluster', 'backup'].find(option => parsed.text(option) === '')
+  if (empty !== undefined) throw new UsageError(`--${empty} is empty: give it a value, or leave it out`, parsed.command)
+  const [cluster, name] = [parsed.text('cluster')?.toLowerCase() ?? '', parsed.text('backup') ?? '']
+  return backups.filter(backup => backup.clusterId.startsWith(cluster) && (backup.path === name || nameOf(backup).startsWith(name)))
+}
+
+/** Returns the error for a choice that no backup matches. */
+export function noBackup (parsed: Parsed, store: BackupStore, of: string | undefined): BackupError {
+  const choice = ['cluster', 'backup'].flatMap(option => parsed.text(option) === undefined ? [] : [`--${option} ${parsed.text(option)}`])
+  const what = `${of === undefined ? '' : ` of ${of}`}${choice.length === 0 ? '' : ` that matches ${choice.join(' ')}`}`
+  return new BackupError(`${store.location} has no backup${what}: check the place and the names`)
+}
+
+/** Returns a listener that prints how far the work on a backup is, while it takes long. */
+export function backupProgress (output: Output, json: boolean, subject: string): (progress: BackupProgress) => void {
+  let shownAt = systemClock.now()
+  return progress => {
+    if (systemClock.now() - shownAt < PROGRESS_MS) return
+    shownAt = systemClock.now()
+    const amount = [progress.bytes, progress.total].map(count => count.toLocaleString('en-US')).join(' of ')
+    const step = progress.step === 'write' ? 'writing' : 'reading'
+    output.err(json ? toJson({ subject, ...progress }) : `${subject}: ${step}, ${amount} bytes`)
+  }
+}

@@ -1,0 +1,73 @@
+import { BackupError } from '../../errors.js'
+import { checkNamespace } from '../../api/validate.js'
+import { backupChoice, backupProgress, backupStoreOf, fileOrPlace, matching, nameOf, noBackup, readBackupFile } from '../backup-place.js'
+import { dataDirOf } from '../data-dir.js'
+import { keyRing } from '../key-file.js'
+import { printLines, toJson, warningLine } from '../output.js'
+import { stopped } from '../shared-options.js'
+import { UsageError } from '../usage-error.js'
+import type { Restored } from '../../offline/restore.js'
+import type { Command, Parsed, RunContext } from '../command.js'
+
+type Restore = (source: AsyncIterable<Uint8Array>) => Promise<Restored>
+
+async function runRestore (parsed: Parsed, context: RunContext): Promise<number> {
+  const { signal, output } = context
+  const file = fileOrPlace(parsed, parsed.positionals.at(0), 'from', ['source', 'cluster', 'backup'])
+  const dataDir = await dataDirOf(parsed)
+  const namespace = parsed.text('namespace')
+  if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
+  checkNamespace(namespace)
+  const { restoreGroup } = await import('../../offline/restore.js')
+  const { closing } = await import('../../backup/store/verify.js')
+  const options = { dataDir, namespace, encryptionKey: await keyRing(parsed), signal }
+  const restore: Restore = async source => await closing(source, async pieces => await restoreGroup(pieces, options))
+  const { clusterId, header } = file === undefined
+    ? await restoreStored(parsed.text('source') ?? namespace, restore, parsed, context)
+    : await restore(await readBackupFile(file, parsed, context))
+  printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
+    `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
+    `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
+    '--listen. Other nodes can then join'
+  ])
+  return 0
+}
+
+/** A damaged backup is not replaced by an older one, because only the operator can accept the loss of the writes between them. */
+async function restoreStored (source: string, restore: Restore, parsed: Parsed, { signal, output }: RunContext): Promise<Restored> {
+  const { chooseGroup } = await import('../../backup/store/index.js')
+  const json = parsed.flag('json')
+  const store = await backupStoreOf(parsed, 'from')
+  const all = await store.list({ namespace: source, signal })
+  const matches = matching(parsed, all)
+  const isChosen = parsed.text('cluster') !== undefined || parsed.text('backup') !== undefined
+  // An operator's choice is not narrowed by the standing of the groups.
+  const backup = chooseGroup(isChosen ? matches.map(match => ({ ...match, standing: 'rival' })) : matches).at(0)
+  if (backup === undefined) throw noBackup(parsed, store, source)
+  const own = all.filter(({ clusterId }) => clusterId === backup.clusterId)
+  if (own[0].standing === 'deleted' || own[0].standing === 'replaced') {
+    output.err(warningLine(`This backup of ${source} is of a group that was ${own[0].standing}`, json))
+  }
+  try {
+    return await restore(store.read(backup, { signal, onProgress: backupProgress(output, json, source) }))
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error
+    const older = own.at(own.findIndex(({ path }) => path === backup.path) + 1)
+    const advice = older === undefined ? '' : `. To restore the backup before it, of ${older.createdAt}, pass --backup ${nameOf(older)}`
+    throw new BackupError(`Cannot restore ${store.locate(backup)}. ${error.message}${advice}`, { cause: error })
+  }
+}
+
+export const restoreCommands = {
+  restore: {
+    positionals: ['[FILE]'],
+    summary: 'make a new group from a backup file, or from a directory or bucket, on a node that is not running',
+    options: {
+      namespace: { type: 'string', short: 'n', value: 'NS', help: 'name of the new namespace (required)' },
+      ...backupChoice,
+      source: { type: 'string', value: 'NS', help: 'with --from: namespace whose backup is restored (default: --namespace)' },
+      ...stopped
+    },
+    run: runRestore
+  }
+} as const satisfies Record<string, Command>

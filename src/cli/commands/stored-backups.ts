@@ -1,0 +1,94 @@
+import { BackupError, EncryptionKeyError } from '../../errors.js'
+import { backupChoice, backupProgress, backupStoreOf, fileOrPlace, matching, nameOf, noBackup, readBackupFile } from '../backup-place.js'
+import { keyRing } from '../key-file.js'
+import { errorText, printLines, table, toJson, warningLine } from '../output.js'
+import { keyFile, reach } from '../shared-options.js'
+import type { BackupStore, ListedBackup } from '../../backup/store/index.js'
+import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
+
+/** Number of digits of a cluster id in a table. */
+const SHORT_ID = 12
+
+async function selected (parsed: Parsed, store: BackupStore, signal: AbortSignal): Promise<ListedBackup[]> {
+  return matching(parsed, await store.list({ namespace: parsed.text('namespace'), pool: parsed.text('pool'), signal }))
+}
+
+const subjectOf = (parsed: Parsed): string | undefined => parsed.text('namespace') ?? parsed.text('pool')
+
+const newestOfEachGroup = (backups: readonly ListedBackup[]): ListedBackup[] => {
+  return backups.filter((backup, at) => backup.namespace !== backups[at - 1]?.namespace || backup.clusterId !== backups[at - 1].clusterId)
+}
+
+async function runList (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
+  const store = await backupStoreOf(parsed, 'from')
+  const all = await selected(parsed, store, signal)
+  const backups = parsed.flag('newest') ? newestOfEachGroup(all) : all
+  const json = parsed.flag('json')
+  if (json) output.out(toJson(backups))
+  else if (backups.length === 0) output.err(noBackup(parsed, store, subjectOf(parsed)).message)
+  else {
+    const rows = backups.map(backup => {
+      const { namespace, clusterId, standing, createdAt, revision, bytes } = backup
+      return [namespace, clusterId.slice(0, SHORT_ID), standing, createdAt, String(revision ?? '-'), String(bytes), nameOf(backup)]
+    })
+    printLines(output, table([['NAMESPACE', 'CLUSTER', 'STANDING', 'CREATED', 'REVISION', 'BYTES', 'NAME'], ...rows]))
+  }
+  for (const namespace of new Set(backups.filter(({ standing }) => standing === 'rival').map(backup => backup.namespace))) {
+    output.err(warningLine(`Several groups have backups of ${namespace}: a restore needs --cluster with one of their ids`, json))
+  }
+  return 0
+}
+
+async function runVerify (parsed: Parsed, context: RunContext): Promise<number> {
+  const file = fileOrPlace(parsed, parsed.positionals.at(0), 'from', ['namespace', 'pool', 'cluster', 'backup'])
+  if (file !== undefined) return await verifyFile(file, parsed, context)
+  const { signal, output } = context
+  const json = parsed.flag('json')
+  const keys = await keyRing(parsed)
+  const store = await backupStoreOf(parsed, 'from')
+  const all = await selected(parsed, store, signal)
+  if (all.length === 0) throw noBackup(parsed, store, subjectOf(parsed))
+  let failures = 0
+  for (const backup of parsed.flag('all') ? all : newestOfEachGroup(all)) {
+    const onProgress = backupProgress(output, json, backup.namespace)
+    const problem = await store.verify(backup, keys, { signal, onProgress }).then(() => undefined, (error: unknown) => {
+      if (!(error instanceof BackupError || error instanceof EncryptionKeyError)) throw error
+      failures++
+      return { name: error.name, message: errorText(error) }
+    })
+    const title = `${backup.namespace} ${backup.clusterId.slice(0, SHORT_ID)} ${nameOf(backup)}`
+    output.out(json ? toJson({ ...backup, ok: problem === undefined, error: problem }) : `${title}: ${problem?.message ?? 'ok'}`)
+  }
+  return failures === 0 ? 0 : 1
+}
+
+async function verifyFile (file: string, parsed: Parsed, context: RunContext): Promise<number> {
+  const { verifyBackup } = await import('../../backup/store/verify.js')
+  const pieces = await readBackupFile(file, parsed, context)
+  const { namespace, clusterId, createdAt, revision } = await verifyBackup(pieces, await keyRing(parsed))
+  const facts = { file, namespace, clusterId, createdAt, revision, ok: true }
+  context.output.out(parsed.flag('json') ? toJson(facts) : `${file}: ok, ${namespace} of ${createdAt}`)
+  return 0
+}
+
+const selection = {
+  ...backupChoice,
+  namespace: { type: 'string', short: 'n', value: 'NS', help: 'only backups of this namespace' },
+  pool: { type: 'string', value: 'POOL', help: 'only backups of the namespaces of this pool' },
+  json: reach.json
+} as const satisfies Record<string, OptionSpec>
+
+export const storedBackupCommands = {
+  'backup ls': {
+    positionals: [],
+    summary: 'list the backups in a directory or bucket',
+    options: { ...selection, newest: { type: 'boolean', help: 'only the newest backup of each group' } },
+    run: runList
+  },
+  'backup verify': {
+    positionals: ['[FILE]'],
+    summary: 'read and check a backup file, or the newest backups in a directory or bucket',
+    options: { ...selection, all: { type: 'boolean', help: 'every backup, and not only the newest of each group' }, ...keyFile },
+    run: runVerify
+  }
+} as const satisfies Record<string, Command>
