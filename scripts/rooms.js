@@ -29,11 +29,11 @@ export const layers = {
   'backup': { uses: ['raft', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes'] },
-  'pool': { uses: ['raft', 'recipes', 'api'], rooms: ['.', 'workers', 'pool.ts'] },
+  'pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
   'node': {
     uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool'],
     rooms: [
-      'protocol', 'access', 'space', 'health', 'backups', 'peers', 'relay/pb', 'relay', 'leader', 'merge', 'handle', 'local-kv',
+      'protocol', 'access', 'successor', 'space', 'health', 'backups', 'peers', 'relay/pb', 'relay', 'leader', 'merge', 'handle', 'local-kv',
       'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests', 'member', 'client', 'service'
     ]
   },

@@ -62,6 +62,8 @@ export interface ResolvedJoinOptions {
   readonly advertise: boolean
   readonly useDht: boolean
   readonly keepsFailed?: boolean
+  /** See {@link KEEP_OTHER_GROUP}. */
+  readonly keepsOtherGroup?: boolean
   /** See {@link KEEP_VOTES}. */
   readonly keepsVotes?: boolean
   /** See {@link POOL_RIGHTS}. */
@@ -111,6 +113,8 @@ export const KEEP_VOTES = Symbol('keep votes')
 /** Key of an internal option of `join` for the directory of a pool. Its value selects the rows that may use the reserve of the disks. */
 export const BOOKKEEPING = Symbol('bookkeeping')
 export type BookkeepingTest = (key: Uint8Array, value: Uint8Array) => boolean
+/** Key of an internal option of `join`: data of another group than `clusterId` is not set aside, and `join` throws ForeignClusterError. */
+export const KEEP_OTHER_GROUP = Symbol('keep other group')
 
 /** Internal option of `client`: the time without requests after which the client rests, in ms. See `RestingFinder`. */
 export const REST_AFTER = Symbol('rest after')
@@ -167,6 +171,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
     useDht: checkBoolean(options.useDht, true, 'useDht'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
+    ...(KEEP_OTHER_GROUP in options ? { keepsOtherGroup: true } : {}),
     ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
     ...(POOL_RIGHTS in options ? { poolRights: options[POOL_RIGHTS] as PoolRights } : {}),
     ...(BOOKKEEPING in options ? { isBookkeeping: options[BOOKKEEPING] as BookkeepingTest } : {}),

@@ -2,6 +2,7 @@ import type { BackupOptions, PoolBackupOptions, PoolBackupProgress } from './bac
 import type { Client, ClientOptions } from './client.js'
 import type { DiskStats } from './disk.js'
 import type { JoinOptions, Preset } from './join-options.js'
+import type { PoolRestoreOperations } from './pool-restore.js'
 import type { QuotaOptions } from './quota.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Duration } from '../base/values.js'
@@ -109,6 +110,8 @@ export interface PoolPlacement {
   readonly leaving: readonly string[]
   /** Whether some of `nodes` are still getting their copy. */
   readonly moving: boolean
+  /** Set while a restore or a recovery of this name is under way, or has failed. Without a usable group, its state is `creating`. */
+  readonly restoring?: boolean | undefined
 }
 
 /** A node that hosts namespaces of a pool. */
@@ -165,7 +168,7 @@ export interface PoolStatus {
 }
 
 /** A set of nodes that place, repair and balance namespaces by themselves. From `node.pool()`. */
-export interface Pool extends AsyncDisposable {
+export interface Pool extends AsyncDisposable, PoolRestoreOperations {
   /** Name of the pool and of its directory, such as `/raft/tenants`. */
   readonly name: string
   /**

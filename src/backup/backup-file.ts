@@ -125,6 +125,12 @@ export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRi
   return { header, manifest, chunks: chunks() }
 }
 
+/** Returns the first line of a backup that begins with these bytes. It needs no key, and proves nothing. */
+export async function readHeader (beginning: Uint8Array): Promise<BackupHeader> {
+  const pieces = async function * (): AsyncGenerator<Uint8Array> { yield beginning }
+  return parseHeader(await readLine(new StreamReader(pieces(), foreign)))
+}
+
 /** The source may fill the same buffer again for each piece, and a record can span several pieces. */
 async function * copiesOf (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const piece of source) yield copyOf(piece)

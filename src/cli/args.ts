@@ -18,6 +18,7 @@ import { migrateCommands } from './commands/migrate.js'
 import { offlineCommands } from './commands/offline.js'
 import { policyCommands } from './commands/policy.js'
 import { poolCommands } from './commands/pool.js'
+import { poolRestoreCommands } from './commands/pool-restore.js'
 import { queueCommands } from './commands/queue.js'
 import { quotaCommands } from './commands/quota.js'
 import { restoreCommands } from './commands/restore.js'
@@ -46,6 +47,7 @@ export const commands = {
   ...membershipCommands,
   ...destroyCommands,
   ...poolCommands,
+  ...poolRestoreCommands,
   ...keygenCommands,
   ...storedBackupCommands,
   ...backupCommands,

@@ -1,18 +1,20 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../base/async/clock.js'
+import { silentLog } from '../base/log.js'
 import { NoLeaderError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { FOR_POOL } from '../api/pool-rights.js'
 import { PoolAdmin } from '../pool/admin.js'
 import { Directory, SETTINGS } from '../pool/directory.js'
 import type { Client } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
+import type { PoolRestorer } from '../pool/restore/restorer.js'
 import type { ClientInit, ReachedNode } from './reach.js'
 
 const POLL_MS = 100
 
 /** Runs `task` with the administration of a pool. Any node of the pool will do, also one that is no member of its directory. */
 export async function withPoolAdmin<T> (
-  node: ReachedNode, pool: string, init: ClientInit, task: (admin: PoolAdmin) => Promise<T>
+  node: ReachedNode, pool: string, init: ClientInit, task: (admin: PoolAdmin, directory: Client) => Promise<T>
 ): Promise<T> {
   await using directory = await node.client(pool, init).catch(async (error: unknown) => {
     if (!(error instanceof UnknownNamespaceError) || !node.mayBeIn(pool)) throw error
@@ -25,7 +27,21 @@ export async function withPoolAdmin<T> (
     }
     await pause(POLL_MS, undefined, { signal: init.signal })
   }
-  return await task(new PoolAdmin({ directory, clock: systemClock, random: Math.random }))
+  return await task(new PoolAdmin({ directory, clock: systemClock, random: Math.random }), directory)
+}
+
+/** Runs `task` with the restores of a pool. A node of this process sends the backups to the nodes that the directory has chosen. */
+export async function withPoolRestorer<T> (
+  node: ReachedNode, pool: string, init: ClientInit, task: (restorer: PoolRestorer) => Promise<T>
+): Promise<T> {
+  const [{ PoolRestorer }, { poolPorts }] = await Promise.all([
+    import('../pool/restore/restorer.js'), import('../node/service/pool-ports.js')
+  ])
+  return await withPoolAdmin(node, pool, init, async (_admin, caller) => {
+    const { libp2p } = await node.guest(init)
+    const ports = poolPorts({ libp2p, store: undefined, nodeName: '', log: silentLog }, pool)
+    return await task(new PoolRestorer({ ...ports, caller, directory: new Directory(caller), keysOf: () => init.encryptionKey }))
+  })
 }
 
 /**

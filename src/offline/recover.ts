@@ -1,17 +1,17 @@
 import { hex } from '../base/bytes.js'
-import { ConflictError, StoreCorruptError, UnavailableError } from '../errors.js'
+import { ConflictError, StoreCorruptError } from '../errors.js'
 import { storedAddresses } from '../node/peers/address-book.js'
 import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
-import { highestRevision, openStoredGroup, storedEntries } from './stored-group.js'
-import { configurationEntry, firstConfiguration, newIdentity, POSITIONS, raiseEntry, startAbove, TERMS } from './successor.js'
+import { foundFromCopy, lastEntry } from '../node/successor/from-copy.js'
+import { highestRevision, openStoredGroup } from '../node/successor/stored-group.js'
+import { newIdentity } from '../node/successor/successor.js'
 import { askVoters } from './voters.js'
 import { dataPath } from '../storage/directory/data-path.js'
-import type { StoredGroup } from './stored-group.js'
+import type { StoredGroup } from '../node/successor/stored-group.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { Entry, MemberId } from '../raft/types.js'
-import type { NodeStore, StoreOp } from '../storage/index.js'
+import type { MemberId } from '../raft/types.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
 export interface RecoverOptions extends AbortOptions {
@@ -73,7 +73,9 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
     if (hex(clusterIdOf(group)) !== facts.clusterId) {
       throw new ConflictError(`${namespace} has changed on ${dataDir} meanwhile: begin again`)
     }
-    return { clusterId: await replace(store, group), copy }
+    const identity = newIdentity()
+    await foundFromCopy({ store: store.store, self: await identityOf(store), identity, now: Date.now() }, group, clusterIdOf(group))
+    return { clusterId: hex(identity.clusterId), copy }
   } finally {
     await group.storage.close()
   }
@@ -105,41 +107,12 @@ async function inspectForRecovery ({ dataDir, namespace, keys, signal }: Recover
         'Start this node, and the group goes on')
     }
     // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
-    if (group.isKv) await highestRevision(store, group)
+    if (group.isKv) await highestRevision(store.store, group)
     const last = await lastEntry(group)
     return { clusterId, voters, reached, lastIndex: last.index, lastWrite: new Date(last.time) }
   } finally {
     await group.storage.close()
   }
-}
-
-/** Replaces the group in one batch. Returns the new cluster id. */
-async function replace (store: NodeStore, group: StoredGroup): Promise<string> {
-  const { storage, initial, isKv } = group
-  const last = await lastEntry(group)
-  const identity = newIdentity()
-  // The log must go on at the next index. So only index and term together are never used twice.
-  const term = startAbove(Math.max(initial.hardState.term, last.term), last.time, TERMS)
-  const time = Math.max(last.time, Date.now())
-  const entries: Entry[] = []
-  const next = (): { index: number, term: number, time: number } => ({ index: last.index + entries.length + 1, term, time })
-  if (isKv) entries.push(raiseEntry(next(), startAbove(await highestRevision(store, group), last.time, POSITIONS)))
-  const { policy } = initial.configurations.at(-1)?.configuration ?? {}
-  const configuration = firstConfiguration(await identityOf(store), identity, policy, clusterIdOf(group))
-  entries.push(configurationEntry(next(), configuration))
-  const ops: StoreOp[] = []
-  // This node is the only member, so the whole log is committed by decision of the operator.
-  storage.refound(ops, identity, { entries, hardState: { term, commit: last.index + entries.length } })
-  await store.store.batch(ops, { sync: true })
-  return hex(identity.clusterId)
-}
-
-async function lastEntry ({ storage, initial }: StoredGroup): Promise<Pick<Entry, 'index' | 'term' | 'time'>> {
-  for await (const entry of storedEntries(storage, initial.lastIndex, initial.lastIndex)) return entry
-  // The log is empty behind a snapshot.
-  const meta = initial.snapshot
-  if (meta === undefined) throw new UnavailableError(`${storage.namespace} has no data on this node: it had not joined its group yet`)
-  return meta
 }
 
 const clusterIdOf = ({ storage }: StoredGroup): Uint8Array => storage.identity?.clusterId as Uint8Array

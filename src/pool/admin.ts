@@ -4,8 +4,9 @@ import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../base/ar
 import { LinkedSignal, pause } from '../base/async/signals.js'
 import { majority } from '../raft/quorum.js'
 import { isTransient } from '../recipes/shared/waiting.js'
+import { adoptionAlarms } from './adoption-alarms.js'
 import { BackupRequest } from './backup-request.js'
-import { deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
+import { adoptionOf, deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
 import { place } from './planner.js'
@@ -65,7 +66,8 @@ export class PoolAdmin {
       isFounderLate = false
       if (found === undefined) return undefined
       const { state: now, nodes } = found.value
-      waitsFor(now === 'deleting' ? 'it is still being deleted' : `too few of its nodes respond: ${nodes.join(', ')}`)
+      if (now === 'restoring') waitsFor('it is being restored. The status of the pool shows whether that has failed')
+      else waitsFor(now === 'deleting' ? 'it is still being deleted' : `too few of its nodes respond: ${nodes.join(', ')}`)
       const last = await this.#until(name, found, ({ state }) => state === 'ready' || state === 'deleted', signal)
       isFounderLate = last === found && isUnfounded(found.value)
       return last?.value.state === 'ready' ? last.value : undefined
@@ -102,7 +104,9 @@ export class PoolAdmin {
       if (target?.id !== undefined && found.value.id !== target.id) return true
       target = found.value
       // A group that is still being created is empty, because `open` returns no handle before it is ready.
-      const after: Placement = force || target.state === 'creating' ? deleted(target) : { ...target, state: 'deleting' }
+      const after: Placement = force || target.state === 'creating' || target.id === undefined
+        ? deleted(target)
+        : { ...target, state: 'deleting' }
       if (after.state !== target.state) found = await this.#directory.change(name, found, after, { signal })
       if (found === undefined) return undefined
       if (after.state === 'deleted') return true
@@ -142,7 +146,8 @@ export class PoolAdmin {
       this.init.directory.election(PLANNER).leader(options)
     ])
     const status = statusOf({ settings: settings?.value, records, presence, placements })
-    return { name: directory.pool, planner: planner === undefined ? undefined : new TextDecoder().decode(planner.value), ...status }
+    const alarms = [...status.alarms, ...adoptionAlarms({ placements }, this.init.clock.wall())]
+    return { name: directory.pool, planner: planner === undefined ? undefined : new TextDecoder().decode(planner.value), ...status, alarms }
   }
 
   /** Repeats a step until it has a result. Each step begins with a read, so a change whose outcome is unknown does no harm. */
@@ -243,9 +248,12 @@ export class PoolAdmin {
     return await raceSignal(this.#candidates.reading, signal)
   }
 
-  #view (name: string, { state, id, nodes, arriving, leaving }: Placement): PoolPlacement {
+  #view (name: string, placement: Placement): PoolPlacement {
+    const { id, nodes, arriving, leaving } = placement
+    const state = placement.state === 'deleted' ? 'deleting' : placement.state === 'restoring' ? 'creating' : placement.state
+    const restoring = placement.state === 'restoring' || adoptionOf(placement) !== undefined ? { restoring: true } : {}
     const namespace = this.#directory.namespaceOf(name)
-    return { name, namespace, state: state === 'deleted' ? 'deleting' : state, clusterId: id, nodes, leaving, moving: arriving.length > 0 }
+    return { name, namespace, state, clusterId: id, nodes, leaving, moving: arriving.length > 0, ...restoring }
   }
 }
 

@@ -1,11 +1,12 @@
-import { NamespaceDeletedError } from '../errors.js'
+import { ForeignClusterError, NamespaceDeletedError } from '../errors.js'
+import { CopyAdoption } from './copy-adoption.js'
 import { CopyHealth, WORKING } from './copy-health.js'
-import { deleted, NODES, without } from './directory.js'
+import { deleted, namedIn, NODES, without } from './directory.js'
 import { expel } from './expel.js'
 import { backupsOfCopy } from './host-backups.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
-import { KEEP_VOTES } from '../api/options.js'
+import { KEEP_OTHER_GROUP, KEEP_VOTES } from '../api/options.js'
 import { POOL_RIGHTS } from '../api/pool-rights.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import type { CopyCondition } from './copy-health.js'
@@ -44,6 +45,7 @@ export interface CopyInit {
  * and drops the data. Each step follows from the newest placement, so it can be repeated after a crash.
  */
 export class Copy {
+  readonly adoption: CopyAdoption
   readonly #namespace: string
   readonly #steps: Repeater
   readonly #health: CopyHealth
@@ -57,6 +59,20 @@ export class Copy {
     this.#namespace = init.directory.namespaceOf(name)
     this.#health = new CopyHealth(init.ports.clock, init.ports.self)
     this.#steps = loop(init.ports, `the copy of ${this.#namespace}`, async signal => await this.#step(signal))
+    const { ports, memory, directory, options } = init
+    this.adoption = new CopyAdoption({
+      ports, memory, directory, name,
+      options: () => options.optionsOf(name).join,
+      assigned: () => this.#assigned,
+      hostedId: () => this.#hosted?.id,
+      suspend: async () => {
+        await this.close()
+        this.#health.reset()
+        await this.#remember(this.#hosted, 'restoring')
+      },
+      change: async (before, after, signal) => await this.#change(before, after, signal),
+      kick: () => { this.#steps.kick() }
+    })
   }
 
   /** Whether the directory wishes a copy here. */
@@ -91,15 +107,21 @@ export class Copy {
   recheck (): void { this.#steps.kick() }
 
   /** Ends the pool's work on the group. The node remains a member. */
-  async stop (): Promise<void> { await this.#steps.stop() }
+  async stop (): Promise<void> {
+    await this.#steps.stop()
+    this.adoption.stop()
+  }
 
   async close (): Promise<void> {
     await this.#cluster?.close()
     this.#cluster = undefined
   }
 
+  get #hosted (): Placement | undefined { return this.#remembered === undefined ? undefined : JSON.parse(this.#remembered) as Placement }
+
   async #step (signal: AbortSignal): Promise<number> {
     const assigned = this.#assigned
+    if (await this.adoption.step(assigned, signal)) return Infinity
     if (assigned === undefined) return await this.#end()
     const { value: placement } = assigned
     const { self } = this.init.ports
@@ -109,6 +131,10 @@ export class Copy {
       await this.#remember(placement)
       return await this.#lead(assigned, await this.#join(placement, signal), signal)
     } catch (error) {
+      if (error instanceof ForeignClusterError && this.#cluster === undefined) {
+        await this.adoption.reportStray(assigned, error, signal)
+        return Infinity
+      }
       if (!(error instanceof NamespaceDeletedError) || placement.state === 'deleted') throw error
       // Also if a program has called `destroy` on a handle.
       return await this.#change(assigned, deleted(placement), signal)
@@ -144,7 +170,7 @@ export class Copy {
     }
   }
 
-  async #openMember ({ id, nodes, settings }: Placement, signal: AbortSignal): Promise<Cluster> {
+  async #openMember ({ state, id, nodes, arriving, settings }: Placement, signal: AbortSignal): Promise<Cluster> {
     const { ports: { raft }, options, replicas } = this.init
     const isOther = id !== undefined && this.#cluster?.clusterId !== id
     // No join can succeed, and a copy that stays open may still serve a backup.
@@ -157,6 +183,8 @@ export class Copy {
     const cluster = this.#cluster = await raft.join(this.#namespace, {
       ...own,
       ...how,
+      // Only an operator can have put another group in the place of a confirmed copy.
+      ...state === 'ready' && !arriving.includes(this.init.ports.self) ? { [KEEP_OTHER_GROUP]: true } : {},
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
       ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights },
@@ -198,12 +226,13 @@ export class Copy {
     if (assigned.revision !== 0 && await expel(cluster, { self, rights, replicas: replicas() }, signal)) return COMMIT_MS
     // A remembered wish may be out of date.
     if (!cluster.isLeader() || assigned.revision === 0) return Infinity
+    const { configurationIndex, commitIndex, configuration } = cluster.stats()
+    if (configurationIndex > commitIndex || configuration.outgoing.length > 0) return COMMIT_MS
+    if (await this.adoption.lead(assigned, cluster, signal)) return Infinity
     if (assigned.value.state === 'deleting') {
       await cluster.destroy({ signal })
       return await this.#change(assigned, deleted(assigned.value), signal)
     }
-    const { configurationIndex, commitIndex, configuration } = cluster.stats()
-    if (configurationIndex > commitIndex || configuration.outgoing.length > 0) return COMMIT_MS
     const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
     const removed = (cluster.policy().removed ?? []).filter(peer => !rights.isBanned(peer))
     const learners = peers(false)
@@ -224,8 +253,7 @@ export class Copy {
   async #leave (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
     const { value: placement } = assigned
     const { raft, self } = this.init.ports
-    const hosted = this.#remembered === undefined ? undefined : (JSON.parse(this.#remembered) as Placement).id
-    const isOwnGroup = placement.id !== undefined && placement.id === (this.#cluster?.clusterId ?? hosted)
+    const isOwnGroup = placement.id !== undefined && placement.id === (this.#cluster?.clusterId ?? this.#hosted?.id)
     if (isOwnGroup && (placement.arriving.length > 0 || placement.state === 'deleting' || this.#cluster?.isLeader() === true)) {
       return await this.#lead(assigned, await this.#join(placement, signal), signal)
     }
@@ -253,14 +281,14 @@ export class Copy {
   /** If another change has come first, the watch brings it, and with it the next step. */
   async #change (before: Versioned<Placement>, after: Placement, signal: AbortSignal): Promise<number> {
     const written = await this.init.directory.change(this.name, before, after, { signal })
-    if (written !== undefined && [...after.nodes, ...after.leaving].includes(this.init.ports.self)) this.assign(written)
+    if (written !== undefined && namedIn(after).includes(this.init.ports.self)) this.assign(written)
     return Infinity
   }
 
-  /** Stores what a restart needs to join the group without the directory. */
-  async #remember (placement: Placement | undefined): Promise<void> {
+  /** Stores what a restart needs to join the group without the directory. In the state `restoring`, it waits for the directory. */
+  async #remember (placement: Placement | undefined, state: Placement['state'] = 'ready'): Promise<void> {
     const { self } = this.init.ports
-    const least = { state: 'ready', id: placement?.id, nodes: [self], arriving: [], leaving: [], settings: placement?.settings }
+    const least = { state, id: placement?.id, nodes: [self], arriving: [], leaving: [], settings: placement?.settings }
     const text = placement === undefined ? undefined : JSON.stringify(least)
     if (text === this.#remembered) return
     await this.init.memory.set(HOSTED + this.name, text)

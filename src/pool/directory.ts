@@ -3,6 +3,7 @@ import { describe } from '../base/arguments.js'
 import { checkNamespace } from '../api/validate.js'
 import { deletionTasks } from './backup-rows.js'
 import type { BackupPresence } from './backup-rows.js'
+import type { Adopted, Adoption } from './adoption.js'
 import type { Comparison, DiskStats, KeyValue, PoolNamespaceSettings, Row, TxnOperation } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
@@ -22,8 +23,8 @@ export const assignmentsOf = (peer: string): string => `at/${peer}/`
 
 /** The directory's wish for one name. The group's own log decides who its members are. */
 export interface Placement {
-  /** A `deleted` placement stays until all nodes have dropped their copies. */
-  readonly state: 'creating' | 'ready' | 'deleting' | 'deleted'
+  /** A `deleted` placement stays until all nodes have dropped their copies. `restoring`: the name waits for an adopted group. */
+  readonly state: 'creating' | 'restoring' | 'ready' | 'deleting' | 'deleted'
   /** Cluster id of the group. Until it is recorded, the first of `nodes` is to found the group. */
   readonly id?: string
   readonly nodes: readonly string[]
@@ -31,9 +32,23 @@ export interface Placement {
   readonly arriving: readonly string[]
   /** Nodes that may have data of this name, and are to drop it. They get no new copy until then. */
   readonly leaving: readonly string[]
-  /** Those of `leaving` that were the target of a move that was given up. They do not count as voters. */
+  /** Those of `leaving` that were the target of a move that was given up, or have a replaced group. They do not count as voters. */
   readonly abandoned?: readonly string[] | undefined
-  readonly settings?: PoolNamespaceSettings
+  readonly settings?: PoolNamespaceSettings | undefined
+  readonly adoption?: Adoption | undefined
+  readonly adopted?: Adopted | undefined
+  /** Nodes that should have a copy, but have another group of this name. They keep it closed. */
+  readonly strays?: readonly string[] | undefined
+}
+
+/** Returns the adoption that is under way. A deletion ends it. */
+export const adoptionOf = (placement: Placement | undefined): Adoption | undefined => {
+  return placement?.state === 'deleting' ? undefined : placement?.adoption
+}
+
+/** Returns the nodes that get an assignment for a placement. */
+export function namedIn ({ nodes, leaving, adoption }: Placement): string[] {
+  return [...new Set([...nodes, ...leaving, ...adoption?.nodes.slice(0, 1) ?? []])]
 }
 
 /** A value with the revision of its row, for compare-and-set. */
@@ -136,10 +151,10 @@ export class Directory {
     name: string, before: Versioned<Placement> | undefined, after: Placement, options: AbortOptions & { fence?: Comparison }
   ): Promise<Versioned<Placement> | undefined> {
     const [key, value] = [PLACEMENTS + name, JSON.stringify(after)]
-    const named = [...after.nodes, ...after.leaving]
-    const dismissed = before === undefined ? [] : without([...before.value.nodes, ...before.value.leaving], named)
+    const named = namedIn(after)
+    const dismissed = before === undefined ? [] : without(namedIn(before.value), named)
     const then: TxnOperation[] = [
-      named.length === 0 ? { type: 'delete', key } : { type: 'set', key, value },
+      named.length === 0 && after.state !== 'restoring' ? { type: 'delete', key } : { type: 'set', key, value },
       ...named.map(peer => ({ type: 'set' as const, key: assignmentsOf(peer) + name, value })),
       ...dismissed.map(peer => ({ type: 'delete' as const, key: assignmentsOf(peer) + name }))
     ]

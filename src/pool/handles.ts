@@ -79,7 +79,7 @@ export class Handles {
     } else if (settings === undefined || isDeleted) placement = (await directory.placement(name, options))?.value
     if (placement?.state !== 'ready') {
       if (known !== undefined && known.id !== placement?.id) await this.forget(name, known.id)
-      if (settings === undefined && placement?.state !== 'creating') {
+      if (settings === undefined && placement?.state !== 'creating' && placement?.state !== 'restoring') {
         throw new UnknownNamespaceError(`The pool ${directory.pool} has no namespace "${name}": create it first`)
       }
       placement = await admin.ensure(name, settings ?? {}, options)
@@ -87,6 +87,12 @@ export class Handles {
     const location = { id: placement.id as string, nodes: placement.nodes }
     if (JSON.stringify(location) !== JSON.stringify(known)) await memory?.set(OPENED + name, JSON.stringify(location))
     return await this.#note(name, location)
+  }
+
+  /** Makes the next `open` ask the directory, because the name may have another group. */
+  distrust (name: string): void {
+    const opened = this.#opened.get(name)
+    if (opened !== undefined) opened.checkedAt = -Infinity
   }
 
   /** Forgets a group that was deleted, and closes its handle. Without `id`: whichever group the name had. */

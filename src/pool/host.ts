@@ -3,6 +3,7 @@ import { pause, LinkedSignal } from '../base/async/signals.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { logFailure } from '../base/log.js'
 import { revokeSoon } from '../recipes/lock/ticket.js'
+import { FOUNDING, unexpectedPiece } from './copy-adoption.js'
 import { Copy, HOSTED } from './copy.js'
 import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS } from './directory.js'
 import { follow } from './follow.js'
@@ -51,6 +52,7 @@ export class Host {
   #recordedFailure: string | undefined
   #replicas = DEFAULT_REPLICAS
   #hasSettings = false
+  #stopListening: (() => void) | undefined
 
   constructor (private readonly init: HostInit) {
     const { ports, memory, client, directory, options } = init
@@ -74,11 +76,18 @@ export class Host {
     const { memory } = this.init
     this.#replicas = Number(await memory.get(REPLICAS) ?? DEFAULT_REPLICAS)
     await this.#guard.start()
+    for (const [key, remembered] of await memory.list(FOUNDING)) this.#copyOf(key.split('/')[0]).adoption.restore(remembered)
     for (const [name, remembered] of await memory.list(HOSTED)) this.#copyOf(name).restore(remembered)
+    this.#stopListening = this.init.ports.adoption.listen(async piece => {
+      const copy = this.#copies.get(piece.name)
+      if (copy === undefined) throw unexpectedPiece()
+      await copy.adoption.receive(piece)
+    })
     this.#presence.kick()
   }
 
   async stop (): Promise<void> {
+    this.#stopListening?.()
     await Promise.all([this.#guard, this.#presence, ...this.#later].map(async each => { await each.stop() }))
     await this.#backups?.stop()
     await Promise.all([...this.#copies.values()].map(async copy => { await copy.stop() }))

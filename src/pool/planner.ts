@@ -72,7 +72,7 @@ export function plan (input: PlanInput): Plan {
 
   const remedy = nodes.some(({ trouble }) => trouble !== undefined) ? 'Mend the disks, start the nodes' : 'Start the nodes'
   const alarms = [
-    ...alarm(survey.withoutMajority, 'No majority of copies is up', `The pool cannot repair that. ${remedy}, or recover the data.`),
+    ...alarm(survey.withoutMajority, 'No majority of copies is up', `The pool cannot repair that. ${remedy}. ${LAST_RESORT}`),
     ...isOutage ? [`${absent} of ${total} nodes are down or lost. The pool repairs slowly and does not balance. Check the network.`] : [],
     ...alarm(unrepaired, 'No node can take a missing copy', `Add a node to the pool${nodes.some(isShort) ? ', or free disk space' : ''}.`),
     ...alarm(undrained, 'No node can take the copy of a draining node', 'Add a node to the pool, or cancel the drain.')
@@ -83,8 +83,9 @@ export function plan (input: PlanInput): Plan {
 const NAMES_IN_ALARM = 3
 /** Number of copies that a node which is short of space gives up at a time. The next one may end the shortage. */
 const RELIEFS_PER_NODE = 2
+const LAST_RESORT = 'If they are lost for good, "raftmesh pool recover" continues from a copy, and "raftmesh pool restore" from a backup.'
 
-function alarm (names: readonly string[], what: string, advice: string): string[] {
+export function alarm (names: readonly string[], what: string, advice: string): string[] {
   if (names.length === 0) return []
   const examples = names.slice(0, NAMES_IN_ALARM).map(name => `"${name}"`).join(', ') + (names.length > NAMES_IN_ALARM ? ', …' : '')
   return [`${what} for ${names.length} ${names.length === 1 ? 'namespace' : 'namespaces'} (${examples}). ${advice}`]

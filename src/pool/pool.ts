@@ -1,7 +1,9 @@
 import { ClosedError } from '../errors.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { checkNamespace } from '../api/validate.js'
+import { resolveKeyRing } from '../api/options.js'
 import { PoolAdmin } from './admin.js'
+import { PoolRestorer } from './restore/restorer.js'
 import { Directory } from './directory.js'
 import { Handles } from './handles.js'
 import { Host } from './host.js'
@@ -15,6 +17,9 @@ import type {
   PoolPlacement, PoolStatus, PoolWorker, PoolWorkFunction, PoolWorkOptions
 } from '../api/api.js'
 import type { PoolBackupOptions, PoolBackupProgress } from '../api/backup.js'
+import type {
+  PoolAdopted, PoolRecoverOptions, PoolRestoreAllOptions, PoolRestoreOptions, PoolRestoreResult
+} from '../api/pool-restore.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -48,6 +53,7 @@ export class Pool implements PoolApi {
   readonly #admin: PoolAdmin
   readonly #handles: Handles
   readonly #workers: Workers
+  readonly #restorer: PoolRestorer
   readonly #host: Host | undefined
   #stopping: Promise<void> | undefined
   #closing: Promise<void> | undefined
@@ -59,6 +65,13 @@ export class Pool implements PoolApi {
     const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey })
     const directory = this.#directory = new Directory(client)
     const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self })
+    this.#restorer = new PoolRestorer({
+      directory, clock, random, reach,
+      adoption: ports.adoption,
+      caller: seat === undefined ? client : undefined,
+      keysOf: name => resolveKeyRing(options.optionsOf(name).join.encryptionKey),
+      onAdopted: name => { this.#handles.distrust(name) }
+    })
     this.#handles = new Handles({ ports, directory, admin, options })
     this.#workers = new Workers({ ports, directory, handles: this.#handles })
     this.#host = seat === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, seat, options })
@@ -108,6 +121,11 @@ export class Pool implements PoolApi {
     return existed
   }
 
+  async restore (name: string, options: PoolRestoreOptions): Promise<PoolAdopted> { return await this.#restores.restore(name, options) }
+  async restoreAll (options: PoolRestoreAllOptions): Promise<PoolRestoreResult[]> { return await this.#restores.restoreAll(options) }
+  async recover (name: string, options?: PoolRecoverOptions): Promise<PoolAdopted> { return await this.#restores.recover(name, options) }
+  async cancelRestore (name: string, options?: AbortOptions): Promise<boolean> { return await this.#restores.cancelRestore(name, options) }
+
   /** Ends all work of the pool, and leaves its groups open. A node that stops closes them together with its others. */
   async stop (): Promise<void> {
     // The workers first, because their functions may use the handles and copies while they end.
@@ -131,6 +149,11 @@ export class Pool implements PoolApi {
   get #open (): PoolAdmin {
     this.#checkOpen()
     return this.#admin
+  }
+
+  get #restores (): PoolRestorer {
+    this.#checkOpen()
+    return this.#restorer
   }
 
   #checkOpen (): void {

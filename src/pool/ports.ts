@@ -1,3 +1,4 @@
+import type { AdoptionPorts } from './adoption-ports.js'
 import type { DiskStats, Raft } from '../api/api.js'
 import type { Clock } from '../base/async/clock.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -15,6 +16,7 @@ export interface PoolMemory {
 /** Everything that a pool needs from its node. */
 export interface PoolPorts {
   readonly raft: Pick<Raft, 'join' | 'client' | 'dropData'> & Partial<Pick<Raft, 'failure'>>
+  readonly adoption: AdoptionPorts
   /** Peer id and name of this node. */
   readonly self: string
   readonly nodeName?: string | undefined

@@ -32,7 +32,7 @@ export function nextStep (
   const voting = nodes.filter(peer => voters.includes(peer))
   const waiting = without(nodes, voters)
   const others = without([...voters, ...learners], nodes)
-  if (state === 'creating' && voting.length >= majority(replicas) && (waiting.length === 0 || isLate)) {
+  if ((state === 'creating' || state === 'restoring') && voting.length >= majority(replicas) && (waiting.length === 0 || isLate)) {
     return { type: 'confirm', placement: { ...placement, state: 'ready', arriving: others.length === 0 ? waiting : arriving } }
   }
   const awaited = waiting.filter(peer => arriving.includes(peer))

@@ -126,7 +126,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'pool-steps',
     seeds: 0,
-    longSeeds: 1_080,
+    longSeeds: 2_400,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPoolStep }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])

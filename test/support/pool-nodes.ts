@@ -28,6 +28,8 @@ export class PoolNodes implements AsyncDisposable {
 
   get (name: string): PoolNode { return this.running.get(name) as PoolNode }
 
+  dataDir (name: string): string { return join(this.directory, name) }
+
   /** Starts a new node, or one that was stopped. */
   async add (name: string, options?: PoolOptions): Promise<PoolNode> { return await this.#open(name, await this.#create(name), options) }
 
@@ -59,7 +61,7 @@ export class PoolNodes implements AsyncDisposable {
 
   async #create (name: string): Promise<RaftNode> {
     const bootstrap = [...this.running.values()].slice(0, 2).flatMap(({ node }) => node.addresses())
-    return await createNode({ name, dataDir: join(this.directory, name), bootstrap })
+    return await createNode({ name, dataDir: this.dataDir(name), bootstrap })
   }
 
   async #open (name: string, node: RaftNode, own?: PoolOptions): Promise<PoolNode> {

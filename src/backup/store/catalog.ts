@@ -32,8 +32,8 @@ export interface NamespaceBackups {
   readonly deleted: boolean
 }
 
-/** A restored or recovered group takes its first log index from the clock, which gives more than this. Other groups count from 1. */
-const LEAST_SUCCESSOR_INDEX = 1e13
+/** A restored or recovered group takes its first revision from the clock, which gives more than this. Other groups count from 1. */
+const LEAST_SUCCESSOR_POSITION = 1e13
 /** The clocks of two nodes may differ by this much before an old group seems to have outlived its successor. */
 const CLOCK_TOLERANCE_MS = 5 * 60 * 1_000
 
@@ -86,8 +86,11 @@ function replaces (successor: Group, old: Group): boolean {
   if (successor.isDeleted && oldestOf(old).createdAt > successor.backups[0].createdAt) return false
   const first = oldestOf(successor)
   const [last] = old.backups
-  return first.index >= LEAST_SUCCESSOR_INDEX && first.index > last.index &&
+  return positionOf(first) >= LEAST_SUCCESSOR_POSITION && positionOf(first) > positionOf(last) &&
     Date.parse(last.createdAt) <= Date.parse(first.createdAt) + CLOCK_TOLERANCE_MS
 }
+
+/** A recovered group goes on with the log of the old one, so only its revision jumps. */
+const positionOf = ({ index, revision = 0 }: StoredBackup): number => Math.max(index, revision)
 
 const oldestOf = ({ backups }: Group): StoredBackup => backups[backups.length - 1]

@@ -38,7 +38,8 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
   printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
     `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
     `The data as it was before is in ${recovered.copy}.`,
-    'Start this node, and then the others one at a time, with their old data or without. They join this group'
+    'Start this node, and then the others one at a time, with their old data or without. They join this group.',
+    'If it is a namespace of a pool, run "raftmesh pool recover" after the start. The pool then continues from this group'
   ])
   return 0
 }

@@ -52,7 +52,9 @@ const listNames: PoolHandler = async (admin, _parsed, { signal, output, json }) 
     return 0
   }
   const nameOf = namer((await admin.status({ signal })).nodes)
-  const rows = all.map(({ name, state, moving, nodes }) => [name, state === 'ready' && moving ? 'moving' : state, nameOf(nodes)])
+  const rows = all.map(({ name, state, moving, restoring, nodes }) => {
+    return [name, restoring === true ? 'restoring' : state === 'ready' && moving ? 'moving' : state, nameOf(nodes)]
+  })
   printLines(output, table([['NAME', 'STATE', 'NODES'], ...rows]))
   return 0
 }

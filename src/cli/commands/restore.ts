@@ -28,7 +28,8 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
   printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
     `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
     `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
-    '--listen. Other nodes can then join'
+    '--listen. Other nodes can then join',
+    ...header.poolSettings === undefined ? [] : ['A pool does not use this group. To restore into a pool, run "raftmesh pool restore"']
   ])
   return 0
 }

@@ -22,7 +22,8 @@ const placement = z.object({
   clusterId: z.string().optional(),
   nodes: z.array(z.string()).describe('Peer ids of the nodes that should have a copy'),
   leaving: z.array(z.string()).describe('Peer ids of the nodes that still have a copy to give up'),
-  moving: z.boolean()
+  moving: z.boolean(),
+  restoring: z.boolean().optional().describe('Whether a restore or a recovery is under way, or has failed')
 })
 
 const status = z.object({
@@ -188,6 +189,24 @@ export const poolEndpoints: readonly Endpoint[] = [
     query: inPool,
     answers: { 200: { description: 'All are backed up', body: z.object({ total: z.int(), done: z.int(), failed: z.int() }) } },
     handle: async call => await change(call, async pool => await pool.backup({ signal: call.signal }))
+  }),
+  nodeEndpoint({
+    method: 'POST',
+    path: '/v1/pool/namespaces/{name}/recover',
+    tag,
+    summary: 'Continue a namespace that has lost its majority for good, from its most recent copy',
+    admin: true,
+    query: inPool,
+    body: z.strictObject({
+      missingStayOff: z.boolean().optional().describe('Confirms that the nodes of the old group that are down stay off'),
+      force: z.boolean().optional().describe('Recover although a majority of the copies seems to be up'),
+      maxLeaseWait: z.int().optional().describe("Longest wait for the old group's leases, in ms")
+    }),
+    answers: { 200: { description: 'The new group is ready', body: placement }, 404: noSuchName },
+    handle: async call => await change(call, async pool => {
+      await pool.recover(call.params.text('name'), { ...call.body, signal: call.signal })
+      return await placementOf(pool, call)
+    })
   }),
   drainEndpoint('PUT', 'Move all copies off a node of a pool, given by its peer id or its name'),
   drainEndpoint('DELETE', 'Let a drained node take copies again')

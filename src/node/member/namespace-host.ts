@@ -93,6 +93,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   #onLeft: (() => void) | undefined
   #running: Promise<void> = Promise.resolve()
   #electionTimer: Timer | undefined
+  /** Whether the log was closed at the last change of leader or configuration. */
+  #wasClosed = false
 
   constructor (
     readonly namespace: string, readonly options: ResolvedJoinOptions, readonly node: NodeContext, private readonly onClosed: () => void
@@ -524,6 +526,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     member.updateRole(group)
     this.membership.onLeader(member.leading)
     this.node.balancer?.changed()
+    this.#wasClosed = group.closed
     this.kv.lead(member.leading && !group.closed ? term : undefined)
     if (leader !== undefined) this.backups?.onLeader()
     this.#emit('leader', { leader: member.leader, term })
@@ -533,6 +536,9 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   #onConfiguration (group: GroupHandle, index: number): void {
     this.member.updateRole(group)
     if (group.closed) this.kv.lead(undefined)
+    // A pool opens the log again if an adoption is given up.
+    else if (this.#wasClosed && this.member.leading) this.kv.lead(group.status().term)
+    this.#wasClosed = group.closed
     this.membership.onConfiguration()
     // A watch checks its rights when it wakes. A waiter that has lost them must leave its line before its turn comes.
     this.kv.wakeWatches()

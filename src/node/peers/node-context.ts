@@ -28,7 +28,7 @@ import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
 import type { KvBudgets } from '../../machine/index.js'
 import type { Deletions, OrderedStore } from '../../storage/index.js'
-import type { GroupKeyRings, LeaderLoad } from '../../wire/index.js'
+import type { BackupPiece, GroupKeyRings, LeaderLoad } from '../../wire/index.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
@@ -64,6 +64,8 @@ export interface LeaderBalancing {
 
 /** Everything that all namespaces of a node share. */
 export interface NodeContext {
+  /** By the name of a pool: takes the pieces of a backup for one of its namespaces. */
+  readonly backupReceivers: Map<string, (piece: BackupPiece) => Promise<void>>
   readonly self: PeerId
   readonly components: RaftComponents
   readonly logger: ComponentLogger

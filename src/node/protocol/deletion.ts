@@ -12,7 +12,7 @@ const MAX_TRIES = 5
 export function deletedError (namespace: string): NamespaceDeletedError {
   return new NamespaceDeletedError(`${namespace} was deleted, with all its data. To use the name again, call dropData('${namespace}') on ` +
     "each of its nodes and join it again. Or join it with bootstrap.mode 'force' on one node, and with the new clusterId on the others. " +
-    'In a pool, just open the name again')
+    'In a pool, just open the name again. There, this error also means that a restore or a recovery has replaced the group')
 }
 
 /** Returns whether a peer that refuses a request with this error may have the marker of the group. */

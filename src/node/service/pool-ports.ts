@@ -3,7 +3,8 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { systemClock } from '../../base/async/clock.js'
 import { prefixRange } from '../../storage/index.js'
 import { nodeKey } from '../../storage/keys.js'
-import { backupTargetsOf, dialPeer, isDiskStalled, shutdownSignal, spaceOf } from './raft-service.js'
+import { NodeAdoptionPorts } from './adoption-ports.js'
+import { backupTargetsOf, dialPeer, isDiskStalled, partsOf, shutdownSignal, spaceOf } from './raft-service.js'
 import type { Raft } from '../../api/api.js'
 import type { Log } from '../../base/log.js'
 import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
@@ -21,6 +22,7 @@ export interface PoolNodeParts {
 export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool: string): PoolPorts {
   return {
     raft: libp2p.services.raft,
+    adoption: new NodeAdoptionPorts(() => partsOf(libp2p.services.raft), pool),
     self: libp2p.peerId.toString(),
     nodeName,
     clock: systemClock,

@@ -98,6 +98,9 @@ const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:upd
 
 type Relays = Pick<RelayService, 'onKeys' | 'onPlaces' | 'onSilent' | 'places' | 'stats'>
 
+/** The inner parts of a running service. */
+export interface ServiceParts { readonly node: NodeContext, readonly hosts: ReadonlyMap<string, NamespaceHost> }
+
 /** Everything that runs while the service is started. */
 interface Running {
   readonly node: NodeContext
@@ -288,6 +291,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         formingNotice: new FormingNotice(deadlines, message => { node.warn?.(message, 'waiting') }),
         work: this.#work,
         kvBudgets: new KvBudgets(),
+        backupReceivers: new Map(),
         openings,
         forming: new FormingSlots(clock),
         inquiries: new TaskLimit(INQUIRIES),
@@ -557,6 +561,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     if (!isResting) this.relays?.onKeys()
   }
 
+  get parts (): ServiceParts { return { node: this.#open().node, hosts: this.#hosts } }
+
   keys (): NodeKeys {
     const joined = [...this.#hosts.values()].map(({ options }) => options.keys)
     return { joined, clients: [...this.#clients].map(client => this.#clientKeys.get(client)) }
@@ -671,6 +677,12 @@ export const spaceOf = (raft: Raft): NodeSpace | undefined => raft instanceof Ra
 /** Returns a signal that aborts when a `drain` has given the node's consumers and cron workers their time. */
 export const shutdownSignal = (raft: Raft): AbortSignal | undefined => {
   return raft instanceof RaftService ? raft.running?.node.work?.overdue : undefined
+}
+
+/** @throws UnavailableError if the node does not run */
+export function partsOf (raft: Raft): ServiceParts {
+  if (raft instanceof RaftService) return raft.parts
+  throw notRunning()
 }
 
 /** Connects to a peer with the dialer of a node's raft service. */

@@ -1,5 +1,5 @@
 import { nodeKey, prefixRange } from '../../storage/index.js'
-import { storedNamespaces } from '../stored-groups.js'
+import { storedNamespaces } from '../../node/successor/stored-groups.js'
 import type { OrderedStore } from '../../storage/index.js'
 
 const text = new TextDecoder()

@@ -156,6 +156,8 @@ export function requestBytes (r: Request): number {
     size += r.meet.record.byteLength
     for (const bytes of [...r.meet.places, ...r.meet.reports]) size += bytes.byteLength + ELEMENT_BYTES
   }
+  const { backupPiece: piece } = r
+  if (piece !== undefined) size += piece.data.byteLength + textBytes(piece.pool, piece.name, piece.ticket)
   if (r.leaderLoad !== undefined) size += groupsBytes(r.leaderLoad)
   return size + healthBytes(r)
 }

@@ -133,7 +133,7 @@ export class Image {
   }
 
   private begin (index: number): void {
-    for (let i = this.start + 1; i <= index; i++) this.entries.delete(i)
+    for (let i = this.start + 1; i <= Math.min(index, this.lastIndex); i++) this.entries.delete(i)
     for (const at of this.configurations.keys()) if (at <= index) this.configurations.delete(at)
     this.start = index
     this.lastIndex = Math.max(this.lastIndex, index)

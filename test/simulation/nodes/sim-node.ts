@@ -146,6 +146,7 @@ export class SimNode {
       ? undefined
       : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, relayTo, ownRelays, shortages: () => space?.reports.shortages, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
     this.context = {
+      backupReceivers: new Map(),
       health,
       space,
       self: this.identity.peerId,

@@ -18,6 +18,9 @@ export interface WatchOptions {
   readonly repeatsValues?: boolean
 }
 
+/** Maximum number of entries before the beginning of a log that are looked up after a snapshot. */
+const MAX_SKIPPED = 10_000
+
 /** Notifies the oracles of all events, separately for each group. */
 export class Watch implements OracleWorld {
   readonly committed = new CommittedLog()
@@ -94,7 +97,8 @@ export class Watch implements OracleWorld {
       })
       current.addEventListener('applied', ({ detail: index }) => {
         if (node.life !== life || index <= last) return
-        const from = last + 1
+        // The log of a restored group begins at a very high index.
+        const from = Math.max(last, Math.min(index, this.imageOf(node, host.namespace).start) - MAX_SKIPPED) + 1
         last = index
         this.applied(node, host, from, index)
       })

@@ -1,12 +1,12 @@
 import { fromString } from 'uint8arrays/from-string'
-import { InvalidArgumentError } from '../../../errors.js'
+import { ForeignClusterError, InvalidArgumentError } from '../../../errors.js'
 import { hex } from '../../../base/bytes.js'
 import { deletedError } from '../../protocol/deletion.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { Deletions, GroupStorage } from '../../../storage/index.js'
 
 export interface ChosenGroupPorts {
-  readonly options: Pick<ResolvedJoinOptions, 'clusterId' | 'machine'>
+  readonly options: Pick<ResolvedJoinOptions, 'clusterId' | 'keepsOtherGroup' | 'machine'>
   /** Wall-clock time, in ms. */
   readonly now: number
   readonly newId: () => string
@@ -18,7 +18,7 @@ export interface ChosenGroupPorts {
  * node joins the chosen one as a new member.
  */
 export async function storageOfChosenGroup (
-  storage: GroupStorage, { options: { clusterId, machine }, now, newId, reopen }: ChosenGroupPorts
+  storage: GroupStorage, { options: { clusterId, keepsOtherGroup, machine }, now, newId, reopen }: ChosenGroupPorts
 ): Promise<GroupStorage> {
   const { identity } = storage
   if (clusterId === undefined || (identity !== undefined && hex(identity.clusterId) === clusterId)) return storage
@@ -26,6 +26,9 @@ export async function storageOfChosenGroup (
   if (identity === undefined) {
     await storage.create({ clusterId: rejoin, incarnation: newId() })
     return storage
+  }
+  if (keepsOtherGroup === true) {
+    throw new ForeignClusterError(`This node has ${storage.namespace} as cluster ${hex(identity.clusterId)}, not as ${clusterId}`)
   }
   if (machine?.appliedIndex !== undefined && machine.reset === undefined) {
     throw new InvalidArgumentError(`The state machine of ${storage.namespace} keeps the state of cluster ${hex(identity.clusterId)} and ` +

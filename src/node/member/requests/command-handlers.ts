@@ -50,7 +50,7 @@ type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: 
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> &
-  Partial<Pick<NodeContext, 'health' | 'introductions' | 'isOperator' | 'self' | 'space'>>
+  Partial<Pick<NodeContext, 'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'self' | 'space'>>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
@@ -76,6 +76,12 @@ export async function serve (
   }
   if (request.dialBack !== undefined && introductions !== undefined) {
     await introductions.dialBack(from.peer, request.dialBack)
+    return {}
+  }
+  if (request.backupPiece !== undefined) {
+    const receive = node.backupReceivers?.get(request.backupPiece.pool)
+    if (receive === undefined) throw new UnavailableError('This node does not host that pool now: try again when it does')
+    await receive(request.backupPiece)
     return {}
   }
   if (request.readDeletion !== undefined) {

@@ -545,6 +545,7 @@ export interface Request {
   introduce?: Introduce
   dialBack?: DialBack
   backupReport?: BackupReport
+  backupPiece?: BackupPiece
 }
 
 export namespace Request {
@@ -825,6 +826,11 @@ export namespace Request {
         if (obj.backupReport != null) {
           w.uint32(1002)
           BackupReport.codec().encode(obj.backupReport, w)
+        }
+
+        if (obj.backupPiece != null) {
+          w.uint32(922)
+          BackupPiece.codec().encode(obj.backupPiece, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1143,6 +1149,12 @@ export namespace Request {
             case 125: {
               obj.backupReport = BackupReport.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.backupReport
+              })
+              break
+            }
+            case 115: {
+              obj.backupPiece = BackupPiece.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.backupPiece
               })
               break
             }
@@ -8053,6 +8065,121 @@ export namespace ReadSnapshot {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadSnapshot>): ReadSnapshot {
     return decodeMessage(buf, ReadSnapshot.codec(), opts)
+  }
+}
+
+export interface BackupPiece {
+  pool: string
+  name: string
+  ticket: string
+  position: number
+  data: Uint8Array
+  last: boolean
+}
+
+export namespace BackupPiece {
+  let _codec: Codec<BackupPiece>
+
+  export const codec = (): Codec<BackupPiece> => {
+    if (_codec == null) {
+      _codec = message<BackupPiece>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.pool != null && obj.pool !== '')) {
+          w.uint32(10)
+          w.string(obj.pool)
+        }
+
+        if ((obj.name != null && obj.name !== '')) {
+          w.uint32(18)
+          w.string(obj.name)
+        }
+
+        if ((obj.ticket != null && obj.ticket !== '')) {
+          w.uint32(26)
+          w.string(obj.ticket)
+        }
+
+        if ((obj.position != null && obj.position !== 0)) {
+          w.uint32(32)
+          w.uint32(obj.position)
+        }
+
+        if ((obj.data != null && obj.data.byteLength > 0)) {
+          w.uint32(42)
+          w.bytes(obj.data)
+        }
+
+        if ((obj.last != null && obj.last !== false)) {
+          w.uint32(48)
+          w.bool(obj.last)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          pool: '',
+          name: '',
+          ticket: '',
+          position: 0,
+          data: noBytes,
+          last: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.pool = reader.string()
+              break
+            }
+            case 2: {
+              obj.name = reader.string()
+              break
+            }
+            case 3: {
+              obj.ticket = reader.string()
+              break
+            }
+            case 4: {
+              obj.position = reader.uint32()
+              break
+            }
+            case 5: {
+              obj.data = reader.bytes()
+              break
+            }
+            case 6: {
+              obj.last = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<BackupPiece>): Uint8Array {
+    return encodeMessage(obj, BackupPiece.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BackupPiece>): BackupPiece {
+    return decodeMessage(buf, BackupPiece.codec(), opts)
   }
 }
 

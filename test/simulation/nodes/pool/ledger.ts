@@ -5,6 +5,8 @@ interface Group {
   readonly keys: string[]
   /** When a member first saw the deletion commit, or a `delete` that began after the first write returned. */
   deletedAt?: number
+  /** A holder counts on a lease of this group until then. */
+  leasedUntil?: number
 }
 
 /** `endedAt` is Infinity while the call may still have an effect. */
@@ -17,13 +19,29 @@ export class Ledger {
   /** By cluster id. */
   private readonly groups = new Map<string, Group>()
   private readonly deletions: Deletion[] = []
+  /** Names that an operator gives a new group, with the keys of the backup. Undefined for a recovery. */
+  private readonly adoptions = new Map<string, readonly string[] | undefined>()
 
   constructor (private readonly now: () => number, private readonly fail: (oracle: string, detail: string) => void) {}
 
   /** A node hosts this group. */
   seen (name: string, id: string): void {
-    if (!this.groups.has(id)) this.groups.set(id, { name, foundedAt: this.now(), keys: [] })
+    if (this.groups.has(id)) return
+    const isAdopted = this.adoptions.has(name)
+    const keys = isAdopted ? this.adoptions.get(name) ?? this.keysOf(this.live(name) ?? '') : []
+    for (const [other, group] of this.groups) {
+      if (!isAdopted || group.name !== name) continue
+      // From now on, a call that the old group serves shows that the name has two groups.
+      group.deletedAt ??= this.now()
+      if (this.now() < (group.leasedUntil ?? 0)) this.fail('a new group waits for the old leases', `${id} exists, and ${other} has a lease`)
+    }
+    this.groups.set(id, { name, foundedAt: this.now(), keys: [...keys] })
   }
+
+  /** An operator restores a name from a backup with these keys, or recovers it. Each further group of the name replaces the others. */
+  adopting (name: string, keys: readonly string[] | undefined): void { this.adoptions.set(name, keys) }
+
+  leased (id: string, until: number): void { this.group(id).leasedUntil = until }
 
   /** A member knows that the deletion of its group is committed. */
   destroyed (id: string): void {

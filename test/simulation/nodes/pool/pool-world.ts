@@ -62,6 +62,8 @@ export class PoolWorld extends World {
 
   override pass (ms: number): void { super.pass(ms) }
 
+  override describe (): string { return super.describe() }
+
   /** Starts a node and its pool, unless it runs or is lost. */
   start (node: SimNode): void {
     if (node.up || this.lost.has(node)) return

@@ -4,6 +4,7 @@ import { Client } from '../../../../src/node/client/client.js'
 import { ClientFinder } from '../../../../src/node/client/client-finder.js'
 import { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
 import { signOwnJoin } from '../../../../src/node/peers/own-join.js'
+import { NodeAdoptionPorts } from '../../../../src/node/service/adoption-ports.js'
 import { poolMemory } from '../../../../src/node/service/pool-ports.js'
 import type { SimNode } from '../sim-node.js'
 import type { World } from '../world.js'
@@ -61,6 +62,7 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
 
   return {
     raft: { join, client, dropData, get failure () { return context.engine?.failure } },
+    adoption: new NodeAdoptionPorts(() => ({ node: context, hosts }), pool),
     self: node.peer,
     nodeName: node.name,
     clock, random, log,

@@ -1,13 +1,14 @@
+import { AdoptionStory } from './adoption.js'
 import { PoolWorld } from './pool-world.js'
 import type { SimNode } from '../sim-node.js'
 import type { RunOptions } from '../world.js'
 import type { SeedResult } from '../../suites.js'
 
-export const OPERATIONS = ['creation', 'move', 'deletion'] as const
+export const OPERATIONS = ['creation', 'move', 'deletion', 'restore', 'recovery'] as const
 /** The node that has just written restarts, or all nodes do, or that node never returns. */
 export const CRASHES = ['restart', 'restart of all', 'loss'] as const
 /** No operation has more synced writes, on all nodes together. */
-export const MAX_STEPS = 120
+export const MAX_STEPS = 160
 
 export interface Step {
   readonly operation: typeof OPERATIONS[number]
@@ -24,12 +25,13 @@ const CALL_MS = 60_000
  * from 1 on try every point. `steps` in the result is the number of synced writes, if there was no crash.
  */
 export function crashAtStep (seed: number, { operation, crash, step }: Step, options: RunOptions): SeedResult & { steps?: number } {
-  const world = new PoolWorld(seed, { nodes: 5 }, options)
+  const world = new PoolWorld(seed, { nodes: operation === 'recovery' ? 6 : 5 }, options)
   const { nodes, scheduler } = world
   const [user] = nodes
   world.begin(nodes)
   if (operation !== 'creation') world.await('the name is created', CALL_MS, async () => await world.write(user, 'a'))
   const [placement] = world.whenWhole()
+  const adoption = operation === 'restore' || operation === 'recovery' ? new AdoptionStory(world, operation, placement) : undefined
 
   let steps = 0
   const stop = (node: SimNode): void => {
@@ -46,15 +48,21 @@ export function crashAtStep (seed: number, { operation, crash, step }: Step, opt
     hasCrashed = true
     scheduler.after(0, () => { stop(node) })
   }
-  world.await(`the ${operation} ends`, CALL_MS, async () => {
+  const operate = async (): Promise<void> => {
     if (operation === 'creation') await world.write(user, 'a')
     else if (operation === 'deletion') await world.delete(user, 'a')
     else await world.call(user, 'drain', async pool => { await pool.drain(placement.nodes[seed % placement.nodes.length]) })
-  })
+  }
+  if (adoption === undefined) world.await(`the ${operation} ends`, CALL_MS, operate)
+  else adoption.run(typeof step === 'number' && step % 2 === 1)
   world.whenWhole()
   const taken = hasCrashed ? undefined : steps
   if (taken !== undefined && taken > MAX_STEPS) throw new Error(`a ${operation} has ${taken} synced writes: raise MAX_STEPS`)
   world.onSync = () => {}
   world.pass(2 * OUTAGE_MS)
+  if (adoption !== undefined) {
+    world.whenWhole()
+    adoption.check()
+  }
   return { ...world.finish(), steps: taken }
 }

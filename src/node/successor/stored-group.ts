@@ -1,13 +1,13 @@
-import { EncryptionKeyError, NotFoundError } from '../errors.js'
-import { decodeBundle, isBundle } from '../machine/kv/commands/bundle.js'
-import { KvMachine } from '../machine/index.js'
-import { decodeKvCommand } from '../machine/kv/commands/kv-command.js'
-import { isKvSnapshot } from '../backup/backup.js'
-import { openGroupStorage } from '../storage/index.js'
+import { EncryptionKeyError, NotFoundError } from '../../errors.js'
+import { decodeBundle, isBundle } from '../../machine/kv/commands/bundle.js'
+import { KvMachine } from '../../machine/index.js'
+import { decodeKvCommand } from '../../machine/kv/commands/kv-command.js'
+import { isKvSnapshot } from '../../backup/backup.js'
+import { openGroupStorage } from '../../storage/index.js'
 import { storedNamespaces } from './stored-groups.js'
-import type { KeyRing } from '../crypto/index.js'
-import type { Entry, InitialState } from '../raft/types.js'
-import type { GroupStorage, NodeStore } from '../storage/index.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { Entry, InitialState } from '../../raft/types.js'
+import type { GroupStorage, NodeStore, OrderedStore } from '../../storage/index.js'
 
 const PAGE_BYTES = 4 * 1024 * 1024
 
@@ -63,7 +63,7 @@ export async function * storedEntries (storage: GroupStorage, from: number, last
 }
 
 /** Returns a revision that the KV has not passed after all entries of the log. */
-export async function highestRevision ({ store }: NodeStore, { storage, initial }: StoredGroup): Promise<number> {
+export async function highestRevision (store: OrderedStore, { storage, initial }: StoredGroup): Promise<number> {
   const machine = new KvMachine({ store, namespace: storage.namespace, vault: storage.vault, slot: storage.slot, log: storage })
   const applied = await machine.open()
   let { revision } = machine

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { encodeBundle, encodeKvCommand } from '../../src/machine/index.js'
-import { highestAfter } from '../../src/offline/stored-group.js'
-import { kvPut } from '../machine/support.js'
+import { encodeBundle, encodeKvCommand } from '../../../src/machine/index.js'
+import { highestAfter } from '../../../src/node/successor/stored-group.js'
+import { kvPut } from '../../machine/support.js'
 
 describe('the highest revision after an entry', () => {
   it('includes every command of a bundle, and a raise by a merge or an earlier recovery', () => {

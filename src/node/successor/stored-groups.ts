@@ -1,6 +1,6 @@
-import { prefixEnd } from '../base/bytes.js'
-import { firstKey } from '../storage/index.js'
-import type { OrderedStore } from '../storage/index.js'
+import { prefixEnd } from '../../base/bytes.js'
+import { firstKey } from '../../storage/index.js'
+import type { OrderedStore } from '../../storage/index.js'
 
 const utf8 = new TextEncoder()
 

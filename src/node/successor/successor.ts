@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
-import { hex } from '../base/bytes.js'
-import { COMMAND_SET } from '../base/command-set.js'
-import { InvalidArgumentError } from '../errors.js'
-import { factsOfSuccessor } from '../formation/index.js'
-import { encodeKvCommand } from '../machine/index.js'
-import { encodeConfiguration, makeConfiguration } from '../raft/configuration.js'
-import { decodePolicy, emptyPolicy, encodePolicy } from '../node/access/policy.js'
-import { memberId } from '../wire/index.js'
-import type { Configuration, Entry } from '../raft/types.js'
-import type { GroupIdentity } from '../storage/index.js'
+import { hex } from '../../base/bytes.js'
+import { COMMAND_SET } from '../../base/command-set.js'
+import { InvalidArgumentError } from '../../errors.js'
+import { factsOfSuccessor } from '../../formation/index.js'
+import { encodeKvCommand } from '../../machine/index.js'
+import { encodeConfiguration, makeConfiguration } from '../../raft/configuration.js'
+import { decodePolicy, emptyPolicy, encodePolicy } from '../access/policy.js'
+import { memberId } from '../../wire/index.js'
+import type { Configuration, Entry } from '../../raft/types.js'
+import type { GroupIdentity, OrderedStore } from '../../storage/index.js'
 
 /** A number that only rises in a group, and that programs may use as a fencing token. */
 interface Counter {
@@ -43,6 +43,18 @@ export function startAbove (last: number, time: number, { perMs, jump }: Counter
   if (start <= MAX_START) return start
   throw new InvalidArgumentError(`The new group would count on from ${start}, which is too high. ` +
     `Check the clock of this machine: it shows ${new Date(now).toISOString()}`)
+}
+
+/** The first member of a successor, and what it knows of the old group. */
+export interface Founding {
+  readonly store: OrderedStore
+  /** Peer id of this node. */
+  readonly self: string
+  readonly identity: GroupIdentity
+  /** Wall-clock time, in ms. */
+  readonly now: number
+  /** A revision that the old group has reached elsewhere. The successor begins above it. Default 0. */
+  readonly revision?: number
 }
 
 /** Identity of a new group, and of this node in it. */

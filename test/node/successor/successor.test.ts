@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { InvalidArgumentError } from '../../src/errors.js'
-import { POSITIONS, startAbove, TERMS } from '../../src/offline/successor.js'
+import { InvalidArgumentError } from '../../../src/errors.js'
+import { POSITIONS, startAbove, TERMS } from '../../../src/node/successor/successor.js'
 
 const BACKUP = Date.UTC(2026, 5, 1)
 

@@ -1,0 +1,89 @@
+import { fromString } from 'uint8arrays/from-string'
+import { BackupError, MalformedFrameError, messageOf } from '../../errors.js'
+import { isKvSnapshot } from '../../backup/backup.js'
+import { invalidBackup } from '../../backup/backup-file.js'
+import { KvMachine } from '../../machine/index.js'
+import { decompress, sha256 } from '../../storage/group/chunks.js'
+import { CodecError } from '../../storage/index.js'
+import { firstConfiguration, POSITIONS, raiseEntry, startAbove } from './successor.js'
+import type { Founding } from './successor.js'
+import type { OpenedBackup } from '../../backup/backup-file.js'
+import type { SnapshotMeta } from '../../raft/types.js'
+import type { GroupStorage, SnapshotManifest, StoreOp } from '../../storage/index.js'
+
+/** Fills an empty storage with a new group that has the state of a backup. This node is its only member. */
+export async function foundFromBackup (
+  { store, self, identity, now, revision: reached = 0 }: Founding, storage: GroupStorage, backup: OpenedBackup, signal?: AbortSignal
+): Promise<void> {
+  const { term, time, policy } = backup.manifest
+  const index = startAbove(backup.manifest.index, time, POSITIONS, now)
+  const configuration = firstConfiguration(self, identity, policy)
+  const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
+  const manifest = await stage(storage, backup, meta, signal)
+  const { namespace, vault, slot } = storage
+  const machine = new KvMachine({ store, namespace, vault, slot, log: storage })
+  await machine.open()
+  try {
+    const ops: StoreOp[] = []
+    const promoted = storage.promoteStaged(ops, manifest)
+    const next = { index: index + 1, term, time: Math.max(time, now) }
+    const prepared = await prepareKv(machine, storage, manifest)
+    const revision = startAbove(Math.max(reached, backup.header.revision ?? backup.manifest.index), time, POSITIONS, now)
+    const entries = prepared === undefined ? [] : [raiseEntry(next, revision)]
+    storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
+    // Everything or nothing: until this batch is durable, the node has no such group.
+    await store.batch([...ops, ...prepared?.ops ?? []], { sync: true })
+    promoted()
+    await prepared?.commit()
+  } finally {
+    await machine.close()
+  }
+}
+
+/** Stores the snapshot of the backup, and verifies all of it. */
+async function stage (
+  storage: GroupStorage, { manifest, chunks }: OpenedBackup, meta: SnapshotMeta, signal: AbortSignal | undefined
+): Promise<SnapshotManifest> {
+  const { id, chunks: count, bytes, storedBytes, digest } = manifest
+  const staged: SnapshotManifest = { id, chunks: count, bytes, storedBytes, digest: fromString(digest, 'base16'), meta }
+  // An earlier attempt that was interrupted may have left other data under the same id.
+  await storage.discardStaged()
+  let seq = 0
+  let rawBytes = 0
+  try {
+    const staging = await storage.stage(staged)
+    for await (const data of chunks) {
+      signal?.throwIfAborted()
+      // Checked here, because the store would later report such a chunk as its own damage.
+      rawBytes += (await decompress(data).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })).length
+      await staging.write({ seq: seq++, hash: sha256(data), data })
+    }
+    if (rawBytes !== bytes) throw invalidBackup(`its chunks have ${rawBytes} bytes, and its manifest says ${bytes}`)
+    await staging.finish()
+  } catch (error) {
+    await storage.discardStaged()
+    throw error instanceof Error && error.name === 'MalformedFrameError'
+      ? new BackupError('The backup is damaged: its parts do not belong together. Use another copy', { cause: error })
+      : error
+  }
+  return staged
+}
+
+/** Writes the state of the staged snapshot. Returns undefined if it is of a program's own state machine. */
+async function prepareKv (
+  machine: KvMachine, storage: GroupStorage, manifest: SnapshotManifest
+): Promise<Awaited<ReturnType<KvMachine['prepareRestore']>> | undefined> {
+  try {
+    if (!await startsAsKv(storage.openStaged(manifest))) return undefined
+    return await machine.prepareRestore(storage.openStaged(manifest), manifest.meta)
+  } catch (error) {
+    if (!(error instanceof MalformedFrameError || error instanceof CodecError)) throw error
+    await storage.discardStaged()
+    throw invalidBackup(error.message, error)
+  }
+}
+
+async function startsAsKv (state: AsyncIterable<Uint8Array>): Promise<boolean> {
+  for await (const piece of state) return isKvSnapshot(piece)
+  return false
+}

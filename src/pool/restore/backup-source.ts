@@ -1,0 +1,98 @@
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { InvalidArgumentError, NotFoundError } from '../../errors.js'
+import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/backup-file.js'
+import { chooseGroup, openBackupStore } from '../../backup/store/index.js'
+import { describe } from '../../base/arguments.js'
+import { copyOf } from '../../base/bytes.js'
+import type { PoolRestoreOptions } from '../../api/api.js'
+import type { BackupHeader } from '../../backup/backup-file.js'
+import type { BackupStore, ListedBackup } from '../../backup/store/index.js'
+import type { KeyRing } from '../../crypto/index.js'
+
+/** Least size of the pieces in which a backup is sent, and half of the largest. */
+const PIECE_BYTES = 512 * 1024
+
+/** A backup that is not read yet. */
+export interface BackupSource {
+  /** Known for a stored backup. */
+  readonly listed?: ListedBackup
+  readonly bytes?: number
+  readonly read: () => AsyncIterable<Uint8Array>
+}
+
+export function storedSource (store: BackupStore, listed: ListedBackup, signal: AbortSignal | undefined): BackupSource {
+  return { listed, bytes: listed.bytes, read: () => store.read(listed, { signal }) }
+}
+
+/** Finds the backup that the options of `restore` name. */
+export async function findSource (namespace: string, { from, backup, clusterId, signal }: PoolRestoreOptions): Promise<BackupSource> {
+  const file = typeof from === 'string' ? await stat(from).catch(() => undefined) : undefined
+  if (typeof from === 'string' && file?.isFile() !== true) {
+    const store = openBackupStore(from)
+    const all = await store.list({ namespace, signal })
+    const [listed] = backup === undefined
+      ? chooseGroup(all, clusterId)
+      : all.filter(each => [each.path, store.locate(each), each.createdAt].includes(backup))
+    if (listed !== undefined) return storedSource(store, listed, signal)
+    const which = backup ?? clusterId
+    throw new NotFoundError(`${store.location} has no backup ${which === undefined ? '' : `"${which}" `}of ${namespace}: ` +
+      'check the path. "raftmesh backup ls" lists the backups')
+  }
+  if (backup !== undefined || clusterId !== undefined) {
+    throw new InvalidArgumentError('A backup or a cluster id can only be chosen in a directory or bucket of backups: leave it out')
+  }
+  if (typeof from === 'string') return { bytes: file?.size, read: () => createReadStream(from) }
+  if (typeof from?.[Symbol.asyncIterator] === 'function') return { read: () => from }
+  throw new InvalidArgumentError(`from must be a file, a directory, s3://bucket/prefix or a stream, got ${describe(from)}`)
+}
+
+/** A backup whose first line is read. Dispose of it to close the source. */
+export interface OpenedSource extends AsyncDisposable {
+  readonly header: BackupHeader
+  readonly pieces: AsyncIterable<{ data: Uint8Array, last: boolean }>
+}
+
+/** `keys`: those of the namespace. A plain backup is sealed with them, because a node keeps it on its disk for a while. */
+export async function openSource (source: BackupSource, keys: KeyRing | undefined): Promise<OpenedSource> {
+  const input = source.read()[Symbol.asyncIterator]()
+  const close = async (): Promise<void> => { await input.return?.() }
+  const seen: Uint8Array[] = []
+  const whole = async function * (): AsyncGenerator<Uint8Array> {
+    yield * seen
+    for (let next = await input.next(); next.done !== true; next = await input.next()) yield next.value
+  }
+  const sealed = async function * (): AsyncGenerator<Uint8Array> {
+    const { header, manifest, chunks } = await openBackup(whole(), undefined)
+    yield * encodeBackup(header, manifest, chunks, keys)
+  }
+  try {
+    for (let bytes = 0; bytes <= MAX_HEADER;) {
+      const next = await input.next()
+      if (next.done === true) break
+      seen.push(copyOf(next.value))
+      bytes += next.value.length
+    }
+    const header = await readHeader(Buffer.concat(seen))
+    return { header, pieces: inPieces(header.key === undefined && keys !== undefined ? sealed() : whole()), [Symbol.asyncDispose]: close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+async function * inPieces (file: AsyncIterable<Uint8Array>): OpenedSource['pieces'] {
+  let [parts, bytes]: [Uint8Array[], number] = [[], 0]
+  for await (const part of file) {
+    for (let from = 0; from < part.length; from += PIECE_BYTES) {
+      if (bytes >= PIECE_BYTES) {
+        yield { data: Buffer.concat(parts), last: false }
+        ;[parts, bytes] = [[], 0]
+      }
+      const slice = copyOf(part.subarray(from, from + PIECE_BYTES))
+      parts.push(slice)
+      bytes += slice.length
+    }
+  }
+  yield { data: Buffer.concat(parts), last: true }
+}
