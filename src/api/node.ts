@@ -207,10 +207,23 @@ export interface DrainOptions {
   grace?: Duration | undefined
 }
 
-/** Options of {@link RaftNode.shutdown}. */
-export interface ShutdownOptions extends DrainOptions {
-  /** Also leaves all groups for good: see {@link RaftNode.stop}. Default false. */
+/** Options of {@link RaftNode.stop}. */
+export interface StopOptions {
+  /** Also leaves all groups and pools for good: see {@link RaftNode.stop}. Default false. */
   leave?: boolean | undefined
+  /** With `leave`: called with what is still missing, while the node hands its copies to other nodes of a pool. The text is for people. */
+  onProgress?: ((missing: string) => void) | undefined
+}
+
+/** Options of {@link RaftNode.shutdown}. */
+export interface ShutdownOptions extends DrainOptions, StopOptions {}
+
+/** The result of {@link RaftNode.safeToStop}. */
+export interface StopCheck {
+  /** Whether the node may stop now. */
+  readonly ok: boolean
+  /** Why not, for people: by namespace, or under `node` for the whole node. Of a pool's namespaces, only the first few are named. */
+  readonly reasons: Readonly<Record<string, string>>
 }
 
 /** How the work of a node has ended. */
@@ -290,11 +303,17 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
    * groups and continues with its data at the next start.
    *
    * With `leave`, the node first leaves its groups for good, and you may delete its disk afterwards. Use it for machines that do not come
-   * back.
+   * back. A node of a pool is drained first. The stop waits for as long as the drain makes progress, but only ten seconds for a node that
+   * can take the copies.
    *
    * @throws MembershipError if the node could not leave a group. It has stopped all the same. Keep the disk, because the group needs it
    */
-  stop: (options?: { leave?: boolean | undefined }) => Promise<void>
+  stop: (options?: StopOptions) => Promise<void>
+  /**
+   * Checks whether every group of this node keeps its majority if the node stops now, as `/safe-to-stop` of the HTTP API does. On a node
+   * that hosts for a pool, every group of the pool must be able to lose a node, and each is asked.
+   */
+  safeToStop: (options?: AbortOptions) => Promise<StopCheck>
   /**
    * Ends the node's consumers, cron workers, locks and leaderships with {@link Raft.drain}, and then stops it. Call it on SIGTERM.
    *
@@ -337,7 +356,7 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
   /** Whether {@link drain} was called. */
   readonly isDraining: boolean
   /**
-   * Leaves all groups of this node for good: see {@link Cluster.leave}.
+   * Leaves all groups and pools of this node for good: see {@link Cluster.leave} and {@link Pool.leave}.
    *
    * @throws MembershipError if the node could not leave a group. It then remains a member of that group
    */

@@ -115,6 +115,8 @@ export const BOOKKEEPING = Symbol('bookkeeping')
 export type BookkeepingTest = (key: Uint8Array, value: Uint8Array) => boolean
 /** Key of an internal option of `join`: data of another group than `clusterId` is not set aside, and `join` throws ForeignClusterError. */
 export const KEEP_OTHER_GROUP = Symbol('keep other group')
+/** Key of an internal method of a client: asks the leader once how safe its group is. */
+export const GROUP_READINESS = Symbol('group readiness')
 
 /** Internal option of `client`: the time without requests after which the client rests, in ms. See `RestingFinder`. */
 export const REST_AFTER = Symbol('rest after')

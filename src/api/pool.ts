@@ -2,6 +2,7 @@ import type { BackupOptions, PoolBackupOptions, PoolBackupProgress } from './bac
 import type { Client, ClientOptions } from './client.js'
 import type { DiskStats } from './disk.js'
 import type { JoinOptions, Preset } from './join-options.js'
+import type { ReadyOptions } from './membership.js'
 import type { PoolRestoreOperations } from './pool-restore.js'
 import type { QuotaOptions } from './quota.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -224,13 +225,38 @@ export interface Pool extends AsyncDisposable, PoolRestoreOperations {
    */
   delete: (name: string, options?: PoolDeleteOptions) => Promise<boolean>
   /**
-   * Begins to move all namespaces away from a node. It can be switched off once `status()` shows no copies on it. A node that is lost is
-   * then forgotten.
+   * Begins to move all namespaces away from a node. It can be switched off once `drained` has resolved. A node that is lost is then
+   * forgotten.
    *
    * @param node - its peer id or its name
    * @throws NotFoundError if the pool has no such node
    */
   drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>
+  /**
+   * Waits until the drain of a node has ended: other nodes have its copies, and its place in the directory if three others are up. It also
+   * resolves if the pool does not know the node any more.
+   *
+   * @param node - its peer id or its name
+   * @throws NotFoundError if the pool has no such node at the call; ConflictError if it is not draining; UnavailableError after the timeout
+   */
+  drained: (node: PeerId | string, options?: ReadyOptions) => Promise<void>
+  /**
+   * Drains this node, and waits until it is a member of no group of the pool. Its disk may be deleted then. The node can still use the
+   * pool, and `drain` with `cancel` makes it a host again.
+   *
+   * @throws MembershipError if no node can take its copies, and nothing has changed; UnavailableError after the timeout, while the drain
+   * goes on; ConflictError if somebody cancels the drain
+   */
+  leave: (options?: ReadyOptions) => Promise<void>
+  /**
+   * Waits until this node has joined the pool and caught up, and every group of the pool can lose a node: the directory and all namespaces,
+   * also those without a copy here. Then the next node may be stopped. With `replicas: 1`, it is enough that all groups respond.
+   *
+   * Each look asks the leader of every group, so call it for a deploy, and not as a probe.
+   *
+   * @throws UnavailableError with what is missing, after the timeout
+   */
+  ready: (options?: ReadyOptions) => Promise<void>
   /**
    * Resolves once each namespace has a backup of everything that was written before the call. An unchanged one gets no new backup. The
    * nodes that have the option `backups` do the work.

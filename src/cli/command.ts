@@ -1,4 +1,5 @@
 import type { Output } from './output.js'
+import type { ReachedNode } from './reach.js'
 import type { Client } from '../api/api.js'
 
 /** An option of a command. `value` names its value in the help: `MS` makes it a duration. `least` is the minimum of a number. */
@@ -44,7 +45,12 @@ export interface Parsed {
 }
 
 /** Input of every command, besides its arguments. */
-export interface RunContext { readonly signal: AbortSignal, readonly output: Output }
+export interface RunContext {
+  readonly signal: AbortSignal
+  readonly output: Output
+  /** Set if an earlier part of the command has connected to the node. That part also closes the connection. */
+  readonly reached?: { readonly node: ReachedNode, readonly startedAt: number }
+}
 
 /** Input of a command that uses a running node. */
 export interface Context extends RunContext {

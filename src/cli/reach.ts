@@ -24,7 +24,9 @@ export interface ReachedNode extends AsyncDisposable {
   /** Returns a node of this process that is connected to the running one, to reach others in its mesh. It stops when this is disposed. */
   guest: (init: ClientInit) => Promise<RaftNode>
   /** Sends a request that is for the node itself, and not for one of its namespaces. */
-  ask: (body: Pick<Request, 'compact'>, options: { timeoutMs: number, signal: AbortSignal }) => Promise<Response>
+  ask: (
+    body: Pick<Request, 'compact' | 'poolQuestion' | 'safeToStop'>, options: { timeoutMs: number, signal: AbortSignal }
+  ) => Promise<Response>
 }
 
 /** Default timeout of a request, in ms. */
@@ -54,18 +56,18 @@ export const READY_MS = 5 * 60_000
 const POLL_MS = 100
 
 /**
- * Like {@link reachNode}, but waits up to `ms` for a node on this machine that is starting, until it has joined a namespace. A deploy
- * script runs its next command before that.
+ * Like {@link reachNode}, but waits up to `ms` for a node on this machine that is starting, until it has joined a namespace, or the
+ * pool `namespace`. A deploy script runs its next command before that.
  */
 export async function reachStartingNode (
-  parsed: Parsed, { ms, signal, output }: { ms: number, signal: AbortSignal, output: Output }
+  parsed: Parsed, { ms, namespace, signal, output }: { ms: number, namespace: string, signal: AbortSignal, output: Output }
 ): Promise<ReachedNode> {
   const endsAt = systemClock.now() + ms
   for (let waits = 0; ; waits++) {
     const isOver = systemClock.now() >= endsAt
     try {
       const node = await reachNode(parsed, { signal })
-      if (isOver || node.namespaces?.length !== 0) return node
+      if (isOver || node.namespaces?.length !== 0 || node.mayBeIn(namespace)) return node
       await node[Symbol.asyncDispose]()
     } catch (error) {
       if (isOver || !(error instanceof NotRunningError)) throw error

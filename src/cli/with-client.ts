@@ -2,30 +2,28 @@ import { systemClock } from '../base/async/clock.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../errors.js'
 import { checkNamespace, isNamespace } from '../api/validate.js'
 import { keyRing } from './key-file.js'
-import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout } from './reach.js'
+import { reachNode, REQUEST_MS, requestTimeout } from './reach.js'
 import type { Command, Handler } from './command.js'
+import type { ReachedNode } from './reach.js'
 
 interface ClientUse {
   /** The command takes --timeout as the time to wait for others, not as that of a request. */
   readonly isPatient?: boolean
-  /** The command also waits for the node to start. */
-  readonly waitsForStart?: boolean
   /** The command is about the member on that node, so the other nodes of a pool cannot serve it. */
   readonly needsMember?: boolean
 }
 
 /** Makes a command that connects to a running node, and gives `handler` a client for the namespace in its first argument. */
 export function withClient (handler: Handler, use: ClientUse = {}): Command['run'] {
-  const { isPatient = false, waitsForStart = false, needsMember = false } = use
-  return async (parsed, { signal, output }) => {
-    const startedAt = systemClock.now()
+  const { isPatient = false, needsMember = false } = use
+  return async (parsed, { signal, output, reached }) => {
+    const startedAt = reached?.startedAt ?? systemClock.now()
     const [namespace] = parsed.positionals
     checkNamespace(namespace)
     const timeoutMs = isPatient ? REQUEST_MS : requestTimeout(parsed)
     const encryptionKey = await keyRing(parsed)
-    await using node = waitsForStart
-      ? await reachStartingNode(parsed, { ms: parsed.number('timeout') ?? READY_MS, signal, output })
-      : await reachNode(parsed, { signal, timeoutMs })
+    await using own = reached === undefined ? await reachNode(parsed, { signal, timeoutMs }) : undefined
+    const node = reached?.node ?? own as ReachedNode
     const init = { encryptionKey, timeoutMs, signal }
     let isHosted = true
     await using client = await node.client(namespace, init).catch(async (error: unknown) => {

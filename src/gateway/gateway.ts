@@ -92,16 +92,16 @@ function addSessions (routes: Routes, { callers }: GatewayContext, requests: Req
 
 /** Public, because the programs that ask (systemd, Kubernetes, load balancers) have no secret. So they learn no reasons. */
 function addHealthChecks (routes: Routes, context: GatewayContext): void {
-  const add = (path: string, check: () => Health): void => {
-    routes.add('GET', path, exchange => {
-      const { ok, reasons } = check()
+  const add = (path: string, check: () => Health | Promise<Health>): void => {
+    routes.add('GET', path, async exchange => {
+      const { ok, reasons } = await check()
       const isKnown = !ok && isIdentified(context, exchange)
       return json({ ok, ...(isKnown ? { reasons } : {}) }, ok ? 200 : 503)
     })
   }
   add('/health', () => checkAlive(context.node.raft))
   add('/ready', () => checkReady(context.node.raft, context.served, context.pools))
-  add('/safe-to-stop', () => checkSafeToStop(context.served))
+  add('/safe-to-stop', async () => await checkSafeToStop(context.node.raft, context.served, context.pools))
 }
 
 /** How often the gateway looks for new namespaces, closes unused clients, and advances the ids of quiet watches, in ms. */

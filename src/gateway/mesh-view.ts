@@ -14,6 +14,8 @@ export interface MemberView {
   readonly voter: boolean
   /** Whether it has answered within the last seconds. Absent while it is not known. */
   readonly answers?: boolean | undefined
+  /** Age of its last answer, in ms. `state`, `logBytes`, `disk` and `connections` are that old. Absent for this node. */
+  readonly ageMs?: number | undefined
   readonly state?: string | undefined
   /** Number of committed entries that it does not have yet, as the leader knows. */
   readonly behind?: number | undefined
@@ -101,7 +103,7 @@ export class MeshView {
   #view (cluster: Cluster): NamespaceView {
     const own = cluster.stats()
     const { namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision, otherGroups } = own
-    const leading = leader === this.node.peerId.toString() ? own : this.#known.get(`${namespace} ${leader}`)?.stats
+    const leading = leader === this.node.peerId.toString() ? own : this.#freshStats(`${namespace} ${leader}`)
     return {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
       relayed: own.relayed,
@@ -131,7 +133,12 @@ export class MeshView {
     }
     const age = now - known.at
     if (known.stats === undefined) return age < SILENT_MS ? {} : { answers: false }
-    return { answers: age < SILENT_MS, ...toFacts(known.stats) }
+    return { answers: age < SILENT_MS, ageMs: Math.round(age), ...toFacts(known.stats) }
+  }
+
+  #freshStats (key: string): ClusterStats | undefined {
+    const known = this.#known.get(key)
+    return known !== undefined && this.clock.now() - known.at < SILENT_MS ? known.stats : undefined
   }
 
   #clientOf (namespace: string): Client {

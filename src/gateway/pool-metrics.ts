@@ -1,13 +1,13 @@
 import { Gauge } from 'prom-client'
 import { raceSignal } from 'race-signal'
 import { timeLimit } from '../base/async/signals.js'
-import type { ServedPools } from './served-pools.js'
+import type { DatedStatus, ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
-import type { PoolNode, PoolStatus } from '../api/api.js'
+import type { PoolNode } from '../api/api.js'
 import type { Registry } from 'prom-client'
 
 /** The status of a pool. It is undefined if the directory has not answered. */
-export interface PoolReading { readonly pool: string, readonly status: PoolStatus | undefined }
+export interface PoolReading { readonly pool: string, readonly status: DatedStatus | undefined }
 
 /** Longest wait for a directory, in ms. Prometheus gives up after 10 s, and would lose the other metrics of the node. */
 const WAIT_MS = 3_000
@@ -15,7 +15,7 @@ const WAIT_MS = 3_000
 const roomOf = ({ disk, draining }: PoolNode): number =>
   disk === undefined || draining ? 0 : Math.max(0, disk.freeBytes - disk.reserveBytes)
 
-const gauges: ReadonlyArray<readonly [name: string, help: string, read: (status: PoolStatus) => number]> = [
+const gauges: ReadonlyArray<readonly [name: string, help: string, read: (status: DatedStatus) => number]> = [
   ['raft_pool_namespaces', 'Number of namespaces in the pool', status => status.namespaces],
   ['raft_pool_lacking', 'Number of namespaces that lack a copy', status => status.lackingCount],
   ['raft_pool_moves', 'Number of namespaces that are moving', status => status.moveCount],
@@ -28,13 +28,14 @@ const gauges: ReadonlyArray<readonly [name: string, help: string, read: (status:
   ['raft_pool_room_bytes', 'Free disk space above the reserves, on the nodes that are up and not draining',
     status => status.nodes.reduce((sum, node) => sum + roomOf(node), 0)],
   ['raft_pool_backups_behind', 'Number of namespaces whose backups are overdue or failing', status => status.backups?.behindCount ?? 0],
-  ['raft_pool_alarms', 'Number of alarms of the pool', status => status.alarms.length]
+  ['raft_pool_alarms', 'Number of alarms of the pool', status => status.alarms.length],
+  ['raft_pool_status_age_seconds', 'Age of the other metrics of the pool', status => status.ageMs / 1_000]
 ]
 
 export async function readPools (pools: ServedPools, clock: Clock): Promise<PoolReading[]> {
   return await Promise.all(pools.all().map(async pool => {
-    // The metric raft_pool_up reports the failure.
-    const status = await raceSignal(pools.status(pool), timeLimit(clock, WAIT_MS)).catch(() => undefined)
+    // The metric raft_pool_up reports a failure. A directory that is always too slow for a scrape has not failed.
+    const status = await raceSignal(pools.status(pool), timeLimit(clock, WAIT_MS)).catch(() => pools.lastSlowStatus(pool, WAIT_MS))
     return { pool: pool.name, status }
   }))
 }

@@ -6,15 +6,18 @@ import type { GatewayNode, ResolvedGatewayOptions } from './options.js'
 /** A namespace by its name in a pool. It need not exist. */
 export interface Pooled { readonly pool: Pool, readonly name: string }
 
-interface KnownStatus { readonly status: Promise<PoolStatus>, freshUntil: number }
+/** A status with its age: the time since the directory was asked for it, in ms. */
+export type DatedStatus = PoolStatus & { readonly ageMs: number }
 
-/** A status reads the whole directory. So it is used for at least this long, in ms, and for this multiple of the time that it took. */
-const FRESH_MS = 1_000
-const FRESH_FACTOR = 10
+interface Reading { readonly status: PoolStatus, readonly askedAt: number, readonly tookMs: number }
+interface Known { last?: Reading | undefined, pending?: Promise<Reading> | undefined }
+
+/** A status reads the whole directory. So it is used again for this multiple of the time that it took, within these limits in ms. */
+const REUSE = { factor: 10, minMs: 1_000, maxMs: 5_000 }
 
 /** The pools of a node that a gateway serves. */
 export class ServedPools {
-  readonly #statuses = new WeakMap<Pool, KnownStatus>()
+  readonly #statuses = new WeakMap<Pool, Known>()
 
   constructor (
     private readonly node: Pick<GatewayNode, 'pools'>, private readonly options: Pick<ResolvedGatewayOptions, 'pools'>,
@@ -46,22 +49,35 @@ export class ServedPools {
   contains (namespace: string): boolean { return this.locate(namespace) !== undefined || this.all().some(({ name }) => name === namespace) }
 
   /** Returns a recent status of a pool. Dashboards and scrapes share it. */
-  async status (pool: Pool): Promise<PoolStatus> {
-    const { clock } = this
-    const startedAt = clock.now()
-    const found = this.#statuses.get(pool)
-    if (found !== undefined && startedAt < found.freshUntil) return await found.status
-    const known: KnownStatus = { status: pool.status(), freshUntil: Infinity }
+  async status (pool: Pool): Promise<DatedStatus> {
+    const known = this.#statuses.get(pool) ?? {}
     this.#statuses.set(pool, known)
+    const { last } = known
+    if (last !== undefined) {
+      const reuseMs = Math.min(REUSE.maxMs, Math.max(REUSE.minMs, REUSE.factor * last.tookMs))
+      if (this.clock.now() < last.askedAt + last.tookMs + reuseMs) return this.#dated(last)
+    }
+    return this.#dated(await (known.pending ??= this.#read(pool, known).finally(() => { known.pending = undefined })))
+  }
+
+  /** Returns the last status of a pool whose directory takes longer than `ms` to read. Undefined if the last attempt has failed. */
+  lastSlowStatus (pool: Pool, ms: number): DatedStatus | undefined {
+    const last = this.#statuses.get(pool)?.last
+    return last !== undefined && last.tookMs >= ms ? this.#dated(last) : undefined
+  }
+
+  async #read (pool: Pool, known: Known): Promise<Reading> {
+    const askedAt = this.clock.now()
     try {
-      const status = await known.status
-      known.freshUntil = clock.now() + Math.max(FRESH_MS, FRESH_FACTOR * (clock.now() - startedAt))
-      return status
+      const status = await pool.status()
+      return known.last = { status, askedAt, tookMs: this.clock.now() - askedAt }
     } catch (error) {
-      known.freshUntil = 0
+      known.last = undefined
       throw error
     }
   }
+
+  #dated ({ status, askedAt }: Reading): DatedStatus { return { ...status, ageMs: Math.round(this.clock.now() - askedAt) } }
 
   /** Makes the next status show a change that was made through this gateway. */
   changed (pool: Pool): void { this.#statuses.delete(pool) }

@@ -1,17 +1,25 @@
-import { ClosedError } from '../errors.js'
+import { ClosedError, NotFoundError } from '../errors.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
+import { FreshRuns } from '../base/async/fresh-runs.js'
+import { checkReady } from '../api/ready-options.js'
 import { checkNamespace } from '../api/validate.js'
 import { resolveKeyRing } from '../api/options.js'
 import { PoolAdmin } from './admin.js'
 import { PoolRestorer } from './restore/restorer.js'
+import { Departures } from './departures.js'
 import { Directory } from './directory.js'
 import { Handles } from './handles.js'
 import { Host } from './host.js'
 import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
+import { describeShortfalls, PoolReadiness } from './readiness.js'
 import { DirectorySeat } from './seat.js'
+import { waitUntil } from './wait.js'
 import { Workers } from './workers/workers.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
+import type { CheckOptions, Shortfall } from './readiness.js'
+import type { ReadyOptions } from '../api/membership.js'
+import type { Clock } from '../base/async/clock.js'
 import type {
   Client, Pool as PoolApi, PoolClientOptions, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions,
   PoolPlacement, PoolStatus, PoolWorker, PoolWorkFunction, PoolWorkOptions
@@ -22,6 +30,9 @@ import type {
 } from '../api/pool-restore.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
+
+/** Longest rest between two checks for a stop, in ms. */
+const STOP_CHECK_REST_MS = 1_000
 
 /**
  * Makes a node a part of a pool. It does not wait for the directory, which may still have to form.
@@ -45,6 +56,11 @@ export async function createPool (ports: PoolPorts, name: string, given: PoolOpt
   return pool
 }
 
+/** Returns why a pool is not ready for a deploy of another node, or undefined if it is. */
+export async function whyNotReadyOn (pool: PoolApi, node: string, options: AbortOptions): Promise<string | undefined> {
+  return await (pool as Pool).whyNotReady({ ...options, node })
+}
+
 /** A pool on one node: see {@link PoolApi}. */
 export class Pool implements PoolApi {
   /** All parts use this client, also on a member, because the planner may change which nodes are members. */
@@ -55,6 +71,11 @@ export class Pool implements PoolApi {
   readonly #workers: Workers
   readonly #restorer: PoolRestorer
   readonly #host: Host | undefined
+  readonly #clock: Clock
+  readonly #readiness: PoolReadiness
+  /** Shared, because anybody may ask `/safe-to-stop`. */
+  #stopChecks: FreshRuns<Shortfall[]> | undefined
+  readonly departures: Departures
   #stopping: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
@@ -72,6 +93,9 @@ export class Pool implements PoolApi {
       keysOf: name => resolveKeyRing(options.optionsOf(name).join.encryptionKey),
       onAdopted: name => { this.#handles.distrust(name) }
     })
+    this.#clock = clock
+    this.#readiness = new PoolReadiness({ ports, client, directory, options })
+    this.departures = new Departures({ ports, client, directory, admin, seat })
     this.#handles = new Handles({ ports, directory, admin, options })
     this.#workers = new Workers({ ports, directory, handles: this.#handles })
     this.#host = seat === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, seat, options })
@@ -79,7 +103,10 @@ export class Pool implements PoolApi {
 
   get isClosed (): boolean { return this.#stopping !== undefined }
 
-  async start (): Promise<void> { await this.#host?.start() }
+  async start (): Promise<void> {
+    await this.#host?.start()
+    this.departures.start()
+  }
 
   async open (name: string, options: PoolOpenOptions = {}): Promise<Client> {
     refuseMachine(options)
@@ -115,6 +142,42 @@ export class Pool implements PoolApi {
   async backup (options?: PoolBackupOptions): Promise<PoolBackupProgress> { return await this.#open.backup(options) }
   async status (options?: AbortOptions): Promise<PoolStatus> { return await this.#open.status(options) }
 
+  async ready (options?: ReadyOptions): Promise<void> {
+    const limits = { ...checkReady(options), failure: `${this.name} is not ready` }
+    await waitUntil(this.#clock, async signal => await this.whyNotReady({ signal }), limits)
+  }
+
+  /** Looks once. Returns undefined if the pool is ready. */
+  async whyNotReady (options: Pick<CheckOptions, 'node' | 'signal'>): Promise<string | undefined> {
+    this.#checkOpen()
+    return describeShortfalls(this.name, await this.#readiness.check({ ...options, purpose: 'ready' }))
+  }
+
+  /** Returns what keeps this node from stopping. The pool needs nothing of a node that hosts nothing. */
+  async shortfallsForStop (isUncounted: CheckOptions['isUncounted']): Promise<Shortfall[]> {
+    if (this.seat === undefined) return []
+    const check = async (): Promise<Shortfall[]> => await this.#readiness.check({ purpose: 'stop', isUncounted })
+    return await (this.#stopChecks ??= new FreshRuns(this.#clock, STOP_CHECK_REST_MS, check)).run()
+  }
+
+  async drained (node: PeerId | string, options?: ReadyOptions): Promise<void> {
+    const [given, limits] = [String(node), checkReady(options, 'drained')]
+    let wasKnown = false
+    await waitUntil(this.#clock, async signal => {
+      this.#checkOpen()
+      const { missing, isKnown } = await this.departures.progress(given, { signal })
+      // Otherwise a mistyped name would count as drained.
+      if (!isKnown && !wasKnown) throw new NotFoundError(`The pool ${this.name} has no node "${given}": its status lists the nodes`)
+      wasKnown = true
+      return missing
+    }, { ...limits, failure: `Node ${given} is not drained` })
+  }
+
+  async leave (options?: ReadyOptions): Promise<void> {
+    this.#checkOpen()
+    await this.departures.leave(checkReady(options, 'leave'))
+  }
+
   async delete (name: string, options?: PoolDeleteOptions): Promise<boolean> {
     const existed = await this.#open.delete(name, options)
     await this.#handles.forget(name)
@@ -131,6 +194,7 @@ export class Pool implements PoolApi {
     // The workers first, because their functions may use the handles and copies while they end.
     this.#stopping ??= this.#workers.close().then(async () => {
       await Promise.all([this.#host?.stop(), this.seat?.stop(), this.#handles.close()])
+      await this.departures.stop()
       await this.#client.close()
     })
     await this.#stopping

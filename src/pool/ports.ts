@@ -15,7 +15,7 @@ export interface PoolMemory {
 
 /** Everything that a pool needs from its node. */
 export interface PoolPorts {
-  readonly raft: Pick<Raft, 'join' | 'client' | 'dropData'> & Partial<Pick<Raft, 'failure'>>
+  readonly raft: Pick<Raft, 'join' | 'client' | 'dropData'> & Partial<Pick<Raft, 'failure' | 'joined'>>
   readonly adoption: AdoptionPorts
   /** Peer id and name of this node. */
   readonly self: string

@@ -183,7 +183,9 @@ class Supervisor implements Contents {
     this.#seatsAt = clock.now() - SEATS_MS + 1_000
     const leaver = spare.find(({ peer }) => votes.get(peer) === false) ?? spare.at(0)
     const seats = [...wanted.map(peer => seat(peer, 'member')), ...leaver === undefined ? [] : [seat(leaver.peer, 'client')]]
-    if (!await this.#write([], seats, signal) || leaver?.state !== 'lost') return
+    // A node that is up leaves by itself. One that is down and draining would keep all later nodes from leaving.
+    const isGone = leaver?.state === 'lost' || (leaver?.state === 'down' && leaver.draining)
+    if (!await this.#write([], seats, signal) || !isGone) return
     await client.removeServer(leaver.peer, { signal, expectedIndex: configurationIndex })
   }
 

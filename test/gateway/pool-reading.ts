@@ -12,6 +12,7 @@ export const poolReading: PoolReading = {
     lackingCount: 2,
     moves: [],
     moveCount: 0,
-    alarms: []
+    alarms: [],
+    ageMs: 2_500
   }
 }

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { membershipCommands } from '../../../src/cli/commands/membership.js'
-import { checkLeave, checkReady } from '../../../src/node/member/membership/member-changes.js'
+import { checkLeave } from '../../../src/node/member/membership/member-changes.js'
+import { checkReady } from '../../../src/api/ready-options.js'
 import { checkVerify } from '../../../src/node/protocol/verification.js'
 import type { Context, Parsed } from '../../../src/cli/command.js'
 import type { LeaveOptions, ReadyOptions, VerifyOptions } from '../../../src/api/api.js'
@@ -12,12 +13,12 @@ vi.mock('../../../src/cli/reach.js', async original => ({ ...await original<obje
 it.each([['ready', 7 * 24 * 60], ['leave', 7 * 24 * 60], ['verify', 10]] as const)('raftmesh %s --timeout 30d waits as long as it can', async (name, minutes) => {
   const checked: Array<{ timeoutMs: number }> = []
   const client = {
-    ready: async (options: ReadyOptions) => checked.push(checkReady(options, ['member'])),
+    ready: async ({ timeout }: ReadyOptions) => checked.push(checkReady({ timeout })),
     leave: async (_: string, options: LeaveOptions) => checked.push(checkLeave(options)),
     verify: async (options: VerifyOptions) => ({ index: checked.push(checkVerify(options)), ok: true, members: [] }),
     [Symbol.asyncDispose]: async () => {}
   }
-  reachNode.mockResolvedValue({ peerId: 'A', client: async () => client, [Symbol.asyncDispose]: async () => {} })
+  reachNode.mockResolvedValue({ peerId: 'A', mayBeIn: () => false, client: async () => client, [Symbol.asyncDispose]: async () => {} })
   const parsed = { positionals: ['/raft/a'], flag: () => false, text: () => undefined, list: () => [], number: () => 30 * 86_400_000 }
   const context = { signal: new AbortController().signal, output: { out: () => {}, err: () => {} } }
   expect(await membershipCommands[name].run(parsed as unknown as Parsed, context as unknown as Context)).toBe(0)

@@ -5,6 +5,7 @@ import { printLines, table, toJson } from '../output.js'
 import { READY_MS } from '../reach.js'
 import { reach, rights } from '../shared-options.js'
 import { withClient } from '../with-client.js'
+import { leavePool, poolOrGroup, removeFromPool, safeToStopCommands, waitForPool } from './pool-members.js'
 import type { Client, MemberChangeOptions, VoteResult } from '../../api/api.js'
 import type { Command, Context, OptionSpec, Parsed } from '../command.js'
 
@@ -128,20 +129,20 @@ export const membershipCommands = {
   },
   'member remove': {
     positionals: ['NS', 'PEER'],
-    summary: 'remove a member; it can only return after "member add"',
+    summary: 'remove a member; it can only return after "member add". A node of a pool is drained first',
     options: change,
-    run: withClient(changeMembers)
+    run: poolOrGroup(removeFromPool, withClient(changeMembers))
   },
   leave: {
     positionals: ['NS'],
-    summary: 'make the node of --data leave the group for good; afterwards its data may be deleted',
+    summary: 'make the node of --data leave the group or pool for good; afterwards its data may be deleted',
     options: {
       ...rights,
       ...reach,
       force: { type: 'boolean', help: 'leave even if the group refuses or cannot be reached' },
-      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000, at most 7d)' }
+      timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 30000, for a pool none; at most 7d)' }
     },
-    run: withClient(leaveGroup, { isPatient: true, needsMember: true })
+    run: poolOrGroup(leavePool, withClient(leaveGroup, { isPatient: true, needsMember: true }))
   },
   transfer: {
     positionals: ['NS'],
@@ -153,12 +154,13 @@ export const membershipCommands = {
   },
   ready: {
     positionals: ['NS'],
-    summary: 'wait until the node of --data has caught up and the group can lose a voter, so that the next node may be redeployed',
+    summary: 'wait until the node of --data has caught up and the group, or each group of a pool, can lose a voter',
     options: {
       ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000, at most 7d)' }
     },
-    run: withClient(waitUntilReady, { isPatient: true, waitsForStart: true, needsMember: true })
+    run: poolOrGroup(waitForPool, withClient(waitUntilReady, { isPatient: true, needsMember: true }), { waitsForStart: true })
   },
+  ...safeToStopCommands,
   verify: {
     positionals: ['NS'],
     summary: 'have all members check their data and compare their states now; ends with 1 unless all agree',

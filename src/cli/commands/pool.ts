@@ -1,22 +1,23 @@
-import { setTimeout as pause } from 'node:timers/promises'
 import { checkNamespace } from '../../api/validate.js'
 import { mebibytes } from '../../base/values.js'
-import { ConflictError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
-import { isTransient } from '../../recipes/shared/waiting.js'
+import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { progressOf, readShare } from '../../pool/drain-progress.js'
 import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
+import { askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, requestTimeout } from '../reach.js'
 import { reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
-import type { PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
+import type { Client, PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
 import type { PoolBackupProgress } from '../../api/backup.js'
 import type { PoolAdmin } from '../../pool/admin.js'
+import type { DrainProgress } from '../../pool/drain-progress.js'
 import type { Command, Parsed, RunContext } from '../command.js'
+import type { ReachedNode } from '../reach.js'
 
-type PoolHandler = (admin: PoolAdmin, parsed: Parsed, context: RunContext & { readonly json: boolean }) => Promise<number>
+interface PoolContext extends RunContext { readonly json: boolean, readonly node: ReachedNode, readonly directory: Client }
+type PoolHandler = (admin: PoolAdmin, parsed: Parsed, context: PoolContext) => Promise<number>
 
-/** Time between two looks at a node that is being drained, in ms. */
-const DRAIN_POLL_MS = 1_000
 const PAGE = 1_000
 
 /** Makes a command that gives `handler` the pool in its first argument. */
@@ -28,7 +29,9 @@ function withPool (handler: PoolHandler): Command['run'] {
     const init = { encryptionKey: await keyRing(parsed), timeoutMs: requestTimeout(parsed), signal }
     const { withPoolAdmin } = await import('../reach-pool.js')
     await using node = await reachNode(parsed, { signal })
-    return await withPoolAdmin(node, pool, init, async admin => await handler(admin, parsed, { ...context, json: parsed.flag('json') }))
+    return await withPoolAdmin(node, pool, init, async (admin, directory) => {
+      return await handler(admin, parsed, { ...context, json: parsed.flag('json'), node, directory })
+    })
   }
 }
 
@@ -126,34 +129,34 @@ const drainNode: PoolHandler = async (admin, parsed, context) => {
     output.out(json ? toJson({ node, draining: !cancel }) : `${node} ${cancel ? 'takes copies again' : 'is draining'}`)
     return 0
   }
-  await untilEmpty(admin, node, context).catch((error: unknown) => {
+  const keepsSeat = await untilEmpty(admin, node, context).catch((error: unknown) => {
     if (!signal.aborted) throw error
     throw new UnavailableError(`${node} is not empty yet, and its drain goes on: "raftmesh pool status" shows it, and --cancel ends it`)
   })
-  output.out(json ? toJson({ node, draining: true, copies: 0 }) : `${node} is empty, and may be stopped`)
+  const verdict = keepsSeat
+    ? `but the directory still needs it, as the pool has too few other nodes: run "raftmesh leave ${context.directory.namespace}" on it`
+    : 'and may be stopped'
+  output.out(json ? toJson({ node, draining: true, copies: 0, mayStop: !keepsSeat }) : `${node} is empty, ${verdict}`)
   return 0
 }
 
-/** Prints the progress of a drain until the node has no copies. A lost node is forgotten then. */
-async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, json }: Parameters<PoolHandler>[2]): Promise<void> {
-  let shown = ''
-  const show = (fields: object, text: string): void => {
-    if (text !== shown) output.err(json ? toJson({ level: 'info', node: given, ...fields }) : `raftmesh: ${text}`)
-    shown = text
+/** Prints the progress of a drain until it has ended. Resolves with whether the node is up, and still a member of the directory. */
+async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, json, node, directory }: PoolContext): Promise<boolean> {
+  let last = undefined as DrainProgress | undefined
+  const look = async (limit: AbortSignal): Promise<string | undefined> => {
+    // The node answers also after its own drain has taken the directory off it.
+    const answer = await askAboutPool(node, { pool: directory.namespace, drain: given }, limit)
+    last = typeof answer === 'string'
+      ? progressOf(await readShare(admin, directory, given, { signal: limit }))
+      : { ...answer, missing: answer.missing.at(0) }
+    return last.missing
   }
-  for (;; await pause(DRAIN_POLL_MS, undefined, { signal })) {
-    try {
-      const { nodes, alarms } = await admin.status({ signal })
-      const node = nodes.find(({ peer }) => peer === given) ?? nodes.find(({ name }) => name === given)
-      if (node?.draining === false) throw new ConflictError(`Somebody has cancelled the drain of ${given}: do not stop that node`)
-      if (node === undefined || node.copies === 0) return
-      show({ copies: node.copies, alarms }, [`copies left on ${given}: ${node.copies}.`, ...alarms].join(' '))
-    } catch (error) {
-      // The directory itself may move off the node.
-      if (signal.aborted || !isTransient(error)) throw error
-      show({ error: error.message }, `the status is not known now: ${error.message}`)
-    }
+  const onProgress = (missing: string): void => {
+    output.err(json ? toJson({ level: 'info', node: given, copies: last?.copies, alarms: last?.alarms, missing }) : `raftmesh: ${missing}`)
   }
+  await waitInCommand(look, { timeoutMs: Infinity, signal, onProgress, failure: `${given} is not empty` })
+  if (last?.isMember !== true) return false
+  return (await admin.status({ signal })).nodes.some(({ peer, name, state }) => (peer === given || name === given) && state === 'up')
 }
 
 /** The option `--timeout` of a command that waits for the pool. */

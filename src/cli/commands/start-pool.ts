@@ -33,9 +33,6 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
   const namespaces = parsed.list('namespace')
   const own = namespaces.find(namespace => namespace === pool || namespace.slice(0, namespace.lastIndexOf('/')) === pool)
   if (own !== undefined) throw new UsageError(`${own} belongs to the pool, which chooses its nodes: leave out --namespace ${own}`, 'start')
-  if (parsed.flag('leave')) {
-    throw new UsageError('--leave does not work with --pool: empty the node with "raftmesh pool drain" before you stop it', 'start')
-  }
   const idle = namespaces.length === 0 ? firstGiven(ONLY_FOR_NAMESPACES) : undefined
   if (idle !== undefined) throw new UsageError(`--${idle} has no effect on a pool: leave it out, or add a --namespace`, 'start')
 

@@ -129,7 +129,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   }
   const leave = parsed.flag('leave')
   tell('stopping', { leave }, () => [leave ? 'stopping: leaving the groups for good' : 'stopping: handing leadership over'])
-  await node.stop({ leave })
+  await node.stop({ leave, onProgress: missing => { tell('leaving', { pool: poolName, missing }, () => [`${poolName}: ${missing}`]) } })
   tell('stopped', {}, () => ['stopped'])
   return failed ? 1 : 0
 }
@@ -320,7 +320,7 @@ const startOptions = withEnvironment({
   'snapshot-trailing': { type: 'string', value: 'N', help: 'log entries to keep behind a snapshot (default 10240)' },
   'snapshot-retain': { type: 'string', value: 'N', help: 'number of snapshots to keep (default 3)' },
   'no-repair': { type: 'boolean', help: 'let a namespace fail if its data is damaged, and do not get it again from the other members' },
-  leave: { type: 'boolean', help: 'leave the groups for good when stopped: for machines whose disk does not come back' },
+  leave: { type: 'boolean', help: 'leave the groups and the pool for good when stopped: for machines whose disk does not come back' },
   ...keyFile,
   'token-file': {
     type: 'string', value: 'FILE',

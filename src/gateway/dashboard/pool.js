@@ -4,12 +4,14 @@ import { bytes, count, labelsOf, plural } from './format.js'
 import { refreshing } from './refresh.js'
 
 const REFRESH_MS = 2_000
+/** Age from which a status is marked as old, in ms. */
+const OLD_MS = 5_000
 /** The last status of each pool by its name, or the error of the last request. */
 const pools = new Map()
 
 async function load (app) {
   await Promise.all(app.pools.map(async pool => {
-    pools.set(pool, await request('pool', { query: { pool } }).then(status => ({ status }), error => ({ error })))
+    pools.set(pool, await request('pool', { query: { pool } }).then(status => ({ status, at: performance.now() }), error => ({ error })))
   }))
   app.draw()
 }
@@ -106,13 +108,15 @@ function drawMoves ({ moves, moveCount }, labelOf) {
 }
 
 function drawPool (app, name) {
-  const { status, error } = pools.get(name) ?? {}
+  const { status, at, error } = pools.get(name) ?? {}
   const heading = el('h2', null, name)
   if (error !== undefined) return [heading, el('p', { class: 'warning bad' }, el('strong', null, 'The status cannot be read'), el('span', null, error.message))]
   if (status === undefined) return [heading, el('p', { class: 'empty' }, 'Loading…')]
   const labelOf = labelsOf(status.nodes)
+  const ageMs = status.ageMs + performance.now() - at
   return [
     el('h2', null, name, el('span', { class: 'note' }, `${plural(status.replicas, 'copy', 'copies')} of each namespace`)),
+    ...ageMs < OLD_MS ? [] : [el('p', { class: 'warning' }, el('span', null, `This status is ${count(Math.round(ageMs / 1_000))} s old`))],
     ...status.alarms.map(alarm => el('p', { class: 'warning bad' }, el('span', null, alarm))),
     drawFigures(status),
     drawNodes(app, status, labelOf),

@@ -49,7 +49,8 @@ const status = z.object({
   moveCount: z.int(),
   backups: z.object({ behind: z.array(z.string()), behindCount: z.int() }).optional()
     .describe('The first 100 namespaces whose backups are overdue or failing. Absent if no node makes backups'),
-  alarms: z.array(z.string())
+  alarms: z.array(z.string()),
+  ageMs: z.int().describe('Time since the directory was asked for this status, in ms')
 })
 
 const noSuchName = { description: 'The pool has no such namespace' }

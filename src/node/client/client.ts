@@ -8,10 +8,11 @@ import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { commandSetOf } from '../../base/command-set.js'
 import { KvHandle } from '../handle/handle.js'
-import { checkLeave, checkReady, encodeChanges, memberChanges, requestVote } from '../member/membership/member-changes.js'
+import { checkLeave, encodeChanges, memberChanges, requestVote } from '../member/membership/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/requests/when-ready.js'
-import { checkPeer, checkPeerOrAddress } from '../../api/options.js'
+import { checkPeer, checkPeerOrAddress, GROUP_READINESS } from '../../api/options.js'
+import { checkReady } from '../../api/ready-options.js'
 import { printableName } from '../../api/node-name.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
@@ -40,6 +41,7 @@ import type { SessionInit } from '../handle/session.js'
 import type { Action, ClientInit, ClientRequestOptions, Read } from './client-requests.js'
 import type { BackupManifest } from '../../backup/backup-file.js'
 import type { SnapshotReader } from '../../backup/backup.js'
+import type { Readiness } from '../../formation/index.js'
 import type { PeerInfo, SnapshotPart } from '../../wire/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
@@ -304,6 +306,11 @@ export class Client extends KvHandle implements ClientApi {
   async leave (member: PeerId | string, options?: LeaveOptions): Promise<void> {
     const { force, ...limits } = checkLeave(options)
     await this.#administer('leaving', { leave: { force } }, () => {}, { ...limits, write: true, at: checkPeer(member, 'member') })
+  }
+
+  async [GROUP_READINESS] ({ signal }: AbortOptions): Promise<Readiness> {
+    const read: Read<Readiness> = (response, peer) => requireField(response.readiness, 'how the group stands', peer)
+    return await this.#requests.request('ready', { ready: { group: true } }, read, { signal })
   }
 
   async ready ({ member, ...options }: ReadyOptions & { member?: PeerId | string } = {}): Promise<void> {

@@ -1,3 +1,4 @@
+import type { NodePools } from './node-pools.js'
 import type { AddressBook } from './address-book.js'
 import type { AddressNotes } from './address-notes.js'
 import type { ClientOptions } from '../../api/api.js'
@@ -138,6 +139,9 @@ export interface NodeContext {
   readonly balancer?: LeaderBalancing | undefined
   /** Returns whether this is the node's operator token, which gives a client the node's own rights. */
   readonly isOperator?: (token: string) => boolean
+  readonly pools?: NodePools | undefined
+  /** Returns the reasons why this node should not stop now. */
+  readonly objectionsToStop?: () => Promise<ReadonlyArray<{ readonly namespace?: string, readonly why: string }>>
   /** Limits the polls of peers that wait on this node. */
   readonly polls: PollLimit
   /** Limits the pages of rows and leases that this node reads for peers at the same time. */

@@ -3,9 +3,11 @@ import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
+import { raceSignal } from 'race-signal'
 import { systemClock } from '../../base/async/clock.js'
-import { InvalidArgumentError, UnavailableError } from '../../errors.js'
-import { checkBoolean, checkOptions, warnOfIgnored } from '../../base/arguments.js'
+import { InvalidArgumentError, MembershipError, UnavailableError } from '../../errors.js'
+import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { checkReady } from '../../api/ready-options.js'
 import { checkAddresses } from '../../api/address.js'
 import { loadNodeKey, openNodeStore } from '../../storage/index.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
@@ -26,14 +28,15 @@ import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
 import { RelayService } from '../relay/relay-service.js'
 import { resolveRelay } from '../../api/relay.js'
-import { dialPeer, isDiskStalled, nodeKeys, raftService } from './raft-service.js'
+import { dialPeer, isDiskStalled, nodeKeys, poolsOf, raftService, whyNotStop } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, Raft,
   RaftNode as RaftNodeApi, RaftNodeEvents
 } from '../../api/api.js'
-import type { Drained, ShutdownOptions } from '../../api/node.js'
+import type { Drained, ShutdownOptions, StopCheck, StopOptions } from '../../api/node.js'
+import type { AbortOptions } from '../../base/async/signals.js'
 import type { ResolvedRelayOptions } from '../../api/relay.js'
 import type { RelayComponents } from '../relay/relay-context.js'
 import type { EntryPoint } from '../../formation/index.js'
@@ -205,8 +208,6 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
 class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   readonly #dialer: BootstrapDialer
   readonly #logger: NodeLogger
-  /** Undefined while a pool is being opened. */
-  readonly #pools = new Map<string, Pool | undefined>()
   #stopped: Promise<void> | undefined
   // libp2p does not dial the peers that mDNS finds.
   readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
@@ -253,6 +254,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   }
 
   get raft (): Raft { return this.libp2p.services.raft }
+  get #pools (): Map<string, Pool | undefined> { return poolsOf(this.raft).byName }
   get peerId (): PeerId { return this.libp2p.peerId }
   addresses (): Multiaddr[] { return this.libp2p.getMultiaddrs() }
   bootstrap (): BootstrapStatus[] { return this.#dialer.status() }
@@ -282,20 +284,28 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     }
   }
 
-  pools (): PoolApi[] { return [...this.#pools.values()].filter((pool): pool is Pool => pool?.isClosed === false) }
+  pools (): PoolApi[] { return poolsOf(this.raft).all() }
 
-  async stop (options: { leave?: boolean } = {}): Promise<void> {
-    warnOfIgnored(options, 'stop', ['leave'])
+  async safeToStop (options: AbortOptions = {}): Promise<StopCheck> {
+    checkSignal(options, 'safeToStop')
+    const objections = await raceSignal(whyNotStop(this.raft), options.signal)
+    return { ok: objections.length === 0, reasons: Object.fromEntries(objections.map(({ namespace = 'node', why }) => [namespace, why])) }
+  }
+
+  async stop (options: StopOptions = {}): Promise<void> {
+    warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
     const { leave = false } = options
-    this.#stopped ??= this.#stopOnce(leave)
+    const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
+    this.#stopped ??= leave ? this.#leaveAndStop(onProgress) : this.#stopOnce(false)
     await this.#stopped
   }
 
   async shutdown (options: ShutdownOptions = {}): Promise<Drained> {
-    checkOptions(options, ['grace', 'leave'], 'the options of shutdown')
+    checkOptions(options, ['grace', 'leave', 'onProgress'], 'the options of shutdown')
+    const { onProgress } = checkReady({ onProgress: options.onProgress })
     const leave = checkBoolean(options.leave, false, 'leave')
     const drained = await this.raft.drain({ grace: options.grace })
-    await this.stop({ leave })
+    await this.stop({ leave, onProgress })
     return drained
   }
 
@@ -309,6 +319,16 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     // The copies of a pool come and go all the time, and the node also answers without them.
     const own = raft.namespaces().filter(namespace => !pools.some(([pool]) => namespace === pool || namespace.startsWith(`${pool}/`)))
     return own.every(namespace => whyNotServing(raft.joined(namespace) as Cluster) === undefined)
+  }
+
+  async #leaveAndStop (onProgress: StopOptions['onProgress']): Promise<void> {
+    const pools = poolsOf(this.raft).all()
+    const drains = await Promise.allSettled(pools.map(async pool => { await pool.departures.leaveBeforeStop(onProgress) }))
+    await this.#stopOnce(true)
+    const failures = drains.flatMap(drain => drain.status === 'rejected' ? [drain.reason as Error] : [])
+    if (failures.length === 0) return
+    const reasons = failures.map(({ message }) => message).join('; ')
+    throw new MembershipError(`This node could not hand over all its copies, so keep its disk. ${reasons}`, { cause: failures[0] })
   }
 
   async #stopOnce (leave: boolean): Promise<void> {

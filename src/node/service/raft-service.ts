@@ -44,6 +44,8 @@ import { registerMetrics } from './metrics.js'
 import { DirectPaths } from '../peers/direct-paths.js'
 import { Introductions } from '../peers/introductions.js'
 import { PeerDialer } from '../peers/peer-dialer.js'
+import { NodePools } from '../peers/node-pools.js'
+import { objectionsToStop } from './safe-to-stop.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
@@ -68,6 +70,7 @@ import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { NodeKeys } from '../relay/relay-context.js'
 import type { RelayService } from '../relay/relay-service.js'
+import type { Objection } from './safe-to-stop.js'
 import type { RescueSocket } from './rescue-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
 import type { RequestSender } from '../member/requests/command-handlers.js'
@@ -124,6 +127,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
   readonly #deleted = new Set<string>()
+  /** The namespaces that `join` was ever called for, and whether that call is still running. */
+  readonly #isLoading = new Map<string, boolean>()
+  readonly pools = new NodePools()
   readonly #clients = new Set<Client>()
   /** Clients that rest are here instead, so that they go once the program has dropped them. */
   readonly #restingClients = new WeakMembers<Client>()
@@ -314,6 +320,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         lastDialFailure: peer => dialer.lastFailure(peer),
         exchange,
         joins: new JoinLimit(clock, limits.joins),
+        pools: this.pools,
+        objectionsToStop: async () => await this.objectionsToStop(),
         isOperator: token => isSecret(token, this.#init.operatorToken),
         polls: new PollLimit(limits.watches),
         scans: new PollLimit(limits.scans, SCANS),
@@ -460,6 +468,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       })
     })
     this.#hosts.set(namespace, host)
+    this.#isLoading.set(namespace, true)
     this.relays?.onKeys()
     this.#deleted.delete(namespace)
     this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
@@ -470,6 +479,10 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       await host.close()
       throw error
+    } finally {
+      // A pool may go through any number of names.
+      if (this.pools.contains(namespace)) this.#isLoading.delete(namespace)
+      else this.#isLoading.set(namespace, false)
     }
     host.formationEvents.open()
     return host.cluster
@@ -485,13 +498,32 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
 
   async leaveAll (options?: LeaveOptions): Promise<void> {
     const limits = checkLeave(options)
-    const hosts = [...this.#hosts.values()]
+    // A pool takes its node out of its groups. Only force leaves them without a drain.
+    const hosts = [
+      ...limits.force ? [] : this.pools.all().map(pool => pool.departures),
+      ...[...this.#hosts.values()].filter(({ member }) => limits.force || !this.pools.contains(member.namespace))
+    ]
     const results = await Promise.allSettled(hosts.map(async host => { await host.leave(limits) }))
     const failures = results.flatMap(result => result.status === 'rejected' ? [result.reason as Error] : [])
     if (failures.length === 0) return
     const reasons = failures.map(({ message }) => message).join('; ')
     throw new MembershipError(`This node could not leave ${failures.length} of its ${hosts.length} groups, so keep its disk: ${reasons}`, {
       cause: failures[0]
+    })
+  }
+
+  hasOpened (namespace: string): boolean { return this.#isLoading.has(namespace) }
+
+  async objectionsToStop (): Promise<Objection[]> {
+    const { running, pools } = this
+    // A relay, and a node that is only a client, open nothing.
+    const opensGroups = running?.store !== undefined && this.relays?.stats() === undefined
+    return await objectionsToStop({
+      pools,
+      isStarting: () => opensGroups && this.#isLoading.size + pools.byName.size + this.#clients.size === 0,
+      clusters: () => [...this.#hosts.values()].map(({ cluster }) => cluster),
+      isLoading: namespace => this.#isLoading.get(namespace) === true,
+      hasFailed: () => this.failure !== undefined
     })
   }
 
@@ -667,6 +699,20 @@ export function raftService (
 
 /** Returns the keys of a node's namespaces and clients. */
 export const nodeKeys = (raft: Raft | undefined): NodeKeys => raft instanceof RaftService ? raft.keys() : { joined: [], clients: [] }
+
+/** Returns the pools of a node. */
+export const poolsOf = (raft: Raft): NodePools => raft instanceof RaftService ? raft.pools : new NodePools()
+
+/** Returns whether the node has joined a namespace since its start, even if it has left or closed it since. */
+export const hasOpened = (raft: Raft, namespace: string): boolean => raft instanceof RaftService && raft.hasOpened(namespace)
+
+/** Returns the reasons why a node should not stop now. */
+export async function whyNotStop (raft: Raft): Promise<Objection[]> {
+  if (raft instanceof RaftService) return await raft.objectionsToStop()
+  const clusters = (): Cluster[] => raft.namespaces().flatMap(namespace => raft.joined(namespace) ?? [])
+  const never = (): boolean => false
+  return await objectionsToStop({ pools: new NodePools(), clusters, isStarting: never, isLoading: never, hasFailed: never })
+}
 
 /** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
 export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftService && raft.running?.node.health?.isStalled === true

@@ -146,6 +146,7 @@ export function requestBytes (r: Request): number {
   if (r.listen !== undefined) size += textBytes(r.listen.topic)
   if (r.formation !== undefined) size += r.formation.message.byteLength
   if (r.join !== undefined) size += r.join.body.byteLength + r.join.publicKey.byteLength + r.join.signature.byteLength
+  if (r.poolQuestion !== undefined) size += textBytes(r.poolQuestion.pool, r.poolQuestion.drain ?? '', r.poolQuestion.leave ?? '')
   if (r.members?.name !== undefined) size += textBytes(r.members.name)
   if (r.transfer?.peer !== undefined) size += textBytes(r.transfer.peer)
   if (r.changePolicy !== undefined) size += r.changePolicy.prefix.byteLength + textBytes(r.changePolicy.peer, r.changePolicy.role)
@@ -172,6 +173,7 @@ export function responseBytes (r: Response): number {
   }
   if (r.failure !== undefined) size += textBytes(r.failure.name, r.failure.message, r.failure.leader ?? '')
   if (r.compaction !== undefined) size += textBytes(r.compaction.phase, r.compaction.error ?? '')
+  if (r.outstanding !== undefined) size += textBytes(...r.outstanding.missing, ...r.outstanding.alarms)
   if (r.stats !== undefined) size += textBytes(r.stats.json)
   if (r.snapshotPart !== undefined) size += textBytes(r.snapshotPart.manifest) + r.snapshotPart.data.byteLength
   if (r.formation !== undefined) size += r.formation.message.byteLength

@@ -22,6 +22,5 @@ it.each([
   ['--pool tenants', 'is not valid'],
   ['--pool /raft/t --replicas 2', 'replicas must be 1, 3, 5, 7 or 9'],
   ['--pool /raft/t --namespace /raft/t/anna', 'belongs to the pool'],
-  ['--pool /raft/t --leave', 'raftmesh pool drain'],
   ['--pool /raft/t --learner', '--learner has no effect on a pool']
 ])('start refuses %s', async (line, message) => { await expect(optionsOf(line)).rejects.toThrow(message) })

@@ -2,9 +2,9 @@ import { InvalidArgumentError, RaftMeshError } from '../../../errors.js'
 import { checkBoolean, checkDuration, checkOptions } from '../../../base/arguments.js'
 import { ChangeOp } from '../../../wire/index.js'
 import { checkPeer } from '../../../api/options.js'
-import { MAX_MEMBER_WAIT_MS } from '../../../api/presets.js'
+import { TIMEOUT_RANGE } from '../../../api/ready-options.js'
 import { checkMemberChange } from '../../../api/validate.js'
-import type { LeaveOptions, MemberChangeOptions, MemberOperations, ReadyOptions, VoteResult } from '../../../api/api.js'
+import type { LeaveOptions, MemberChangeOptions, MemberOperations, VoteResult } from '../../../api/api.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { ManualChange } from '../../../formation/index.js'
 import type { ChangeMembers as ChangeMembersMessage } from '../../../wire/index.js'
@@ -111,29 +111,9 @@ export function checkIncarnation (incarnation: unknown): asserts incarnation is 
 }
 
 const DEFAULT_LEAVE_MS = 30_000
-const TIMEOUT_RANGE = { min: 1, max: MAX_MEMBER_WAIT_MS }
 
 export function checkLeave (options: LeaveOptions = {}): { timeoutMs: number, signal?: AbortSignal, force: boolean } {
   checkOptions(options, ['signal', 'timeout', 'force'], 'the options of leave')
   const timeoutMs = checkDuration(options.timeout, DEFAULT_LEAVE_MS, 'timeout', TIMEOUT_RANGE)
   return { timeoutMs, signal: options.signal, force: checkBoolean(options.force, false, 'force') }
-}
-
-export interface WhenReadyOptions {
-  /** In ms. Infinity: no timeout. */
-  readonly timeoutMs: number
-  readonly signal?: AbortSignal
-  /** Called whenever what is missing has changed. */
-  readonly onProgress?: (missing: string) => void
-}
-
-/** `more`: names of further options that the caller reads itself. */
-export function checkReady (options: ReadyOptions = {}, more: readonly string[] = []): WhenReadyOptions {
-  checkOptions(options, ['signal', 'timeout', 'onProgress', ...more], 'the options of ready')
-  const { signal, onProgress } = options
-  if (onProgress !== undefined && typeof onProgress !== 'function') {
-    throw new InvalidArgumentError(`onProgress must be a function, got ${typeof onProgress}`)
-  }
-  const timeoutMs = options.timeout === undefined ? Infinity : checkDuration(options.timeout, 0, 'timeout', TIMEOUT_RANGE)
-  return { timeoutMs, signal, onProgress }
 }

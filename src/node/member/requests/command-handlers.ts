@@ -4,6 +4,7 @@ import {
 import { equalBytes } from '../../../base/bytes.js'
 import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
 import { guestError } from '../member-state.js'
+import { answerForPool } from './pool-requests.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
 import { checkEdit, policyOf } from '../../access/policy-edits.js'
@@ -50,7 +51,7 @@ type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: 
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> &
-  Partial<Pick<NodeContext, 'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'self' | 'space'>>
+  Partial<Pick<NodeContext, 'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'>>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
@@ -66,6 +67,11 @@ export async function serve (
     return { healthReport: node.health.answer(from.peer, request.healthReport) }
   }
   if (request.compact !== undefined) return compact(node, request.compact.start, request.operatorToken, from)
+  if (request.poolQuestion !== undefined) {
+    const checkRights = (): void => { checkOperator(node, request.operatorToken, from, 'ask it about its pool') }
+    return { outstanding: await answerForPool(node.pools, request.poolQuestion, checkRights) }
+  }
+  if (request.safeToStop !== undefined) return await safeToStop(node, request.operatorToken, from)
   if (request.leaderLoad !== undefined) {
     if (balancer === undefined) throw new UnavailableError('This node does not balance leaders')
     return { leaderLoad: balancer.answer(from.peer, request.leaderLoad) }
@@ -113,12 +119,22 @@ async function isForDeleted (
   return clusterId.length === 32 && mayHideDeletion(error) && await deletions?.has(clusterId) === true
 }
 
-/** A compaction concerns all namespaces of the node, so a role in one of them is not enough. */
-function compact ({ self, space, isOperator }: ServingNode, start: boolean, token: string | undefined, from: RequestSender): Answer {
-  if (from.peer !== self?.toString() && (token === undefined || isOperator?.(token) !== true)) {
-    throw new NotAuthorizedError('Only the operator of a node may compact it: run the command on its machine with --data DIR, ' +
-      'or pass its operator token with --token-file')
-  }
+/** Checks the rights for a request that concerns all namespaces of the node. A role in one of them is not enough. */
+function checkOperator ({ self, isOperator }: ServingNode, token: string | undefined, from: RequestSender, action: string): void {
+  if (from.peer === self?.toString() || (token !== undefined && isOperator?.(token) === true)) return
+  throw new NotAuthorizedError(`Only the operator of a node may ${action}: run the command on its machine with --data DIR, ` +
+    'or pass its operator token with --token-file')
+}
+
+async function safeToStop (node: ServingNode, token: string | undefined, from: RequestSender): Promise<Answer> {
+  checkOperator(node, token, from, 'ask whether it may stop')
+  const missing = (await node.objectionsToStop?.() ?? []).map(({ namespace = 'node', why }) => `${namespace}: ${why}`)
+  return { outstanding: { missing, copies: 0, alarms: [], isMember: false, isKnown: false } }
+}
+
+function compact (node: ServingNode, start: boolean, token: string | undefined, from: RequestSender): Answer {
+  checkOperator(node, token, from, 'compact it')
+  const { space } = node
   if (space === undefined) throw new UnavailableError('This node has no data directory, so it has nothing to compact')
   return { compaction: space.compaction(start) }
 }

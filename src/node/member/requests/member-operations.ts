@@ -48,7 +48,7 @@ export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
-  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'random' | 'space'>
+  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'pools' | 'random' | 'space'>
   readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'leaseReads' | 'limits'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
@@ -304,8 +304,17 @@ export class MemberOperations {
   }
 
   async changeMembers (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
-    const { membership, node: { clock } } = this.init
+    const { member, membership, node: { clock, pools } } = this.init
     const startedAt = clock.now()
+    // The member that has forwarded a request has done this already.
+    if (pools?.contains(member.namespace) === true && options.force !== true && options.forwarded !== true) {
+      const limits = { timeoutMs: options.timeoutMs * 0.8, signal: options.signal }
+      const { configurationIndex = 0 } = member.group?.status() ?? {}
+      for (const { peer } of changes.filter(({ op }) => op === 'remove')) {
+        const hasLeft = await pools.beforeRemoval(member.namespace, peer, options.leaving === true, limits)
+        if (hasLeft && changes.length === 1) return member.group?.status().configurationIndex ?? configurationIndex
+      }
+    }
     return await this.callLeader({
       what: 'a membership change',
       write: true,

@@ -5,7 +5,7 @@ import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
 import { NOT_ADMITTED } from '../member-state.js'
-import type { WhenReadyOptions } from '../membership/member-changes.js'
+import type { WhenReadyOptions } from '../../../api/ready-options.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../../formation/index.js'
 

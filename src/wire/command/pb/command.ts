@@ -539,6 +539,8 @@ export interface Request {
   readQuota?: ReadQuota
   diskReport?: DiskReport
   compact?: Compact
+  poolQuestion?: PoolQuestion
+  safeToStop?: SafeToStop
   stopping?: Stopping
   memberClocks?: MemberClocks
   healthReport?: HealthReport
@@ -796,6 +798,16 @@ export namespace Request {
         if (obj.compact != null) {
           w.uint32(450)
           Compact.codec().encode(obj.compact, w)
+        }
+
+        if (obj.poolQuestion != null) {
+          w.uint32(882)
+          PoolQuestion.codec().encode(obj.poolQuestion, w)
+        }
+
+        if (obj.safeToStop != null) {
+          w.uint32(890)
+          SafeToStop.codec().encode(obj.safeToStop, w)
         }
 
         if (obj.stopping != null) {
@@ -1116,6 +1128,18 @@ export namespace Request {
               })
               break
             }
+            case 110: {
+              obj.poolQuestion = PoolQuestion.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.poolQuestion
+              })
+              break
+            }
+            case 111: {
+              obj.safeToStop = SafeToStop.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.safeToStop
+              })
+              break
+            }
             case 70: {
               obj.stopping = Stopping.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.stopping
@@ -1213,6 +1237,7 @@ export interface Response {
   deleted?: Deleted
   quotaState?: QuotaState
   compaction?: CompactionState
+  outstanding?: Outstanding
   healthReport?: HealthReport
   backupReport?: BackupReport
   memberClocks?: MemberClocks
@@ -1381,6 +1406,11 @@ export namespace Response {
         if (obj.compaction != null) {
           w.uint32(450)
           CompactionState.codec().encode(obj.compaction, w)
+        }
+
+        if (obj.outstanding != null) {
+          w.uint32(882)
+          Outstanding.codec().encode(obj.outstanding, w)
         }
 
         if (obj.healthReport != null) {
@@ -1591,6 +1621,12 @@ export namespace Response {
             case 56: {
               obj.compaction = CompactionState.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.compaction
+              })
+              break
+            }
+            case 110: {
+              obj.outstanding = Outstanding.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.outstanding
               })
               break
             }
@@ -8416,6 +8452,259 @@ export namespace DiskReport {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<DiskReport>): DiskReport {
     return decodeMessage(buf, DiskReport.codec(), opts)
+  }
+}
+
+export interface PoolQuestion {
+  pool: string
+  probe?: boolean
+  drain?: string
+  leave?: string
+}
+
+export namespace PoolQuestion {
+  let _codec: Codec<PoolQuestion>
+
+  export const codec = (): Codec<PoolQuestion> => {
+    if (_codec == null) {
+      _codec = message<PoolQuestion>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.pool != null && obj.pool !== '')) {
+          w.uint32(10)
+          w.string(obj.pool)
+        }
+
+        if (obj.probe != null) {
+          w.uint32(16)
+          w.bool(obj.probe)
+        }
+
+        if (obj.drain != null) {
+          w.uint32(26)
+          w.string(obj.drain)
+        }
+
+        if (obj.leave != null) {
+          w.uint32(34)
+          w.string(obj.leave)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          pool: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.pool = reader.string()
+              break
+            }
+            case 2: {
+              obj.probe = reader.bool()
+              break
+            }
+            case 3: {
+              obj.drain = reader.string()
+              break
+            }
+            case 4: {
+              obj.leave = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<PoolQuestion>): Uint8Array {
+    return encodeMessage(obj, PoolQuestion.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PoolQuestion>): PoolQuestion {
+    return decodeMessage(buf, PoolQuestion.codec(), opts)
+  }
+}
+
+export interface SafeToStop {}
+
+export namespace SafeToStop {
+  let _codec: Codec<SafeToStop>
+
+  export const codec = (): Codec<SafeToStop> => {
+    if (_codec == null) {
+      _codec = message<SafeToStop>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<SafeToStop>): Uint8Array {
+    return encodeMessage(obj, SafeToStop.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<SafeToStop>): SafeToStop {
+    return decodeMessage(buf, SafeToStop.codec(), opts)
+  }
+}
+
+export interface Outstanding {
+  missing: string[]
+  copies: number
+  alarms: string[]
+  isMember: boolean
+  isKnown: boolean
+}
+
+export namespace Outstanding {
+  let _codec: Codec<Outstanding>
+
+  export const codec = (): Codec<Outstanding> => {
+    if (_codec == null) {
+      _codec = message<Outstanding>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.missing != null && obj.missing.length > 0) {
+          for (const value of obj.missing) {
+            w.uint32(10)
+            w.string(value)
+          }
+        }
+
+        if ((obj.copies != null && obj.copies !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.copies)
+        }
+
+        if (obj.alarms != null && obj.alarms.length > 0) {
+          for (const value of obj.alarms) {
+            w.uint32(26)
+            w.string(value)
+          }
+        }
+
+        if ((obj.isMember != null && obj.isMember !== false)) {
+          w.uint32(32)
+          w.bool(obj.isMember)
+        }
+
+        if ((obj.isKnown != null && obj.isKnown !== false)) {
+          w.uint32(40)
+          w.bool(obj.isKnown)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          missing: [],
+          copies: 0,
+          alarms: [],
+          isMember: false,
+          isKnown: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.missing != null && obj.missing.length === opts.limits.missing) {
+                throw new MaxLengthError('Decode error - repeated field "missing" had too many elements')
+              }
+
+              obj.missing.push(reader.string())
+              break
+            }
+            case 2: {
+              obj.copies = reader.uint32()
+              break
+            }
+            case 3: {
+              if (opts.limits?.alarms != null && obj.alarms.length === opts.limits.alarms) {
+                throw new MaxLengthError('Decode error - repeated field "alarms" had too many elements')
+              }
+
+              obj.alarms.push(reader.string())
+              break
+            }
+            case 4: {
+              obj.isMember = reader.bool()
+              break
+            }
+            case 5: {
+              obj.isKnown = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Outstanding>): Uint8Array {
+    return encodeMessage(obj, Outstanding.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Outstanding>): Outstanding {
+    return decodeMessage(buf, Outstanding.codec(), opts)
   }
 }
 

@@ -1,0 +1,26 @@
+import { checkDuration, checkOptions } from '../base/arguments.js'
+import { InvalidArgumentError } from '../errors.js'
+import { MAX_MEMBER_WAIT_MS } from './presets.js'
+import type { ReadyOptions } from './membership.js'
+
+/** Limits of the timeout of a wait for other members, in ms. */
+export const TIMEOUT_RANGE = { min: 1, max: MAX_MEMBER_WAIT_MS }
+
+export interface WhenReadyOptions {
+  /** In ms. Infinity: no timeout. */
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  /** Called whenever what is missing has changed. */
+  readonly onProgress?: (missing: string) => void
+}
+
+/** `call`: name of the function that has got the options. */
+export function checkReady (options: ReadyOptions = {}, call = 'ready'): WhenReadyOptions {
+  checkOptions(options, ['signal', 'timeout', 'onProgress'], `the options of ${call}`)
+  const { signal, onProgress } = options
+  if (onProgress !== undefined && typeof onProgress !== 'function') {
+    throw new InvalidArgumentError(`onProgress must be a function, got ${typeof onProgress}`)
+  }
+  const timeoutMs = options.timeout === undefined ? Infinity : checkDuration(options.timeout, 0, 'timeout', TIMEOUT_RANGE)
+  return { timeoutMs, signal, onProgress }
+}

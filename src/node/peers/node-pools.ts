@@ -1,0 +1,36 @@
+import { MembershipError } from '../../errors.js'
+import type { WhenReadyOptions } from '../../api/ready-options.js'
+import type { Pool } from '../../pool/pool.js'
+
+/** The pools of a node by their names, with those that are being opened or are closed. */
+export class NodePools {
+  /** Undefined while a pool is being opened. */
+  readonly byName = new Map<string, Pool | undefined>()
+
+  /** Returns the pools that are open. */
+  all (): Pool[] { return [...this.byName.values()].filter((pool): pool is Pool => pool?.isClosed === false) }
+
+  /** Returns the names of the pools that are being opened. */
+  opening (): string[] { return [...this.byName].flatMap(([name, pool]) => pool === undefined ? [name] : []) }
+
+  find (name: string): Pool | undefined { return this.all().find(pool => pool.name === name) }
+
+  /** Returns whether a namespace is the directory of one of the pools, or one of its namespaces. */
+  contains (namespace: string): boolean { return this.byName.has(namespace) || this.byName.has(parentOf(namespace)) }
+
+  /**
+   * Prepares the removal of a member from a group, if that belongs to a pool. Resolves with true if the member has left meanwhile.
+   *
+   * @param isLeaving - the member leaves by its own decision
+   * @throws MembershipError if the pool needs the member
+   */
+  async beforeRemoval (namespace: string, peer: string, isLeaving: boolean, options: WhenReadyOptions): Promise<boolean> {
+    const owner = isLeaving ? this.find(parentOf(namespace)) : undefined
+    if (owner !== undefined) {
+      throw new MembershipError(`${namespace} belongs to a pool, which chooses its nodes: run "raftmesh leave ${owner.name}" to leave that`)
+    }
+    return await this.find(namespace)?.departures.beforeRemoval(peer, options) ?? false
+  }
+}
+
+const parentOf = (namespace: string): string => namespace.slice(0, namespace.lastIndexOf('/'))
