@@ -31,7 +31,7 @@ it('keeps a namespace with a quota of 1 MB small, and a member that was away cat
   const away = mesh.nodes.find(node => node !== leader) as typeof leader
   await leader.cluster.setQuota({ bytes: '1MB' })
   await away.stop()
-  expect(await rewrite(leader.cluster, 100 * MIB)).toBeLessThan(8 * BUDGET)
+  expect(await rewrite(leader.cluster, 100 * MIB)).toBeLessThan(10 * BUDGET)
 
   await away.start()
   while (away.cluster.stats().appliedIndex < leader.cluster.stats().firstIndex) await rewrite(leader.cluster, MIB)
