@@ -1,8 +1,8 @@
 import { BACKUP_ROWS } from './backup-rows.js'
-import { assignmentsOf, nameIn, PLACEMENTS, PLANNED } from './directory.js'
+import { assignmentsOf, nameIn, PLACEMENTS, PLANNED, WORK } from './directory.js'
 import type { Placement } from './directory.js'
 
-const PREFIXES = [PLANNED, BACKUP_ROWS, assignmentsOf('').slice(0, -1)]
+const PREFIXES = [PLANNED, WORK, BACKUP_ROWS, assignmentsOf('').slice(0, -1)]
 
 /**
  * Returns whether a pool needs to write a row of its directory to get out of a shortage of disk space. This holds for all its rows, except

@@ -13,6 +13,8 @@ export const SETTINGS = 'pool/settings'
 export const PLACEMENTS = 'pool/ns/'
 export const NODES = 'pool/node/'
 export const PRESENCE = 'pool/up/'
+/** Prefix of the rows of workers. */
+export const WORK = 'work/'
 /** Name of the election of the planner. */
 export const PLANNER = 'pool-planner'
 /** Version of the directory's rows that this node knows. A node that names none has version 1. */

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { isBookkeeping } from '../../src/pool/bookkeeping.js'
 import { Run } from '../../src/pool/workers/run.js'
 import { spread } from '../../src/pool/workers/spread.js'
 import { ManualClock } from '../node/support/manual-clock.js'
@@ -12,6 +13,10 @@ it('spreads names evenly, and moves only those of a node that goes', () => {
   const after = names.map(spread('jobs', ['c', 'b', 'a']))
   expect(after.filter((on, i) => on !== before[i])).toHaveLength(before.filter(on => on === 'd').length)
   expect(spread('jobs', [])('anna')).toBeUndefined()
+})
+
+it('lets workers take over while the disks are short of space', () => {
+  expect(isBookkeeping(Buffer.from('work/jobs/claim/anna'), Buffer.from('{}'))).toBe(true)
 })
 
 it('calls a function that throws with growing pauses, which begin anew after a long call', async () => {

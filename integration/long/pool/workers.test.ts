@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ClosedError, InvalidArgumentError, LeaseLostError } from '../../../src/index.js'
+import { PLACEMENTS } from '../../../src/pool/directory.js'
 import { Child } from '../../../test/support/child.js'
 import { PoolNodes } from '../../../test/support/pool-nodes.js'
 import { programPath } from '../../../test/support/program.js'
@@ -156,6 +157,31 @@ it('hands names over without overlap, takes over from a node that is cut off, an
   await pool.close()
   expect(calls.all.every(({ signal, tenant }) => signal.aborted && tenant.closed)).toBe(true)
   expect(calls.running.size).toBe(0)
+}, TIMEOUT)
+
+it('shares 1,000 names between two nodes, and then writes nothing', async () => {
+  await using nodes = await PoolNodes.start(['a'], SINGLE)
+  // A directory without hosts, so that no node makes groups for these placements. A worker itself needs no group.
+  const directory = await nodes.get('a').node.join('/raft/many', { bootstrap: { mode: 'force' } })
+  await directory.ready()
+  const placement = JSON.stringify({ state: 'ready', id: '1'.repeat(64), nodes: [nodes.get('a').peer], arriving: [], leaving: [] })
+  await directory.batch(tenants(1_000).map(name => ({ type: 'set', key: PLACEMENTS + name, value: placement })))
+  await nodes.add('web', { hosts: false })
+  const workers = await Promise.all([...nodes.running.values()].map(async ({ node }) => {
+    return await (await node.pool('/raft/many', { hosts: false })).work('jobs', () => {})
+  }))
+  await eventually(() => {
+    const [first, second] = workers.map(worker => worker.names())
+    expect([first.length + second.length, new Set([...first, ...second]).size]).toEqual([1_000, 1_000])
+    expect(Math.min(first.length, second.length)).toBeGreaterThan(400)
+  })
+  await eventually(async () => {
+    const { lastIndex } = directory.stats()
+    await pause(5_000)
+    expect(directory.stats().lastIndex).toBe(lastIndex)
+  })
+  await workers[0].close()
+  await eventually(() => { expect(workers[1].names()).toHaveLength(1_000) })
 }, TIMEOUT)
 
 it('ends with a deletion, and starts again for the next group of the name', async () => {

@@ -1,6 +1,6 @@
 import { ClosedError } from '../../errors.js'
 import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
-import { NODES, PLACEMENTS, unchanged } from '../directory.js'
+import { NODES, PLACEMENTS, unchanged, WORK } from '../directory.js'
 import { follow } from '../follow.js'
 import { loop } from '../loop.js'
 import { Run } from './run.js'
@@ -55,7 +55,7 @@ export class Shift {
 
   constructor (private readonly init: ShiftInit, private readonly lease: Lease) {
     const { ports, work, directory } = init
-    this.#prefix = `work/${encodeURIComponent(work)}/`
+    this.#prefix = `${WORK}${encodeURIComponent(work)}/`
     this.#holder = JSON.stringify({ peer: ports.self, lease: lease.id } satisfies Holder)
     this.#writer = loop(ports, `a claim for the work "${work}" in ${directory.pool}`, async signal => await this.#writeClaims(signal))
   }
