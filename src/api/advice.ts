@@ -58,6 +58,8 @@ export const REWORDINGS: readonly Rewording[] = [
   [/restore it with replace/g, 'restore it with --replace'],
   [/recover it with force/g, 'recover it with --force', 'recover it with "force": true'],
   [/set the option replicas to (\w+)/g, 'use --replicas $1'],
+  [/open it again with directory\.clusterId '(\w+)'/g, 'start this node with --pool-cluster $1', `${OPERATOR} choose the directory $1`],
+  [/To begin a new one, call node\.pool\(\) again/g, 'To begin a new one, restart its nodes'],
   [/make a pool with replicas: 1/g, 'make a pool with --replicas 1'],
   [/the peers in its option peers/g, 'the peers of --peer', 'the peers that it was given'],
   [/too old for the option accessToken/g, 'too old for access tokens'],

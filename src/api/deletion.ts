@@ -8,7 +8,7 @@ export interface DeletionOperations {
    * NamespaceDeletedError. Each member closes its handle and erases its copy. A member that is away does that when it returns.
    *
    * @throws MembershipError with the names of the members that are too old for it; NotAuthorizedError; NoLeaderError: nothing was deleted;
-   * UnknownOutcomeError: call it again
+   * MembershipError also if it is the directory of a pool that has namespaces; UnknownOutcomeError: call it again
    */
   destroy: (options?: AbortOptions) => Promise<void>
 }

@@ -12,6 +12,8 @@ import { checkAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
 import { FOR_POOL, POOL_RIGHTS } from './pool-rights.js'
 import type { PoolRights } from './pool-rights.js'
+import { bindingIn } from './group-binding.js'
+import type { GroupBinding } from './group-binding.js'
 import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
   SplitFunction, TimeoutOptions
@@ -78,6 +80,7 @@ export interface ResolvedJoinOptions {
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
   readonly onSplit?: OnSplit
+  readonly binding?: GroupBinding
   readonly clusterId?: string
   readonly backups?: ResolvedBackupOptions
 }
@@ -87,6 +90,7 @@ export interface ResolvedClientOptions {
   readonly peers: ReadonlyArray<PeerId | Multiaddr>
   readonly findPeers?: (options: { signal: AbortSignal }) => Promise<Array<PeerId | Multiaddr>>
   readonly clusterId?: string
+  readonly binding?: GroupBinding
   readonly trust: 'named' | 'any'
   readonly requestMs: number
   readonly attemptMs: number
@@ -184,6 +188,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),
     onSplit: resolveOnSplit(options),
+    ...bindingIn(options),
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId)
   }
 }
@@ -251,6 +256,7 @@ export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: 
     peers,
     findPeers: findPeers === undefined ? undefined : async limit => checkClientPeers(await findPeers(limit)),
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId),
+    ...bindingIn(options),
     trust,
     requestMs,
     restAfterMs: options[REST_AFTER],

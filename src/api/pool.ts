@@ -25,6 +25,11 @@ export interface PoolNamespaceOptions extends PoolNamespaceSettings,
 export interface PoolDirectoryOptions extends Pick<JoinOptions, 'bootstrap' | 'preset' | 'timeouts'> {
   /** With `allow-list`, only nodes that the directory has authorized can host or create namespaces. Default: as for `join`. */
   admission?: 'open' | 'key' | 'allow-list' | undefined
+  /**
+   * Makes this node use the directory with this cluster id, in place of the one that it knows. Set it after a restore of the pool. Once
+   * that directory has responded, the node stores the id, and sets its data of the old directory aside. Default: none.
+   */
+  clusterId?: string | undefined
 }
 
 /** Options of `pool`. The signal aborts only the call itself. */

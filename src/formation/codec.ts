@@ -32,6 +32,7 @@ export function encodeView (view: View): Uint8Array {
     contacts: view.contacts.map(c => ({ ...c, ageMs: duration(c.ageMs) })),
     readyMs: view.readyMs === undefined ? undefined : duration(view.readyMs),
     commandSet: view.commandSet,
+    knowsGroup: view.knowsGroup,
     floor: view.record.floor,
     promise: toPb(view.record.promise),
     vote: view.record.vote === undefined ? undefined : VOTES[view.record.vote],
@@ -66,6 +67,7 @@ export function decodeView (bytes: Uint8Array): View {
     contacts: pb.contacts,
     readyMs: pb.readyMs,
     ...commandSetField(commandSetOf(pb)),
+    ...(pb.knowsGroup === true ? { knowsGroup: true } : {}),
     // Copied, because the message may be a view of a socket's buffer.
     clusterId: pb.clusterId.length === 0 ? undefined : pb.clusterId.slice()
   }

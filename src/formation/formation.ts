@@ -202,6 +202,7 @@ export class Formation implements AsyncDisposable {
       expect: mode === 'expect' ? expect : undefined,
       founders: mode === 'founders' ? founders : undefined,
       maxFounders,
+      known: this.options.known,
       commandSet: this.options.commandSet ?? COMMAND_SET,
       entries: this.ports.entryPoints,
       load: this.ports.load

@@ -1,3 +1,4 @@
+import type { KnownGroup } from './pure/core-types.js'
 import type { Absence, FormationPhase, Gap } from './pure/core-types.js'
 import type { EntryPoint } from './pure/entries.js'
 import type { WitnessedPeer } from './pure/witnesses.js'
@@ -21,6 +22,7 @@ export interface FormationOptions {
   readonly maxFounders?: number
   /** `auto` only: policy that the new group starts with, as text. It must be the same at all founders. Default: none. */
   readonly provisionalPolicy?: string
+  readonly known?: KnownGroup | undefined
 }
 
 /** Source of candidates: peers that may serve the namespace. Candidates are hints and never make a peer a member. */

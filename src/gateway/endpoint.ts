@@ -105,7 +105,7 @@ export function nodeEndpoint<Q extends z.ZodType = typeof none, B extends z.ZodT
 }
 
 /** The parameters in paths whose values users choose. */
-const NAMES: readonly string[] = ['key', 'name', 'project']
+const NAMES: readonly string[] = ['key', 'name', 'node', 'project']
 
 /** Returns whether a path has a key or a name. Its endpoint then accepts the parameter `pathEncoding`. */
 export const hasNames = (template: string): boolean => NAMES.some(name => template.includes(`{${name}`))

@@ -83,7 +83,7 @@ function noSuchPath (path: string): HttpError {
   const depth = path.split('/').length - 2
   const link: Record<string, string> = depth > MAX_LINK_DEPTH ? {} : { Link: `<./${'../'.repeat(depth)}openapi.json>; rel="service-desc"` }
   const message = `There is no such path: the gateway got ${path.slice(0, 200)}. Its /openapi.json describes the API. ` +
-    'A proxy must remove its own prefix from the path'
+    'A proxy must remove its own prefix from the path. The names "." and ".." need pathEncoding=base64url'
   return new HttpError(404, 'NotFoundError', message, link)
 }
 

@@ -9,9 +9,12 @@ import { BackupRequest } from './backup-request.js'
 import { adoptionOf, deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
+import { OVERDUE, overdueAlarms } from './overdue.js'
+import { takesCopies } from './planned-load.js'
 import { place } from './planner.js'
 import { plannedNodes, statusOf } from './status.js'
 import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
+import type { Overdue } from './overdue.js'
 import type { PlannedNode } from './planner.js'
 import type { PoolPorts } from './ports.js'
 import type {
@@ -39,7 +42,7 @@ export interface PoolAdminInit extends Pick<PoolPorts, 'clock' | 'random'>, Part
 }
 
 type Candidate = PlannedNode & { copies: number, readonly addresses: readonly string[] }
-interface Candidates { readonly replicas: number | undefined, readonly nodes: readonly Candidate[] }
+interface Candidates { readonly replicas: number, readonly nodes: readonly Candidate[] }
 
 /** Creates, deletes and lists the namespaces of a pool. It only changes the directory, and the nodes do the rest. */
 export class PoolAdmin {
@@ -57,14 +60,20 @@ export class PoolAdmin {
   /** Like {@link create}, and returns the placement as it is stored. */
   async ensure (name: string, settings: PoolNamespaceSettings, options: AbortOptions): Promise<Placement> {
     let isFounderLate = false
+    /** Whether this call has waited for nodes to drop the data of a deleted group. */
+    let hasWaited = false
     return await this.#persist(`${this.#directory.namespaceOf(name)} could not be opened`, options, async (signal, waitsFor) => {
       let found = await this.#directory.placement(name, { signal })
       if (found?.value.state === 'ready') return found.value
+      if (found?.value.state === 'deleted' && !hasWaited) {
+        found = await this.#whenEnoughAreFree(name, found, signal)
+        hasWaited = true
+      }
       if (found === undefined || found.value.state === 'deleted' || (isFounderLate && isUnfounded(found.value))) {
         found = await this.#directory.change(name, found, await this.#newPlacement(found?.value, settings, signal), { signal })
       }
       isFounderLate = false
-      if (found === undefined) return undefined
+      if (found === undefined || found.value.state === 'ready') return found?.value
       const { state: now, nodes } = found.value
       if (now === 'restoring') waitsFor('it is being restored. The status of the pool shows whether that has failed')
       else waitsFor(now === 'deleting' ? 'it is still being deleted' : `too few of its nodes respond: ${nodes.join(', ')}`)
@@ -138,15 +147,17 @@ export class PoolAdmin {
   async status (options: AbortOptions = {}): Promise<PoolStatus> {
     checkSignal(options, 'status')
     const directory = this.#directory
-    const [settings, records, presence, placements, planner] = await Promise.all([
+    const [settings, records, presence, placements, overdue, planner] = await Promise.all([
       directory.read<Settings>(SETTINGS, options),
       directory.readAll<NodeRecord>(NODES, options),
       directory.readAll<Presence>(PRESENCE, options),
       directory.readAll<Placement>(PLACEMENTS, options),
+      directory.read<Overdue>(OVERDUE, options),
       this.init.directory.election(PLANNER).leader(options)
     ])
-    const status = statusOf({ settings: settings?.value, records, presence, placements })
-    const alarms = [...status.alarms, ...adoptionAlarms({ placements }, this.init.clock.wall())]
+    const contents = { settings: settings?.value, records, presence, placements }
+    const status = statusOf(contents)
+    const alarms = [...status.alarms, ...adoptionAlarms({ placements }, this.init.clock.wall()), ...overdueAlarms(overdue?.value, contents)]
     return { name: directory.pool, planner: planner === undefined ? undefined : new TextDecoder().decode(planner.value), ...status, alarms }
   }
 
@@ -192,21 +203,43 @@ export class PoolAdmin {
     return last
   }
 
+  /**
+   * Waits until enough nodes have dropped the copies of a deleted group, so that a new one of its name gets all its copies. That takes them
+   * one write each. Returns the placement as it is then, or after {@link FOUNDER_MS}.
+   */
+  async #whenEnoughAreFree (name: string, from: Versioned<Placement>, signal: AbortSignal): Promise<Versioned<Placement> | undefined> {
+    const { replicas, nodes } = await this.#readCandidates(signal)
+    const usable = nodes.filter(takesCopies)
+    const hasEnough = (among: readonly Candidate[], { leaving }: Placement): boolean => {
+      return among.filter(({ peer }) => !leaving.includes(peer)).length >= Math.min(replicas, among.length)
+    }
+    if (hasEnough(usable, from.value)) return from
+    const reached = await this.#reach(usable, signal)
+    const live = usable.filter((_, i) => reached[i])
+    if (hasEnough(live, from.value)) return from
+    return await this.#until(name, from, placement => placement.state !== 'deleted' || hasEnough(live, placement), signal)
+  }
+
+  /** Returns whether each node responds. A node that has just died still has its lease. */
+  async #reach (nodes: readonly Candidate[], signal: AbortSignal): Promise<boolean[]> {
+    const { clock, reach } = this.init
+    return await Promise.all(nodes.map(async ({ peer, addresses }) => {
+      using limit = new LinkedSignal([signal])
+      limit.limit(clock, REACH_MS, () => new UnavailableError(`peer ${peer} does not respond`))
+      return await reach?.(peer, addresses, { signal: limit.signal }) ?? true
+    }))
+  }
+
   /** Chooses the nodes for a name that has no group. `before` is that of a deleted group, or of a founder that was late. */
   async #newPlacement (before: Placement | undefined, settings: PoolNamespaceSettings, signal: AbortSignal): Promise<Placement> {
-    const { random, reach, self } = this.init
+    const { random, self } = this.init
     const leaving = [...before?.leaving ?? [], ...before?.nodes.slice(0, 1) ?? []]
-    const { replicas = 1, nodes: all } = await this.#readCandidates(signal)
+    const { replicas, nodes: all } = await this.#readCandidates(signal)
     let candidates = all.filter(({ peer }) => !leaving.includes(peer))
     for (;;) {
       const peers = place({ nodes: candidates, replicas, random })
       const chosen = candidates.filter(({ peer }) => peers.includes(peer))
-      // A node that has just died still has its lease.
-      const reached = await Promise.all(chosen.map(async ({ peer, addresses }) => {
-        using limit = new LinkedSignal([signal])
-        limit.limit(this.init.clock, REACH_MS, () => new UnavailableError(`peer ${peer} does not respond`))
-        return await reach?.(peer, addresses, { signal: limit.signal }) ?? true
-      }))
+      const reached = await this.#reach(chosen, signal)
       if (reached.includes(false)) {
         candidates = candidates.filter(node => reached[chosen.indexOf(node)] !== false)
         continue
@@ -241,7 +274,10 @@ export class PoolAdmin {
       })
       // While the first nodes start, each new name should get all that are there.
       if (nodes.length < (settings?.value.replicas ?? Infinity)) this.#candidates = undefined
-      return { replicas: settings?.value.replicas, nodes }
+      if (settings === undefined) {
+        throw new UnavailableError(`no node of ${this.#directory.pool} hosts namespaces yet. Start one that has a data directory`)
+      }
+      return { replicas: settings.value.replicas, nodes }
     }
     const now = this.init.clock.now()
     if (this.#candidates === undefined || now - this.#candidates.at > NODES_MS) this.#candidates = { at: now, reading: read() }

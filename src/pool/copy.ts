@@ -252,7 +252,7 @@ export class Copy {
   /** Remains a member until the group has all its copies without this one, and then drops the data. */
   async #leave (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
     const { value: placement } = assigned
-    const { raft, self } = this.init.ports
+    const { discardData, self } = this.init.ports
     const isOwnGroup = placement.id !== undefined && placement.id === (this.#cluster?.clusterId ?? this.#hosted?.id)
     if (isOwnGroup && (placement.arriving.length > 0 || placement.state === 'deleting' || this.#cluster?.isLeader() === true)) {
       return await this.#lead(assigned, await this.#join(placement, signal), signal)
@@ -261,7 +261,7 @@ export class Copy {
     if (placement.id !== undefined && !await this.#isDispensable(placement, signal)) return WAIT_MS
     await this.close()
     await this.#remember(undefined)
-    await raft.dropData(this.#namespace)
+    await discardData(this.#namespace)
     this.#health.reset()
     return await this.#change(assigned, { ...placement, leaving: without(placement.leaving, [self]) }, signal)
   }

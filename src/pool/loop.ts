@@ -1,4 +1,4 @@
-import { MembershipError } from '../errors.js'
+import { MembershipError, NamespaceDeletedError } from '../errors.js'
 import { Backoff } from '../base/async/backoff.js'
 import { Repeater } from '../base/async/repeater.js'
 import { logFailure } from '../base/log.js'
@@ -22,8 +22,9 @@ export function loop (
       return pause
     } catch (error) {
       if (stopping.aborted) throw error
-      // Elections and changes of members that get in each other's way are normal.
-      if (isTransient(error) || error instanceof MembershipError) log('%s is tried again: %s', what, error.message)
+      // Elections and changes of members that get in each other's way are normal. A destroyed directory is about to end the pool.
+      const isExpected = isTransient(error) || error instanceof MembershipError || error instanceof NamespaceDeletedError
+      if (isExpected) log('%s is tried again: %s', what, error.message)
       else logFailure(log, { kind: 'group', source: what, message: 'a task of the pool has failed, and is tried again', error })
       return backoff.next()
     }

@@ -1,9 +1,10 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe } from '../base/arguments.js'
-import { BOOKKEEPING, KEEP_VOTES, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { resolveBackupOptions } from '../api/backup-options.js'
+import { BOOKKEEPING, checkClusterId, KEEP_VOTES, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { checkQuota } from '../api/validate.js'
 import { isBookkeeping } from './bookkeeping.js'
+import type { ResolvedJoinOptions } from '../api/options.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
 import type { ResolvedBackupOptions } from '../api/backup-options.js'
 
@@ -24,6 +25,10 @@ export interface ResolvedPoolOptions {
   readonly hosts: boolean
   readonly directory: JoinOptions
   readonly backups: ResolvedBackupOptions | undefined
+  /** The encryption keys of the directory. */
+  readonly keys: ResolvedJoinOptions['keys']
+  /** The directory that the operator has chosen. */
+  readonly clusterId: string | undefined
   /** @throws InvalidArgumentError if the program's function returns a wrong option */
   readonly optionsOf: (name: string) => NamespaceOptions
 }
@@ -34,7 +39,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   refuseMachine(options)
   refuseMachine(options?.directory)
   checkOptions(options, known, 'the options of pool')
-  checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts'], 'the option directory')
+  checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts', 'clusterId'], 'the option directory')
   // A function would only keep a node from being a member. As a client of the directory, it could still host and create.
   checkOneOf(options.directory?.admission, ['open', 'key', 'allow-list'], 'open', 'directory.admission')
   const { replicas, zone, namespaces = {} } = options
@@ -48,7 +53,11 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   if (hosts && !hasDisk) throw new InvalidArgumentError('This node has no dataDir, so it can host nothing: give it one, or leave out hosts')
   const repairMs = checkDuration(options.repairAfter, 300_000, 'repairAfter', REPAIR_AFTER)
   const encryptionKey = resolveKeyRing(options.encryptionKey)
-  const directory = { ...options.directory, encryptionKey, maxVoters: SEATS, [KEEP_VOTES]: true, [BOOKKEEPING]: isBookkeeping }
+  const chosen = options.directory?.clusterId
+  const clusterId = chosen === undefined ? undefined : checkClusterId(chosen)
+  const directory = {
+    ...options.directory, clusterId: undefined, encryptionKey, maxVoters: SEATS, [KEEP_VOTES]: true, [BOOKKEEPING]: isBookkeeping
+  }
   resolveJoinOptions(directory)
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {
@@ -62,7 +71,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const common = complete(typeof namespaces === 'function' ? {} : namespaces)
   const optionsOf = (name: string): NamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
   const backups = options.backups === undefined ? undefined : resolveBackupOptions(options.backups)
-  return { replicas, zone, repairMs, hosts, backups, directory, optionsOf }
+  return { replicas, zone, repairMs, hosts, backups, directory, keys: encryptionKey, clusterId, optionsOf }
 }
 
 /** Says why the option `machine` of `join` is missing, which the list of known options would not. */

@@ -85,6 +85,7 @@ const NAMES_IN_ALARM = 3
 const RELIEFS_PER_NODE = 2
 const LAST_RESORT = 'If they are lost for good, "raftmesh pool recover" continues from a copy, and "raftmesh pool restore" from a backup.'
 
+/** Returns the sentence for some namespaces with the same trouble, or none if there are none. */
 export function alarm (names: readonly string[], what: string, advice: string): string[] {
   if (names.length === 0) return []
   const examples = names.slice(0, NAMES_IN_ALARM).map(name => `"${name}"`).join(', ') + (names.length > NAMES_IN_ALARM ? ', …' : '')

@@ -1,7 +1,8 @@
-import { ClosedError, NotFoundError } from '../errors.js'
+import { ClosedError, NamespaceDeletedError, NotFoundError } from '../errors.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { FreshRuns } from '../base/async/fresh-runs.js'
 import { checkReady } from '../api/ready-options.js'
+import { BINDING } from '../api/group-binding.js'
 import { checkNamespace } from '../api/validate.js'
 import { resolveKeyRing } from '../api/options.js'
 import { PoolAdmin } from './admin.js'
@@ -10,6 +11,7 @@ import { Departures } from './departures.js'
 import { Directory } from './directory.js'
 import { Handles } from './handles.js'
 import { Host } from './host.js'
+import { DirectoryIdentity } from './identity.js'
 import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
 import { describeShortfalls, PoolReadiness } from './readiness.js'
 import { DirectorySeat } from './seat.js'
@@ -39,14 +41,25 @@ const STOP_CHECK_REST_MS = 1_000
  *
  * @throws InvalidArgumentError for a wrong option; the errors of `join` for the directory
  */
-export async function createPool (ports: PoolPorts, name: string, given: PoolOptions = {}): Promise<Pool> {
+export async function createPool (ports: PoolPorts, name: string, given: PoolOptions = {}, hasRestarted = false): Promise<Pool> {
   checkNamespace(name)
   const { memory } = ports
   const options = resolvePoolOptions(given, memory !== undefined)
   given.signal?.throwIfAborted()
-  const seat = memory === undefined || !options.hosts ? undefined : new DirectorySeat(ports, memory, name, options.directory)
-  await seat?.start(given)
-  const pool = new Pool(ports, name, options, seat)
+  const identity = new DirectoryIdentity(ports, name, options)
+  const seat = memory === undefined || !options.hosts ? undefined : new DirectorySeat(ports, memory, name, options.directory, identity)
+  identity.onDeleted = () => { seat?.restart() }
+  try {
+    await identity.load(given)
+    identity.start()
+    await seat?.start(given)
+  } catch (error) {
+    await Promise.all([identity.stop(), seat?.stop()])
+    // The node has found the destruction of the directory in its own log. It has the marker now, and begins as a newcomer.
+    if (error instanceof NamespaceDeletedError && !hasRestarted) return await createPool(ports, name, given, true)
+    throw error
+  }
+  const pool = new Pool(ports, name, options, seat, identity)
   try {
     await pool.start()
   } catch (error) {
@@ -80,10 +93,12 @@ export class Pool implements PoolApi {
   #closing: Promise<void> | undefined
 
   constructor (
-    ports: PoolPorts, readonly name: string, private readonly options: ResolvedPoolOptions, private readonly seat: DirectorySeat | undefined
+    ports: PoolPorts, readonly name: string, private readonly options: ResolvedPoolOptions,
+    private readonly seat: DirectorySeat | undefined, private readonly identity: DirectoryIdentity
   ) {
     const { raft, memory, clock, random, reach, self } = ports
-    const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey })
+    const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey, ...{ [BINDING]: identity } })
+    identity.onEnded = () => { this.stop().catch((error: unknown) => { ports.log.error('the pool %s has not stopped: %e', name, error) }) }
     const directory = this.#directory = new Directory(client)
     const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self })
     this.#restorer = new PoolRestorer({
@@ -195,6 +210,7 @@ export class Pool implements PoolApi {
     this.#stopping ??= this.#workers.close().then(async () => {
       await Promise.all([this.#host?.stop(), this.seat?.stop(), this.#handles.close()])
       await this.departures.stop()
+      await this.identity.stop()
       await this.#client.close()
     })
     await this.#stopping
@@ -221,6 +237,7 @@ export class Pool implements PoolApi {
   }
 
   #checkOpen (): void {
+    if (this.identity.failure !== undefined) throw this.identity.failure
     if (this.isClosed) throw new ClosedError(`The pool ${this.name} is closed on this node: call node.pool() again`)
   }
 }

@@ -1,5 +1,6 @@
 import type { AdoptionPorts } from './adoption-ports.js'
 import type { DiskStats, Raft } from '../api/api.js'
+import type { ResolvedJoinOptions } from '../api/options.js'
 import type { Clock } from '../base/async/clock.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Log } from '../base/log.js'
@@ -13,9 +14,23 @@ export interface PoolMemory {
   set: (key: string, text: string | undefined) => Promise<void>
 }
 
+/** How nodes tell each other which group is the directory of the pool. An empty id says only that there is one. */
+export interface KnownDirectories {
+  /** Names this id to the peers that ask. Undefined: this node knows of no directory. */
+  tell: (keys: ResolvedJoinOptions['keys'], id: string | undefined) => void
+  /** Stores what this node tells, so that it does so from its next start on, also before the pool is opened. */
+  keep: () => Promise<void>
+  /** Asks the connected peers, and gives `heard` each id. Resolves when that returns true, or no more responses are expected. */
+  ask: (keys: ResolvedJoinOptions['keys'], heard: (id: string) => boolean, options: AbortOptions) => Promise<void>
+  /** Returns whether this node has yet to try one of its bootstrap addresses. */
+  isDialing: () => boolean
+  /** Returns whether this node has the marker of the destroyed directory with this id. Without an id: of any directory of the pool. */
+  isDeleted: (id: string | undefined) => Promise<boolean>
+}
+
 /** Everything that a pool needs from its node. */
 export interface PoolPorts {
-  readonly raft: Pick<Raft, 'join' | 'client' | 'dropData'> & Partial<Pick<Raft, 'failure' | 'joined'>>
+  readonly raft: Pick<Raft, 'join' | 'client'> & Partial<Pick<Raft, 'failure' | 'joined'>>
   readonly adoption: AdoptionPorts
   /** Peer id and name of this node. */
   readonly self: string
@@ -25,6 +40,9 @@ export interface PoolPorts {
   readonly log: Log
   /** Undefined on a node without a data directory. */
   readonly memory: PoolMemory | undefined
+  /** Closes a namespace, and resolves when its data on this node can never be opened again. It is erased in the background. */
+  readonly discardData: (namespace: string) => Promise<void>
+  readonly directories: KnownDirectories
   /** Returns whether a write to this node's disk is overdue. */
   readonly isDiskStalled: () => boolean
   /** Returns the free space of this node's disk. */

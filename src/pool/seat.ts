@@ -1,14 +1,16 @@
-import { RaftMeshError } from '../errors.js'
+import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
+import { BINDING } from '../api/group-binding.js'
 import { timeLimit } from '../base/async/signals.js'
+import { SEAT } from './identity.js'
 import { loop } from './loop.js'
 import { SEATS } from './options.js'
 import type { Seat } from './directory.js'
+import type { DirectoryIdentity } from './identity.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
-import type { Cluster, JoinOptions } from '../api/api.js'
+import type { Client, Cluster, JoinOptions } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Repeater } from '../base/async/repeater.js'
 
-const SEAT = 'seat'
 /** How long a new node looks for a directory that has enough members, in ms. */
 const PROBE_MS = 1_000
 
@@ -16,12 +18,15 @@ const PROBE_MS = 1_000
 export class DirectorySeat {
   readonly #steps: Repeater
   #cluster: Cluster | undefined
+  /** Whether {@link #cluster} is of another directory than the operator has chosen. */
+  #isForeign = false
   #wished: Seat | undefined
   #onJoin: ((cluster: Cluster) => void) | undefined
+  #mustRestart = false
 
   constructor (
     private readonly ports: PoolPorts, private readonly memory: PoolMemory, private readonly pool: string,
-    private readonly options: JoinOptions
+    private readonly options: JoinOptions, private readonly identity: DirectoryIdentity
   ) {
     this.#steps = loop(ports, `the membership in the directory ${pool}`, async signal => await this.#step(signal))
   }
@@ -30,8 +35,7 @@ export class DirectorySeat {
   async start ({ signal }: AbortOptions): Promise<void> {
     const remembered = await this.memory.get(SEAT)
     if (remembered === 'client' || (remembered === undefined && await this.#isFull())) await this.memory.set(SEAT, 'client')
-    // A node that has been a client knows that there is a directory, so it must never found one.
-    else await this.#join(remembered === 'member' ? { bootstrap: { mode: 'join' }, signal } : { signal }, remembered ?? 'founder')
+    else await this.#join({ signal }, remembered ?? 'founder')
   }
 
   /** Calls `listener` with the directory's group if this node has joined it, and whenever it joins it again. */
@@ -45,13 +49,23 @@ export class DirectorySeat {
     this.#steps.kick()
   }
 
+  /** Begins again as a newcomer, because the directory was destroyed while this node was away. */
+  restart (): void {
+    this.#mustRestart = true
+    this.#steps.kick()
+  }
+
   async stop (): Promise<void> { await this.#steps.stop() }
 
   async close (): Promise<void> { await this.#cluster?.close() }
 
+  #client (): Client {
+    return this.ports.raft.client(this.pool, { encryptionKey: this.options.encryptionKey, ...{ [BINDING]: this.identity } })
+  }
+
   async #isFull (): Promise<boolean> {
-    const { raft, clock, log, self } = this.ports
-    await using client = raft.client(this.pool, { encryptionKey: this.options.encryptionKey })
+    const { clock, log, self } = this.ports
+    await using client = this.#client()
     const signal = timeLimit(clock, PROBE_MS)
     try {
       const { members } = await client.members({ signal })
@@ -64,22 +78,58 @@ export class DirectorySeat {
   }
 
   async #join (how: JoinOptions, seat: string): Promise<void> {
+    const { ports: { raft }, identity } = this
     await this.memory.set(SEAT, seat)
-    this.#cluster = await this.ports.raft.join(this.pool, { ...this.options, ...how })
-    this.#onJoin?.(this.#cluster)
+    const cluster = this.#cluster = await raft.join(this.pool, { ...this.options, ...how, ...{ [BINDING]: identity } })
+    let seen: string | undefined
+    const look = (): void => {
+      const { clusterId } = cluster
+      if (clusterId === undefined || clusterId === seen) return
+      seen = clusterId
+      if (identity.seated(clusterId)) return
+      this.#isForeign = true
+      this.wish('member')
+    }
+    const onDeleted = (): void => { if (cluster.clusterId !== undefined && !identity.deleted(cluster.clusterId)) this.restart() }
+    look()
+    cluster.addEventListener('state', look)
+    cluster.addEventListener('deleted', onDeleted)
+    cluster.addEventListener('failed', ({ detail }) => { if (detail instanceof NamespaceDeletedError) onDeleted() })
+    this.#onJoin?.(cluster)
   }
 
   async #step (signal: AbortSignal): Promise<number> {
+    if (this.#isForeign) await this.#release()
     const cluster = this.#cluster
-    if (this.#wished === 'member') {
-      if (cluster === undefined) await this.#join({ bootstrap: { mode: 'join' }, signal }, 'member')
+    if (this.#mustRestart) {
+      this.#mustRestart = false
+      await this.#release()
+      await this.start({ signal }).catch((error: unknown) => {
+        this.#mustRestart = true
+        throw error
+      })
+    } else if (this.#wished === 'member') {
+      if (cluster === undefined) await this.#joinDirectory(signal)
       else if (cluster.state() === 'removed') await cluster.joinVoter({ signal })
-    } else if (cluster !== undefined) {
+    } else if (this.#wished === 'client' && cluster !== undefined) {
       if (cluster.state() !== 'removed' && cluster.state() !== 'closed') await cluster.leave({ signal })
       await this.memory.set(SEAT, 'client')
-      await this.ports.raft.dropData(this.pool)
+      await this.ports.discardData(this.pool)
       this.#cluster = undefined
     }
     return Infinity
+  }
+
+  /** Data of another directory is set aside, so the directory must respond first. Its id may come from an operator, with a mistake. */
+  async #joinDirectory (signal: AbortSignal): Promise<void> {
+    await using client = this.#client()
+    const { clusterId } = await client.members({ signal })
+    await this.#join({ bootstrap: { mode: 'join' }, clusterId, signal }, 'member')
+  }
+
+  async #release (): Promise<void> {
+    await this.close()
+    this.#cluster = undefined
+    this.#isForeign = false
   }
 }

@@ -5,6 +5,7 @@ import { assignmentsOf, deleted, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, 
 import { follow } from './follow.js'
 import { loop } from './loop.js'
 import { SEATS } from './options.js'
+import { OverdueWatch } from './overdue.js'
 import { planFor, plannedNodes } from './status.js'
 import type { Directory, NodeRecord, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
 import type { Move, PlannedNode } from './planner.js'
@@ -47,11 +48,14 @@ class Supervisor implements Contents {
   readonly placements = new Map<string, Versioned<Placement>>()
   /** The time at which this planner first saw each node down. A new planner counts again, so a directory outage marks no node as lost. */
   readonly #downSince = new Map<string, number>()
+  readonly #overdue: OverdueWatch
   #hasChanged = false
   #seatsAt = -Infinity
   #alarms: readonly string[] = []
 
-  constructor (private readonly init: SupervisorInit, private readonly fence: Comparison) {}
+  constructor (private readonly init: SupervisorInit, private readonly fence: Comparison) {
+    this.#overdue = new OverdueWatch({ ...init, fence })
+  }
 
   async run (signal: AbortSignal): Promise<void> {
     const { ports, client } = this.init
@@ -82,6 +86,7 @@ class Supervisor implements Contents {
       else if (row.revision > (table.get(name)?.revision ?? 0)) table.set(name, row)
     }
     this.#hasChanged = true
+    this.#overdue.changed()
   }
 
   async #round (signal: AbortSignal): Promise<number> {
@@ -101,6 +106,7 @@ class Supervisor implements Contents {
           throw error
         })
     }
+    await this.#overdue.look(this, signal)
     if (clock.now() - this.#seatsAt >= SEATS_MS) await this.#fillSeats(signal)
     return Math.max(ROUND_MS, REST_FACTOR * planMs)
   }

@@ -134,6 +134,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'pool-restarts',
+    seeds: 0,
+    longSeeds: 100,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runPoolRestarts }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
+      return await inMacrotask(() => runPoolRestarts(seed))
+    }
+  },
+  {
     name: 'merge',
     seeds: 2,
     longSeeds: 1_000,

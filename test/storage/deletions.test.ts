@@ -1,7 +1,10 @@
+import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
 import { silentLog } from '../../src/base/log.js'
 import { errorFromWire, NamespaceDeletedError } from '../../src/errors.js'
 import { Deletions, MemoryOrderedStore, openGroupStorage } from '../../src/storage/index.js'
+import { nodeKey } from '../../src/storage/keys.js'
 import { failureOf } from '../../src/wire/index.js'
 
 const NAME = '/raft/a'
@@ -16,8 +19,12 @@ async function fill (store: MemoryOrderedStore, namespace: string): Promise<void
   await (await openGroupStorage(store, namespace)).close()
 }
 
+async function whenErased (store: MemoryOrderedStore): Promise<void> {
+  while (await store.get(nodeKey(`erasing${NAME}`)) !== undefined) await turn()
+}
+
 describe('Deletions', () => {
-  it.each(['record', 'drop'] as const)('%s leaves all data or none, after a crash at any write', async step => {
+  it.each(['record', 'drop', 'discard'] as const)('%s leaves all data or none, after a crash at any write', async step => {
     const store = new MemoryOrderedStore({ record: true })
     await fill(store, `${NAME}/other`)
     const others = store.size
@@ -25,14 +32,14 @@ describe('Deletions', () => {
     const [before, full] = [store.history.length, store.size]
     const deletions = new Deletions(store, silentLog)
     await deletions[step](NAME, clusterId)
-    await deletions.whenErased(NAME)
+    await whenErased(store)
     expect(store.history.length).toBeGreaterThan(before + 3)
 
     for (let count = before; count <= store.history.length; count++) {
       const crashed = MemoryOrderedStore.replay(store.history.slice(0, count))
       const restarted = new Deletions(crashed, silentLog)
       await restarted.start()
-      await restarted.whenErased(NAME)
+      await whenErased(crashed)
       const isMarked = count > before && step === 'record'
       expect([await restarted.has(clusterId), await restarted.hasName(NAME)]).toEqual([isMarked, isMarked])
       expect(await restarted.hasName(`${NAME}/other`)).toBe(false)
@@ -40,6 +47,27 @@ describe('Deletions', () => {
       await restarted.drop(NAME)
       expect(crashed.size).toBe(others)
     }
+  })
+
+  it.each(['before', 'after'])('let a namespace open at once, and keep its new group that is created %s the old data is erased', async when => {
+    const store = new MemoryOrderedStore()
+    await fill(store, NAME)
+    const slow = defer()
+    vi.spyOn(store, 'compact').mockImplementation(async () => { await slow.promise })
+    const deletions = new Deletions(store, silentLog)
+    await deletions.discard(NAME)
+    await deletions.opening(NAME)
+    const storage = await openGroupStorage(store, NAME)
+    expect(storage.identity).toBeUndefined()
+    const identity = { clusterId: new Uint8Array(32).fill(2), incarnation: '2'.repeat(16) }
+    if (when === 'before') await storage.create(identity)
+    slow.resolve()
+    await whenErased(store)
+    if (when === 'after') await storage.create(identity)
+    await storage.close()
+    const again = await openGroupStorage(store, NAME)
+    expect([again.identity?.incarnation, again.setAsideData]).toEqual([identity.incarnation, []])
+    await again.close()
   })
 
   it('wait for their turn without a warning of a leak, however many there are', async () => {

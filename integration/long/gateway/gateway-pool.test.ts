@@ -59,6 +59,20 @@ async function tokenFor (name: string, roles: object[]): Promise<{ token: string
 }
 
 describe('the secret', () => {
+  it.each(['.', '..'])('creates, uses and deletes the name %s', async name => {
+    const path = `/v1/pool/namespaces/${Buffer.from(name).toString('base64url')}?pathEncoding=base64url`
+    expect(await http.json(path, { method: 'PUT' })).toMatchObject({ name, state: 'ready' })
+    await http.json(`/v1/kv/plan?ns=${POOL}/${name}`, { method: 'PUT', body: 'pro', at: OUTSIDE })
+    expect(await http.json(path)).toMatchObject({ namespace: `${POOL}/${name}` })
+    expect(await (await http.call(`/v1/pool/namespaces/${name}`, { method: 'DELETE' })).text()).toContain('pathEncoding=base64url')
+    expect((await http.call(path, { method: 'DELETE' })).status).toBe(204)
+    expect(await pools[0].find(name)).toBeUndefined()
+  })
+
+  it('names a node in base64url', async () => {
+    expect((await http.call('/v1/pool/nodes/Yg/drain?pathEncoding=base64url', { method: 'DELETE' })).status).toBe(204)
+  })
+
   it('reads, writes and watches a namespace at every node', async () => {
     const changes = await http.events(`/v1/watch?key=plan&${ANNA}`, { at: OUTSIDE })
     expect((await changes.next())?.event).toBe('ready')

@@ -11,6 +11,10 @@ export const startPoolOptions = {
     type: 'string', value: 'N',
     help: 'with --pool: copies of each namespace: 1, 3 (default), 5, 7 or 9; the first node decides'
   },
+  'pool-cluster': {
+    type: 'string', value: 'ID',
+    help: 'with --pool: use the directory with this cluster id in place of the known one, as after a restore'
+  },
   'repair-after': {
     type: 'string', value: 'MS', least: 1_000,
     help: 'with --pool: make the copies of a node again elsewhere when it has been down for this long (default 300000)'
@@ -25,7 +29,7 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
   const pool = parsed.text('pool')
   const firstGiven = (names: string[]): string | undefined => names.find(name => parsed.flag(name) || typeof parsed.text(name) === 'string')
   if (pool === undefined) {
-    const stray = firstGiven(['zone', 'replicas', 'repair-after'])
+    const stray = firstGiven(['zone', 'replicas', 'pool-cluster', 'repair-after'])
     if (stray !== undefined) throw new UsageError(`--${stray} needs --pool, such as --pool /raft/tenants`, 'start')
     return {}
   }
@@ -34,6 +38,7 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
   const own = namespaces.find(namespace => namespace === pool || namespace.slice(0, namespace.lastIndexOf('/')) === pool)
   if (own !== undefined) throw new UsageError(`${own} belongs to the pool, which chooses its nodes: leave out --namespace ${own}`, 'start')
   const idle = namespaces.length === 0 ? firstGiven(ONLY_FOR_NAMESPACES) : undefined
+  if (idle === 'cluster') throw new UsageError('--cluster has no effect on a pool: choose its directory with --pool-cluster', 'start')
   if (idle !== undefined) throw new UsageError(`--${idle} has no effect on a pool: leave it out, or add a --namespace`, 'start')
 
   const { bootstrap, preset, timeouts, snapshots, encryptionKey, backups } = join
@@ -44,7 +49,7 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
     repairAfter: parsed.number('repair-after'),
     encryptionKey,
     backups,
-    directory: { bootstrap, admission, preset, timeouts },
+    directory: { bootstrap, admission, preset, timeouts, clusterId: parsed.text('pool-cluster') },
     namespaces: { preset, timeouts, snapshots }
   }
   const { resolvePoolOptions } = await import('../../pool/options.js')

@@ -16,6 +16,7 @@ export interface FormationView {
   readyMs?: number
   vote?: Vote
   commandSet?: number
+  knowsGroup?: boolean
 }
 
 export namespace FormationView {
@@ -78,6 +79,11 @@ export namespace FormationView {
         if (obj.commandSet != null) {
           w.uint32(96)
           w.uint32(obj.commandSet)
+        }
+
+        if (obj.knowsGroup != null) {
+          w.uint32(104)
+          w.bool(obj.knowsGroup)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -145,6 +151,10 @@ export namespace FormationView {
             }
             case 12: {
               obj.commandSet = reader.uint32()
+              break
+            }
+            case 13: {
+              obj.knowsGroup = reader.bool()
               break
             }
             default: {

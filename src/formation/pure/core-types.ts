@@ -3,12 +3,22 @@ import type { FormationRecord, Proposal } from './proposal.js'
 import type { FormationTimings } from './timings.js'
 import type { WitnessedPeer } from './witnesses.js'
 
+/** A node's knowledge of its namespace's group from outside formation. It may change at any time. Ids are cluster ids in hex. */
+export interface KnownGroup {
+  /** Whether there is a group. The node then founds none, whatever its policy. */
+  readonly exists: boolean
+  /** The only group that the node may join. Undefined: any. */
+  readonly id: string | undefined
+  readonly isDeleted: (id: string) => boolean
+}
+
 export interface CoreOptions extends FormationTimings {
   readonly namespace: string
   readonly self: string
   /** The record on disk. A new node's record only has an incarnation. */
   readonly record: FormationRecord
   readonly policy: string
+  readonly known?: KnownGroup | undefined
   /** Number of the newest command set that this node knows. Default 1. */
   readonly commandSet?: number
   /** `expect:n` only: the number of founders. */

@@ -107,10 +107,11 @@ export class FormationCore {
     const reported = joining?.via.map(peer => this.#contacts.get(peer)).filter(c => c !== undefined) ?? listed
     return {
       record: this.#ballot.record,
-      policy: joining !== undefined || !this.#active ? JOIN : this.options.policy,
+      policy: joining !== undefined || !this.#active ? JOIN : this.#policy,
       contacts: reported.map(c => ({ peer: c.peer, incarnation: c.view.record.incarnation, ageMs: at - c.heardAt })),
       readyMs: this.#readyAt === undefined ? undefined : at - this.#readyAt,
       ...commandSetField(commandSetOf(this.options)),
+      ...(this.#formed === undefined && this.#knowsGroup ? { knowsGroup: true } : {}),
       clusterId: this.#formed
     }
   }
@@ -220,6 +221,14 @@ export class FormationCore {
 
   get #isForming (): boolean { return this.#active && this.#outcome === undefined && this.#formed === undefined }
 
+  get #policy (): string { return this.options.known?.exists === true ? JOIN : this.options.policy }
+
+  /** A peer that does not run the namespace may say that there is a group before this node has learned its id. */
+  get #knowsGroup (): boolean {
+    const { known } = this.options
+    return known !== undefined && (known.exists || this.#contacts.dormant().length > 0)
+  }
+
   #evaluate (at: number): void {
     for (const { peer } of this.options.entries()) if (peer !== undefined) this.#contacts.mentioned(at, peer)
     const alive = this.#contacts.alive(at)
@@ -248,7 +257,8 @@ export class FormationCore {
 
   #isAcceptable (at: number, proposal: Proposal): boolean {
     const { policy, expect, founders } = this.options
-    if (this.#readyAt === undefined || this.#contacts.alive(at).some(({ view }) => view.clusterId !== undefined)) return false
+    if (this.#readyAt === undefined || this.#knowsGroup) return false
+    if (this.#contacts.alive(at).some(({ view }) => view.clusterId !== undefined || view.knowsGroup === true)) return false
     if (commandSetOf(proposal) > commandSetOf(this.options)) return false
     // Two sets may be proposed at the same time. The set whose first founder has the higher id always yields.
     if (rivalSets(this.#member, this.#contacts.alive(at)).some(rival => rival.founders[0] < proposal.founders[0])) return false
@@ -280,7 +290,8 @@ export class FormationCore {
     const clusterId = clusterIdOf(this.options.namespace, promise.founders)
     const otherGroups = groupsOf(alive).filter(([id]) => !sameBytes(id, clusterId))
     if (this.#releaseIfDead()) return
-    if (this.#ballot.vote(at, otherGroups.length > 0)) {
+    const { id: knownId = hex(clusterId) } = this.options.known ?? {}
+    if (this.#ballot.vote(at, otherGroups.length > 0 || knownId !== hex(clusterId))) {
       this.#notifyFounders(promise)
       if (this.#releaseIfDead()) return
     }
@@ -293,7 +304,7 @@ export class FormationCore {
       // again.
       const duration = elapsed(at - this.#startedAt)
       this.#report('founded', `cluster ${shortId(clusterId)} founded by ${names(promise.founders)}, ${duration} after the start`)
-    } else if (this.#ballot.overdue(at) >= 0) this.#handleStuck(at, promise, alive, otherGroups[0])
+    } else if (this.#ballot.overdue(at) >= 0) this.#handleStuck(at, promise, alive, this.#joinable(otherGroups)[0])
   }
 
   /**
@@ -324,14 +335,19 @@ export class FormationCore {
   // --- joining ---
 
   #joinIfFormed (alive: readonly Contact[]): void {
-    if (this.options.policy === FORCE) return
-    const groups = groupsOf(alive)
+    if (this.#policy === FORCE) return
+    const groups = this.#joinable(groupsOf(alive))
     if (groups.length === 0) return
     if (groups.length > 1) {
       const ids = groups.map(([id]) => shortId(id))
       this.#report('conflict', `this namespace has ${ids.length} groups: ${ids.join(', ')}; joining ${ids[0]}`)
     }
     this.#join(groups[0])
+  }
+
+  #joinable (groups: Group[]): Group[] {
+    const { known } = this.options
+    return known === undefined ? groups : groups.filter(([id]) => (known.id ?? hex(id)) === hex(id) && !known.isDeleted(hex(id)))
   }
 
   #join ([clusterId, via]: Group): void {
@@ -354,7 +370,12 @@ export class FormationCore {
   // --- proposing ---
 
   #propose (at: number, alive: readonly Contact[]): void {
-    const { policy } = this.options
+    const policy = this.#policy
+    const { known } = this.options
+    if (known?.exists === true) {
+      const group = known.id === undefined ? 'a group' : `the group ${known.id}`
+      this.#wait(`this namespace has ${group}, and none of its members responds: start them`)
+    }
     if (policy === FORCE) this.#offer(at, [this.#member])
     if (policy === FORCE || policy === JOIN) return
     const quorum = this.#entryQuorum(peer => this.#contacts.isInTouch(peer))
@@ -478,6 +499,8 @@ function obstacleTo (
     return `${names(dormant)} ${has} data of a group of this namespace on disk, but ${does} not run it: ` +
       'join the namespace there, or delete that data'
   }
+  const knowing = alive.filter(({ view }) => view.knowsGroup === true).map(({ peer }) => peer)
+  if (knowing.length > 0) return `this namespace has a group according to ${names(knowing)}: waiting for its members`
   if (alive.length === 0 && contacts.isRefused) return 'every peer that was reached and hosts the namespace refuses this node'
   // The others are further along: they have promised a founder set already, or know the number of founders.
   const isLate = alive.some(({ view }) => view.record.promise !== undefined || (policy === AUTO && isFixed(view.policy)))

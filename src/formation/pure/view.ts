@@ -22,6 +22,8 @@ export interface View {
   readonly commandSet?: number
   /** Set once the node is a member of a group. */
   readonly clusterId?: Uint8Array
+  /** The node knows that the namespace has a group, although it has not reached it. */
+  readonly knowsGroup?: true
 }
 
 /** Policy of a node that founds with all nodes that it finds. */

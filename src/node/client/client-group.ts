@@ -1,9 +1,12 @@
+import { fromString } from 'uint8arrays/from-string'
 import { NamespaceDeletedError, NoLeaderError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { RequestLostError } from '../../wire/index.js'
 import { peerOfAddress } from '../peers/addresses.js'
 import { hasMarker, mayHideDeletion } from '../protocol/deletion.js'
 import { requireField } from '../protocol/requests.js'
+import type { ForeignClusterError } from '../../errors.js'
+import type { GroupBinding } from '../../api/group-binding.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { PeerList } from '../../wire/index.js'
@@ -15,6 +18,8 @@ export interface ClientGroupInit {
   readonly port: CommandPort
   /** Cluster id of the group. Default: that of the first trusted peer that answers. */
   readonly clusterId?: Uint8Array
+  /** Holds the cluster id in place of the client. */
+  readonly binding?: GroupBinding | undefined
   /** Peers that the client trusts from the beginning. Default: all. */
   readonly trusts?: (peer: string) => boolean
   /** Called when a trusted peer has named the members. Peers that were members before may not be trusted any more. */
@@ -45,6 +50,10 @@ export class ClientGroup {
   isNameDeleted = false
   readonly #init: ClientGroupInit
   #id: Uint8Array | undefined
+  /** The id of the binding that {@link #id} was made from. */
+  #bound: string | undefined
+  /** Cluster id of the other group of this name that the client has met last. */
+  #otherId: string | undefined
   /** Peer ids of the members, from the newest committed configuration that a trusted peer has sent. */
   #members: ReadonlySet<string> = new Set()
   #configurationIndex = -1
@@ -57,7 +66,27 @@ export class ClientGroup {
   }
 
   /** Cluster id, 32 bytes. Undefined until a peer has named it. */
-  get id (): Uint8Array | undefined { return this.#id }
+  get id (): Uint8Array | undefined {
+    const { binding } = this.#init
+    if (binding !== undefined && binding.id !== this.#bound) {
+      this.#bound = binding.id
+      this.#id = binding.id === undefined ? undefined : fromString(binding.id, 'base16')
+    }
+    return this.#id
+  }
+
+  /** Returns the error for a request that has found only another group of this name. */
+  explain (refusal: ForeignClusterError): ForeignClusterError {
+    return this.#otherId === undefined ? refusal : this.#init.binding?.foreign(this.#otherId) ?? refusal
+  }
+
+  /** The client's group is deleted. */
+  setDeleted (id = this.id): void { this.isDeleted = id !== undefined && (this.#init.binding?.deleted(hex(id)) ?? true) }
+
+  #bind (id: Uint8Array): void {
+    if (this.#init.binding === undefined) this.#id = id
+    else this.#init.binding.bind(hex(id))
+  }
 
   /** Whether only certain peers are trusted. */
   get isPinned (): boolean { return this.#init.trusts !== undefined }
@@ -79,8 +108,8 @@ export class ClientGroup {
   /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */
   met ({ clusterId, configurationIndex, peers }: PeerList, from: PeerId): boolean {
     if (clusterId.byteLength === 0) return true
-    this.#id ??= clusterId
-    if (Buffer.compare(this.#id, clusterId) !== 0) return false
+    if (this.id === undefined) this.#bind(clusterId)
+    if (this.id === undefined || Buffer.compare(this.id, clusterId) !== 0) return false
     // An older list may contain a member that has been removed since. That member may even be the one that sent it.
     if (!this.isPinned || configurationIndex < this.#configurationIndex || !this.trusts(from)) return true
     const members = new Set(peers.filter(({ member }) => member).map(({ peer }) => peer))
@@ -94,10 +123,12 @@ export class ClientGroup {
 
   /** Finds out whether the refusal of a peer means that the group was deleted. `asks`: also ask the peer for its marker. */
   async refused (peer: PeerId, error: unknown, asks: boolean, options: SendOptions): Promise<void> {
-    const id = this.#id
-    if (id === undefined) this.isNameDeleted ||= error instanceof NamespaceDeletedError
-    else if (error instanceof NamespaceDeletedError) this.isDeleted = true
-    else if (asks && mayHideDeletion(error) && await hasMarker(this.#init.port, peer, id, options)) this.isDeleted = true
+    const { id } = this
+    const isReported = error instanceof NamespaceDeletedError
+    if (id === undefined) this.isNameDeleted ||= isReported
+    // A binding may have had another group when the request was sent.
+    else if (isReported && this.#init.binding === undefined) this.setDeleted(id)
+    else if ((isReported || (asks && mayHideDeletion(error))) && await hasMarker(this.#init.port, peer, id, options)) this.setDeleted(id)
   }
 
   /** Asks a peer which group it is in. This happens before any other request, so that concurrent requests cannot end up in two groups. */
@@ -108,6 +139,7 @@ export class ClientGroup {
         (peerList.missingPath ?? 'it looks for other nodes of the namespace'))
     }
     this.met(peerList, peer)
+    if (this.id === undefined) throw new NotFormedError(`Peer ${peer.toString()} is in a group of ${this.#init.namespace} that was deleted`)
   }
 
   /**
@@ -118,11 +150,15 @@ export class ClientGroup {
     const { namespace, port } = this.#init
     const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, readGroupFacts: {} }
     const { groupFacts } = await port.request(peer, request, options)
-    if (groupFacts === undefined || this.#id === undefined) return false
+    const { id } = this
+    if (groupFacts === undefined || id === undefined) return false
     // Another request of this client may have followed meanwhile.
-    if (Buffer.compare(this.#id, groupFacts.clusterId) === 0) return true
-    if (!groupFacts.absorbed.includes(hex(this.#id))) return false
-    this.#id = groupFacts.clusterId
+    if (Buffer.compare(id, groupFacts.clusterId) === 0) return true
+    if (!groupFacts.absorbed.includes(hex(id))) {
+      if (groupFacts.clusterId.byteLength > 0) this.#otherId = hex(groupFacts.clusterId)
+      return false
+    }
+    this.#bind(groupFacts.clusterId)
     // Indexes of the old group's log mean nothing in the new one.
     this.#configurationIndex = -1
     return true

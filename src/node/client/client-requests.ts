@@ -124,7 +124,9 @@ export class ClientRequests {
     // Each watch and lease of the program adds a listener.
     setMaxListeners(0, this.#closing.signal)
     this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer))
-    this.#group = new ClientGroup({ namespace, port, clusterId, trusts, onChange: () => { this.routing.dropUntrusted() } })
+    this.#group = new ClientGroup({
+      namespace, port, clusterId, trusts, binding: options.binding, onChange: () => { this.routing.dropUntrusted() }
+    })
     this.#finder = init.finder(this.routing, this.#group)
   }
 
@@ -137,7 +139,7 @@ export class ClientRequests {
   get isDeleted (): boolean { return this.#group.isDeleted }
 
   /** The client's group is deleted. All further requests fail at once. */
-  setDeleted (): void { this.#group.isDeleted = this.#group.id !== undefined }
+  setDeleted (): void { this.#group.setDeleted() }
 
   close (): void {
     if (this.#closing.signal.aborted) return
@@ -172,7 +174,8 @@ export class ClientRequests {
    * single request cannot tell that, because its timeout may end before it has tried every peer.
    */
   #forGroup (error: unknown, write: boolean): unknown {
-    const foreign = this.routing.onlyForeign()
+    const refusal = this.routing.onlyForeign()
+    const foreign = refusal === undefined ? undefined : this.#group.explain(refusal)
     if (error instanceof ForeignClusterError) return foreign ?? new NoPeerError(error.message, { cause: error })
     const isUnserved = error instanceof NoPeerError || error instanceof UnknownNamespaceError || error instanceof UnreachableError ||
       (error instanceof RequestLostError && !(write && error.sent))
@@ -246,6 +249,7 @@ export class ClientRequests {
       const response = await this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
       const answer = read(response, peer)
       this.routing.served(peer, anyone)
+      if (body.clusterId === this.#group.id) this.init.options.binding?.served()
       // While the client uses one member, all others that it knows could be replaced one by one.
       if (this.#group.isPinned) this.#finder.refresh(peer)
       if (response.leader !== undefined) this.#follow(response.leader, peer)
@@ -259,6 +263,9 @@ export class ClientRequests {
       }
       // A peer that has erased an encrypted namespace cannot read the request.
       await this.#group.refused(peer, error, keys !== undefined && signal?.aborted !== true, { timeoutMs: attemptMs })
+      if (error instanceof NamespaceDeletedError && this.init.options.binding !== undefined && !this.#group.isDeleted) {
+        throw new NoLeaderError(`A group of ${this.init.namespace} was deleted, and this client looks for a newer one: try again`)
+      }
       this.#learn(peer, error, signal)
       // The address that the caller gave may be newer than those that this node knows.
       if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)

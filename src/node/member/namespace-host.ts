@@ -34,6 +34,7 @@ import { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../protocol/deletion.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import { requireField } from '../protocol/requests.js'
+import { checkNoPoolNames } from '../../pool/destruction.js'
 import type { Log } from '../../base/log.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ClusterHost } from './cluster.js'
@@ -131,6 +132,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.operations = new MemberOperations({
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
       scrubber: () => this.scrubber, stamp: command => this.kv.stamp(command),
+      checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
       datesCheckedAfter: command => this.kv.datesCheckedAfter(command)
     })
     this.kv = new LocalKv({
@@ -192,7 +194,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (store === undefined) {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: create it with one, or use client()')
     }
-    await this.node.deletions?.whenErased(this.namespace)
+    await this.node.deletions?.opening(this.namespace)
     const loading = this.node.openings.run(async () => {
       // The node may have stopped while this namespace waited for its turn.
       this.member.checkOpen()
@@ -654,6 +656,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
 
   async #end (): Promise<void> {
     const { member } = this
+    this.node.deletions?.closed(this.namespace)
     try {
       if (member.isDeleted) await this.#recordDeletion()
     } finally {

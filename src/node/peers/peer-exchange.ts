@@ -8,6 +8,7 @@ import { KeyLayout } from '../../storage/index.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { decodeReport, encodeReport, MAX_REPORT_BYTES } from './group-report.js'
+import { KnownGroups } from './known-groups.js'
 import { PresenceChecks } from './presence-checks.js'
 import { RendezvousTable } from './rendezvous-table.js'
 import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
@@ -82,6 +83,7 @@ export interface PeerExchangeInit {
 export class PeerExchange {
   /** Spreads the calls of `witness` that only serve messages. A node may have thousands of groups without a leader. */
   readonly witnessTurns: Staggerer
+  readonly known: KnownGroups
   readonly #table: RendezvousTable
   readonly #checks: PresenceChecks
   /** The rendezvous keys of each namespace. */
@@ -103,6 +105,7 @@ export class PeerExchange {
 
   constructor (private readonly init: PeerExchangeInit) {
     this.#table = new RendezvousTable(init.clock, init.components.connectionManager)
+    this.known = new KnownGroups(init.components.peerId.toString(), init.port, init.store)
     this.witnessTurns = new Staggerer(init.clock, WITNESS_SPACING_MS)
     this.#checks = new PresenceChecks({
       clock: init.clock,
@@ -250,7 +253,8 @@ export class PeerExchange {
         ...(stand === undefined ? {} : { report: this.#report(stand) })
       }
     })
-    return { peers: [...peers.values()].map(({ info }) => info), places, dormant: namespace !== '' && await this.#hasGroup(namespace) }
+    const dormant = this.known.reportAt(meet.places) !== undefined || (namespace !== '' && await this.#hasGroup(namespace))
+    return { peers: [...peers.values()].map(({ info }) => info), places, dormant }
   }
 
   /** Adds the peer's report if it is connected now. The peer is asked again meanwhile, so a later response shows whether it has left. */

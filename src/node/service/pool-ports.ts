@@ -1,10 +1,13 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { systemClock } from '../../base/async/clock.js'
+import { IDENTITY_KEYS } from '../../pool/identity.js'
+import { forgetKnownGroup } from '../peers/known-groups.js'
 import { prefixRange } from '../../storage/index.js'
 import { nodeKey } from '../../storage/keys.js'
 import { NodeAdoptionPorts } from './adoption-ports.js'
-import { backupTargetsOf, dialPeer, isDiskStalled, partsOf, shutdownSignal, spaceOf } from './raft-service.js'
+import { knownDirectories } from './known-directories.js'
+import { backupTargetsOf, dialPeer, discardData, isDiskStalled, partsOf, shutdownSignal, spaceOf } from './raft-service.js'
 import type { Raft } from '../../api/api.js'
 import type { Log } from '../../base/log.js'
 import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
@@ -29,6 +32,8 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
     random: Math.random,
     log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
+    discardData: async namespace => { await discardData(libp2p.services.raft, namespace) },
+    directories: knownDirectories(partsOf(libp2p.services.raft).node, pool),
     isDiskStalled: () => isDiskStalled(libp2p.services.raft),
     disk: () => spaceOf(libp2p.services.raft)?.stats(),
     isShortOfSpace: peer => spaceOf(libp2p.services.raft)?.reports.isShort(peer) === true,
@@ -49,9 +54,17 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
   }
 }
 
+/** Makes a stopped node forget which group is the directory of a pool, so that it may found or join another one. */
+export async function forgetDirectory (store: OrderedStore, pool: string): Promise<void> {
+  const keys = IDENTITY_KEYS.map(key => ({ type: 'del' as const, key: memoryKey(pool, key) }))
+  await store.batch([forgetKnownGroup(pool), ...keys], { sync: true })
+}
+
+const memoryKey = (pool: string, key: string): Uint8Array => nodeKey(`pool${pool} ${key}`)
+
 /** Keeps the texts of a pool among the node's own keys. */
 export function poolMemory (store: OrderedStore, pool: string): PoolMemory {
-  const keyOf = (key: string): Uint8Array => nodeKey(`pool${pool} ${key}`)
+  const keyOf = (key: string): Uint8Array => memoryKey(pool, key)
   const decoder = new TextDecoder()
   return {
     get: async key => {

@@ -341,6 +341,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       if (store !== undefined) {
         await deletions?.start()
         await node.backups?.start()
+        await exchange.known.load()
         node.engine?.start()
         await links.start()
         await server.start()
@@ -527,12 +528,15 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     })
   }
 
-  async dropData (namespace: string): Promise<void> {
+  async dropData (namespace: string): Promise<void> { await (await this.release(namespace))?.drop(namespace) }
+
+  /** Closes a namespace so that its data can be erased, and returns the part that does that. */
+  async release (namespace: string): Promise<Deletions | undefined> {
     checkNamespace(namespace)
     this.#open()
     for (let host = this.#hosts.get(namespace); host !== undefined; host = this.#hosts.get(namespace)) await host.close()
     this.#deleted.delete(namespace)
-    await this.#open().node.deletions?.drop(namespace)
+    return this.#open().node.deletions
   }
 
   isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }
@@ -729,6 +733,12 @@ export const shutdownSignal = (raft: Raft): AbortSignal | undefined => {
 export function partsOf (raft: Raft): ServiceParts {
   if (raft instanceof RaftService) return raft.parts
   throw notRunning()
+}
+
+/** Like `dropData`, but does not wait until the data is erased. */
+export async function discardData (raft: Raft, namespace: string): Promise<void> {
+  if (!(raft instanceof RaftService)) throw notRunning()
+  await (await raft.release(namespace))?.discard(namespace)
 }
 
 /** Connects to a peer with the dialer of a node's raft service. */

@@ -21,11 +21,15 @@ const erasingKey = (namespace: string): Uint8Array => nodeKey(`${ERASING}${names
  * Erases the data of namespaces from a node's store, and keeps the markers of deleted groups.
  *
  * One synced batch takes all slots of a namespace out of use, and notes that they must be erased. So a crash leaves either the whole data
- * or none that can be opened, and the next start erases the rest. The namespace must be closed on this node.
+ * or none that can be opened, and the next start erases the rest. The namespace must be closed on this node for that batch. It may be
+ * opened again while the old slots are erased, because it then uses a new one.
  */
 export class Deletions {
-  /** Erasures that are under way, or have failed. */
-  readonly #pending = new Map<string, Promise<void>>()
+  /** The last erasure of each namespace that is under way. */
+  readonly #erasures = new Map<string, Promise<void>>()
+  /** The last change of each namespace's records of slots that is under way. These are short, and a namespace opens only between them. */
+  readonly #edits = new Map<string, Promise<void>>()
+  readonly #open = new Set<string>()
   /** Erasures take turns, so that many deletions leave the disk to the other groups. */
   readonly #turns = new TaskLimit(1)
   readonly #stopping = new AbortController()
@@ -41,7 +45,7 @@ export class Deletions {
 
   async stop (): Promise<void> {
     this.#stopping.abort(new ClosedError('The node has stopped before the data was erased: its next start erases the rest'))
-    await Promise.allSettled(this.#pending.values())
+    await Promise.allSettled([...this.#edits.values(), ...this.#erasures.values()])
   }
 
   /** Returns whether this node has the marker of this group. */
@@ -53,32 +57,55 @@ export class Deletions {
   /** Replaces the data of a deleted group by its marker. Resolves when that is durable. The data is erased in the background. */
   async record (namespace: string, clusterId: Uint8Array): Promise<void> {
     const keys = [concat(byName(namespace), clusterId), byId(clusterId)]
-    await this.#abandon(namespace, keys.map(key => ({ type: 'put', key, value: EMPTY })))
+    const marker = keys.map((key): StoreOp => ({ type: 'put', key, value: EMPTY }))
+    await enqueue(this.#edits, namespace, async () => { await this.#abandon(namespace, marker) })
     this.#eraseLater(namespace)
   }
 
   /** Erases all data and markers of a namespace. */
   async drop (namespace: string): Promise<void> {
-    await this.#enqueue(namespace, async () => {
+    if (await this.#abandonAll(namespace)) await this.#erase(namespace)
+  }
+
+  /** Like {@link drop}, but resolves as soon as the data can never be opened again. It is erased in the background. */
+  async discard (namespace: string): Promise<void> {
+    if (await this.#abandonAll(namespace)) this.#eraseLater(namespace)
+  }
+
+  /** Call it before a namespace is opened. Resolves when its current slot stays the same until {@link closed}. */
+  async opening (namespace: string): Promise<void> {
+    await enqueue(this.#edits, namespace, async () => {
+      await this.#started
+      this.#open.add(namespace)
+    })
+  }
+
+  closed (namespace: string): void { this.#open.delete(namespace) }
+
+  /** Resolves when no erasure of the namespace is under way. Call it before data is written to a namespace that is not opened. */
+  async whenErased (namespace: string): Promise<void> {
+    await this.#started
+    while (this.#edits.has(namespace) || this.#erasures.has(namespace)) {
+      // A failure is reported to the caller that has begun that work.
+      await Promise.allSettled([this.#edits.get(namespace), this.#erasures.get(namespace)])
+    }
+  }
+
+  /** Takes all data of a namespace out of use, and removes its markers. Returns whether there is anything to erase. */
+  async #abandonAll (namespace: string): Promise<boolean> {
+    let hasData = false
+    await enqueue(this.#edits, namespace, async () => {
       await this.#started
       const prefix = byName(namespace)
       const ops: StoreOp[] = []
       for await (const page of this.store.range({ ...prefixRange(prefix), keysOnly: true })) {
         for (const [key] of page) ops.push({ type: 'del', key }, { type: 'del', key: byId(key.subarray(prefix.length)) })
       }
-      if (await this.#hasNothing(namespace)) {
-        if (ops.length > 0) await this.store.batch(ops, { sync: true })
-        return
-      }
-      await this.#abandon(namespace, ops)
-      await this.#erase(namespace)
+      hasData = !await this.#hasNothing(namespace)
+      if (hasData) await this.#abandon(namespace, ops)
+      else if (ops.length > 0) await this.store.batch(ops, { sync: true })
     })
-  }
-
-  /** Resolves when no data of the namespace waits to be erased. Call it before the namespace is opened. */
-  async whenErased (namespace: string): Promise<void> {
-    await this.#started
-    await this.#pending.get(namespace)?.catch(async () => { await this.#enqueue(namespace, async () => { await this.#erase(namespace) }) })
+    return hasData
   }
 
   async #resume (): Promise<void> {
@@ -99,35 +126,47 @@ export class Deletions {
   }
 
   #eraseLater (namespace: string): void {
-    this.#enqueue(namespace, async () => { await this.#erase(namespace) }).catch((error: unknown) => {
+    this.#erase(namespace).catch((error: unknown) => {
       if (this.#stopping.signal.aborted) return
       this.log.error('the data of %s is not erased yet, and the next start tries again: %s', namespace, messageOf(error))
     })
   }
 
-  /** Runs `work` after the earlier work for this namespace, even if that has failed. */
-  async #enqueue (namespace: string, work: () => Promise<void>): Promise<void> {
-    const done = (this.#pending.get(namespace) ?? Promise.resolve()).then(work, work)
-    this.#pending.set(namespace, done)
-    await done
-    if (this.#pending.get(namespace) === done) this.#pending.delete(namespace)
+  async #erase (namespace: string): Promise<void> {
+    const { signal } = this.#stopping
+    const slots = new Slots(this.store, namespace)
+    await enqueue(this.#erasures, namespace, async () => {
+      await this.#turns.run(async () => {
+        for (const { slot, isDropped } of await slots.old()) {
+          if (!isDropped) continue
+          await eraseSlot(this.store, new KeyLayout(namespace, slot), signal)
+          await slots.forget(slot)
+        }
+      }, signal)
+      await enqueue(this.#edits, namespace, async () => { await this.#finish(namespace, slots) })
+    })
   }
 
-  async #erase (namespace: string): Promise<void> {
+  async #finish (namespace: string, slots: Slots): Promise<void> {
     const { store } = this
-    const { signal } = this.#stopping
-    const slots = new Slots(store, namespace)
-    await this.#turns.run(async () => {
-      for (const { slot, isDropped } of await slots.old()) {
-        if (!isDropped) continue
-        await eraseSlot(store, new KeyLayout(namespace, slot), signal)
-        await slots.forget(slot)
-      }
-    }, signal)
-    // A backup may have been restored into the namespace while the node was stopped.
+    const old = await slots.old()
+    // More data was dropped meanwhile, and its own erasure follows.
+    if (old.some(({ isDropped }) => isDropped)) return
+    // A backup may have been restored into the namespace while the node was stopped. An open namespace may write to its slot at any time.
     const { slot, rejoin } = await slots.current()
-    const isUnused = rejoin === undefined && (await slots.old()).length === 0 &&
+    const isUnused = !this.#open.has(namespace) && rejoin === undefined && old.length === 0 &&
       await firstKey(store, new KeyLayout(namespace, slot).all) === undefined
     await store.batch([...isUnused ? slots.reset() : [], { type: 'del', key: erasingKey(namespace) }], { sync: true })
+  }
+}
+
+/** Runs `work` after the earlier work of a namespace in this queue, even if that has failed. */
+async function enqueue (queue: Map<string, Promise<void>>, namespace: string, work: () => Promise<void>): Promise<void> {
+  const done = (queue.get(namespace) ?? Promise.resolve()).then(work, work)
+  queue.set(namespace, done)
+  try {
+    await done
+  } finally {
+    if (queue.get(namespace) === done) queue.delete(namespace)
   }
 }

@@ -22,5 +22,7 @@ it.each([
   ['--pool tenants', 'is not valid'],
   ['--pool /raft/t --replicas 2', 'replicas must be 1, 3, 5, 7 or 9'],
   ['--pool /raft/t --namespace /raft/t/anna', 'belongs to the pool'],
+  ['--pool /raft/t --cluster 12', 'choose its directory with --pool-cluster'],
+  ['--pool /raft/t --pool-cluster 12', 'must be 64 hex digits'],
   ['--pool /raft/t --learner', '--learner has no effect on a pool']
 ])('start refuses %s', async (line, message) => { await expect(optionsOf(line)).rejects.toThrow(message) })

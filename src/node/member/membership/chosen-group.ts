@@ -47,13 +47,16 @@ export async function storageOfChosenGroup (
  * @throws NamespaceDeletedError
  */
 export async function checkNotDeleted (
-  { namespace, identity }: GroupStorage, options: Pick<ResolvedJoinOptions, 'bootstrap' | 'clusterId' | 'machine'>, deletions?: Deletions
+  { namespace, identity }: GroupStorage, options: Pick<ResolvedJoinOptions, 'binding' | 'bootstrap' | 'clusterId' | 'machine'>,
+  deletions?: Deletions
 ): Promise<void> {
   const { bootstrap, clusterId, machine } = options
   if (deletions === undefined || (identity !== undefined && (clusterId === undefined || clusterId === hex(identity.clusterId)))) return
   if (!await deletions.hasName(namespace)) return
   // A crash may have come between the marker and the reset.
   if (identity === undefined) await machine?.reset?.()
-  const isNew = clusterId === undefined ? bootstrap.mode === 'force' : !await deletions.has(fromString(clusterId, 'base16'))
+  // A pool is destroyed only while it is empty, so a new directory hides no loss.
+  const mayFound = bootstrap.mode === 'force' || options.binding !== undefined
+  const isNew = clusterId === undefined ? mayFound : !await deletions.has(fromString(clusterId, 'base16'))
   if (!isNew) throw deletedError(namespace)
 }

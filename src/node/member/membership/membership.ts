@@ -515,7 +515,7 @@ export class Membership {
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
       discovery: this.peers.candidates,
       onProgress: (phase, detail) => { this.#report(phase, detail) }
-    }, { ...formationOptions(options), commandSet: node.commandSet })
+    }, { ...formationOptions(options), commandSet: node.commandSet, known: options.binding })
     if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
     return formation
   }

@@ -58,6 +58,8 @@ export interface MemberOperationsInit {
   readonly revision: () => number | undefined
   /** Adds the time of the replicated clock to the commands of the KV that need it. */
   readonly stamp: (command: Uint8Array) => Uint8Array
+  /** Rejects if the group must not be destroyed. */
+  readonly checkDestroy: (options: RequestOptions) => Promise<void>
   /** Returns what the result of an applied write of the KV must wait for, if anything. */
   readonly datesCheckedAfter: (command: Uint8Array) => Promise<void> | undefined
 }
@@ -394,7 +396,7 @@ export class MemberOperations {
     await this.callLeader({
       what: 'the deletion',
       write: true,
-      here: async group => { await this.#destroyHere(group) },
+      here: async group => { await this.#destroyHere(group, options) },
       action: { destroy: {} },
       read: (response, peer) => { requireField(response.deleted, 'the outcome of the deletion', peer, true) }
     }, options).catch((error: unknown) => {
@@ -406,13 +408,14 @@ export class MemberOperations {
     })
   }
 
-  async #destroyHere (group: GroupHandle): Promise<void> {
+  async #destroyHere (group: GroupHandle, options: RequestOptions): Promise<void> {
     const { member, membership } = this.init
     await membership.commandSets?.require(NEEDED_SETS.deletion, 'destroy')
     for (let tries = 1; ; tries++) {
       const { configuration, configurationIndex } = await member.configurationSettled()
       if (isDeleted(configuration.policy)) return
       const policy = deletedPolicy(configuration, member.namespace)
+      await this.init.checkDestroy(options)
       try {
         await group.changeMembers([], { expectedIndex: configurationIndex, policy })
         return

@@ -548,6 +548,7 @@ export interface Request {
   dialBack?: DialBack
   backupReport?: BackupReport
   backupPiece?: BackupPiece
+  readKnownGroup?: ReadKnownGroup
 }
 
 export namespace Request {
@@ -843,6 +844,11 @@ export namespace Request {
         if (obj.backupPiece != null) {
           w.uint32(922)
           BackupPiece.codec().encode(obj.backupPiece, w)
+        }
+
+        if (obj.readKnownGroup != null) {
+          w.uint32(802)
+          ReadKnownGroup.codec().encode(obj.readKnownGroup, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1182,6 +1188,12 @@ export namespace Request {
               })
               break
             }
+            case 100: {
+              obj.readKnownGroup = ReadKnownGroup.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.readKnownGroup
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1231,6 +1243,7 @@ export interface Response {
   leaderLoad?: LeaderLoad
   gotMany?: GotMany
   introduction?: Introduction
+  knownGroup?: KnownGroup
   snapshotPart?: SnapshotPart
   stateDigest?: StateDigest
   verified?: Verified
@@ -1376,6 +1389,11 @@ export namespace Response {
         if (obj.introduction != null) {
           w.uint32(722)
           Introduction.codec().encode(obj.introduction, w)
+        }
+
+        if (obj.knownGroup != null) {
+          w.uint32(802)
+          KnownGroup.codec().encode(obj.knownGroup, w)
         }
 
         if (obj.snapshotPart != null) {
@@ -1585,6 +1603,12 @@ export namespace Response {
             case 90: {
               obj.introduction = Introduction.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.introduction
+              })
+              break
+            }
+            case 100: {
+              obj.knownGroup = KnownGroup.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.knownGroup
               })
               break
             }
@@ -7774,6 +7798,130 @@ export namespace ReadDeletion {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadDeletion>): ReadDeletion {
     return decodeMessage(buf, ReadDeletion.codec(), opts)
+  }
+}
+
+export interface ReadKnownGroup {
+  places: Uint8Array[]
+}
+
+export namespace ReadKnownGroup {
+  let _codec: Codec<ReadKnownGroup>
+
+  export const codec = (): Codec<ReadKnownGroup> => {
+    if (_codec == null) {
+      _codec = message<ReadKnownGroup>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.places != null && obj.places.length > 0) {
+          for (const value of obj.places) {
+            w.uint32(10)
+            w.bytes(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          places: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
+                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
+              }
+
+              obj.places.push(reader.bytes())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ReadKnownGroup>): Uint8Array {
+    return encodeMessage(obj, ReadKnownGroup.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadKnownGroup>): ReadKnownGroup {
+    return decodeMessage(buf, ReadKnownGroup.codec(), opts)
+  }
+}
+
+export interface KnownGroup {
+  report?: Uint8Array
+}
+
+export namespace KnownGroup {
+  let _codec: Codec<KnownGroup>
+
+  export const codec = (): Codec<KnownGroup> => {
+    if (_codec == null) {
+      _codec = message<KnownGroup>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.report != null) {
+          w.uint32(10)
+          w.bytes(obj.report)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.report = reader.bytes()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<KnownGroup>): Uint8Array {
+    return encodeMessage(obj, KnownGroup.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KnownGroup>): KnownGroup {
+    return decodeMessage(buf, KnownGroup.codec(), opts)
   }
 }
 

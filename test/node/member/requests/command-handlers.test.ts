@@ -390,7 +390,7 @@ describe('handleRequest', () => {
       member: { group: { clusterId: new Uint8Array(32), propose: async ([command]: Uint8Array[]) => [{ index: kv.revision + 1, result: kv.apply(command).answer }] } },
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
-    Object.assign(made.host, { operations: new MemberOperations({ ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: command => command, datesCheckedAfter: () => undefined }) })
+    Object.assign(made.host, { operations: new MemberOperations({ ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: command => command, checkDestroy: async () => {}, datesCheckedAfter: () => undefined }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })
       return decodeKvResult(proposed?.result ?? new Uint8Array(0))

@@ -16,6 +16,8 @@ interface Deletion { readonly name: string, endedAt: number }
 export class Ledger {
   acknowledged = 0
   reads = 0
+  /** Cluster id of the directory. A story in which an operator replaces it resets this. */
+  directoryId: string | undefined
   /** By cluster id. */
   private readonly groups = new Map<string, Group>()
   private readonly deletions: Deletion[] = []
@@ -23,6 +25,12 @@ export class Ledger {
   private readonly adoptions = new Map<string, readonly string[] | undefined>()
 
   constructor (private readonly now: () => number, private readonly fail: (oracle: string, detail: string) => void) {}
+
+  /** This directory has elected a leader. */
+  directory (id: string): void {
+    this.directoryId ??= id
+    if (id !== this.directoryId) this.fail('a pool has one directory', `${id} has a leader, and the directory is ${this.directoryId}`)
+  }
 
   /** A node hosts this group. */
   seen (name: string, id: string): void {

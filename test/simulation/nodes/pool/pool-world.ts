@@ -12,12 +12,12 @@ import type { Plan } from '../plan.js'
 import type { SimNode } from '../sim-node.js'
 import type { RunOptions } from '../world.js'
 import type { SeedResult } from '../../suites.js'
-import type { Client, PoolPlacement } from '../../../../src/api/api.js'
+import type { Client, PoolOptions, PoolPlacement } from '../../../../src/api/api.js'
 import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
 import type { Pool } from '../../../../src/pool/pool.js'
 import type { RecordedBatch } from '../../../../src/storage/index.js'
 
-const POOL = '/raft/pool'
+export const POOL = '/raft/pool'
 export const NAMES = ['a', 'b', 'c'] as const
 const REPLICAS = 3
 /** The first nodes found the directory. */
@@ -32,6 +32,8 @@ export interface PoolSetting {
   readonly nodes: number
   readonly zones?: number
   readonly plan?: Partial<Plan>
+  /** Returns options of a node that replace the usual ones. */
+  readonly optionsOf?: (node: SimNode) => PoolOptions
 }
 
 /** Nodes that each run a pool. A story starts them, uses the pool and causes faults. Then `finish` checks the result. */
@@ -73,12 +75,14 @@ export class PoolWorld extends World {
     const { alive: life, index } = node
     const { zones } = this.setting
     const founders = this.nodes.slice(0, FOUNDERS).map(({ peer }) => peer)
-    createPool(simulatedPorts(this, node, POOL, host => { this.follow(node, host) }), POOL, {
+    const ports = simulatedPorts(this, node, POOL, host => { this.follow(node, host) })
+    node.shared.exchange.known.load().then(async () => await createPool(ports, POOL, {
       repairAfter: REPAIR_MS,
       zone: zones === undefined ? undefined : `z${index % zones}`,
       directory: { preset: 'local', bootstrap: index < FOUNDERS ? { mode: 'founders', founders } : { mode: 'join' } },
-      namespaces: { preset: 'local', snapshots: { interval: 500, threshold: 8, trailing: 2 } }
-    }).then(pool => { if (life.alive) this.pools.set(node, pool) }, (error: Error) => { if (life.alive) this.failed(node, error) })
+      namespaces: { preset: 'local', snapshots: { interval: 500, threshold: 8, trailing: 2 } },
+      ...this.setting.optionsOf?.(node)
+    })).then(pool => { if (life.alive) this.pools.set(node, pool) }, (error: Error) => { if (life.alive) this.failed(node, error) })
   }
 
   crash (node: SimNode): void {
@@ -238,7 +242,10 @@ export class PoolWorld extends World {
     cluster.addEventListener('failed', ({ detail }) => { if (life.alive) this.failed(node, detail) })
     cluster.addEventListener('state', ({ detail: { state } }) => { this.trace(`${node.name} is ${state} in ${namespace} ${host.clusterId?.slice(0, 6)}`) })
     cluster.addEventListener('formation', ({ detail }) => { this.trace(`${node.name} in ${namespace}: ${detail.detail}`) })
-    if (namespace === POOL) return
+    if (namespace === POOL) {
+      cluster.addEventListener('leader', () => { if (host.leading) this.ledger.directory(host.clusterId as string) })
+      return
+    }
     const look = (): void => {
       if (host.clusterId === undefined) return
       this.ledger.seen(namespace.slice(POOL.length + 1), host.clusterId)

@@ -5,6 +5,7 @@ import { ClientFinder } from '../../../../src/node/client/client-finder.js'
 import { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
 import { signOwnJoin } from '../../../../src/node/peers/own-join.js'
 import { NodeAdoptionPorts } from '../../../../src/node/service/adoption-ports.js'
+import { knownDirectories } from '../../../../src/node/service/known-directories.js'
 import { poolMemory } from '../../../../src/node/service/pool-ports.js'
 import type { SimNode } from '../sim-node.js'
 import type { World } from '../world.js'
@@ -53,20 +54,22 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
     return host.cluster
   }
 
-  const dropData = async (namespace: string): Promise<void> => {
+  const discardData = async (namespace: string): Promise<void> => {
     await whileAlive()
     world.trace(`${node.name} drops ${namespace}`)
     await hosts.get(namespace)?.close()
-    await deletions?.drop(namespace)
+    await deletions?.discard(namespace)
   }
 
   return {
-    raft: { join, client, dropData, get failure () { return context.engine?.failure } },
+    raft: { join, client, get failure () { return context.engine?.failure } },
     adoption: new NodeAdoptionPorts(() => ({ node: context, hosts }), pool),
+    discardData,
     self: node.peer,
     nodeName: node.name,
     clock, random, log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
+    directories: knownDirectories(context, pool),
     isDiskStalled: () => life.alive && node.shared.health?.isStalled === true,
     disk: () => context.space?.stats(),
     isShortOfSpace: peer => context.space?.reports.isShort(peer) === true,

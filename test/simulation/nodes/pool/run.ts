@@ -1,6 +1,7 @@
 import { assertDrains } from '../drain.js'
 import { chaos } from './chaos.js'
 import { diskChaos } from './disk-chaos.js'
+import { restarts } from './restarts.js'
 import { crashAtStep, CRASHES, MAX_STEPS, OPERATIONS } from './steps.js'
 import { SimulationError, tailOf } from '../../replay.js'
 import type { RunOptions } from '../world.js'
@@ -13,6 +14,11 @@ export function runPool (seed: number): SeedResult { return explained(`--suite p
 
 /** Runs a pool whose disks fill up, stall and fail. */
 export function runPoolDisks (seed: number): SeedResult { return explained(`--suite pool-disks --seed ${seed}`, options => diskChaos(seed, options)) }
+
+/** Restarts all nodes of a pool in the order of one seed, with newcomers. */
+export function runPoolRestarts (seed: number): SeedResult {
+  return explained(`--suite pool-restarts --seed ${seed}`, options => restarts(seed, options))
+}
 
 /** The seeds from 1 on go through every operation, step and kind of crash, and then begin again with other timings. */
 export function runPoolStep (seed: number): SeedResult {
