@@ -65,7 +65,7 @@ export interface PoolAdoptOptions extends AbortOptions {
 export interface PoolRestoreOptions extends PoolAdoptOptions {
   /** A backup file, as a path or a stream. Or the place of stored backups: a directory or `s3://bucket/prefix`. */
   from: string | AsyncIterable<Uint8Array>
-  /** Chooses a stored backup by its `path` or its `createdAt`. Default: the newest. */
+  /** Chooses a stored backup by its `path`, or by the beginning of its file name, such as `20261226`. Default: the newest. */
   backup?: string | undefined
   /** Chooses the newest stored backup of the group with this cluster id, or with one that begins like this. */
   clusterId?: string | undefined

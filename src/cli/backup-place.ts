@@ -4,7 +4,7 @@ import { systemClock } from '../base/async/clock.js'
 import { BackupError, InvalidArgumentError } from '../errors.js'
 import { toJson } from './output.js'
 import { UsageError } from './usage-error.js'
-import type { BackupProgress, BackupStore, ListedBackup, StoredBackup } from '../backup/store/index.js'
+import type { BackupFilter, BackupProgress, BackupStore, StoredBackup } from '../backup/store/index.js'
 import type { OptionSpec, Parsed, RunContext } from './command.js'
 import type { Output } from './output.js'
 
@@ -57,12 +57,11 @@ export async function readBackupFile (file: string, parsed: Parsed, { signal, ou
 /** Returns the name that `--backup` takes. */
 export const nameOf = ({ path }: StoredBackup): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** Returns the backups that match `--cluster` and `--backup`. */
-export function matching (parsed: Parsed, backups: readonly ListedBackup[]): ListedBackup[] {
+/** Returns the choice of `--cluster` and `--backup`. */
+export function backupFilter (parsed: Parsed): BackupFilter {
   const empty = ['cluster', 'backup'].find(option => parsed.text(option) === '')
   if (empty !== undefined) throw new UsageError(`--${empty} is empty: give it a value, or leave it out`, parsed.command)
-  const [cluster, name] = [parsed.text('cluster')?.toLowerCase() ?? '', parsed.text('backup') ?? '']
-  return backups.filter(backup => backup.clusterId.startsWith(cluster) && (backup.path === name || nameOf(backup).startsWith(name)))
+  return { clusterId: parsed.text('cluster')?.toLowerCase(), name: parsed.text('backup') }
 }
 
 /** Returns the error for a choice that no backup matches. */

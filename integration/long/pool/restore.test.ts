@@ -3,14 +3,17 @@ import { randomBytes } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { resolveKeyRing } from '../../../src/api/options.js'
 import { openBackupStore } from '../../../src/backup/store/index.js'
 import { createNode } from '../../../src/index.js'
 import { inspectNode } from '../../../src/offline/inspect.js'
 import { recoverGroup } from '../../../src/offline/recover.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
-import type { Client, PoolAdoptProgress } from '../../../src/index.js'
+import type { Client, PoolAdoptProgress, PoolOptions } from '../../../src/index.js'
 
 const wait = { timeout: 60_000, interval: 200 }
+/** All nodes share this process, so short timeouts would cause elections. */
+const calm: PoolOptions = { directory: { bootstrap: { mode: 'expect', expect: 3, waitForAddresses: false } }, namespaces: {} }
 let scratch: string
 
 beforeAll(async () => { scratch = await mkdtemp(join(tmpdir(), 'raftmesh-restore-')) })
@@ -27,7 +30,7 @@ async function backupFile (client: Client, name: string): Promise<string> {
 }
 
 it('sets one tenant back, and touches it only for a good backup and an administrator', async () => {
-  await using nodes = await PoolNodes.start(['a', 'b', 'c'])
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], calm)
   const [{ pool, node }, other] = [nodes.get('a'), nodes.get('b').pool]
   const [anna, berta] = [await pool.open('anna', { quota: { keys: 50 } }), await pool.open('berta')]
   await anna.set('plan', 'free')
@@ -75,14 +78,14 @@ it('sets one tenant back, and touches it only for a good backup and an administr
   for (const each of nodes.running.values()) {
     expect(each.node.raft.joined(`${POOL}/anna`)?.stats().setAside).toMatchObject([{ clusterId: anna.clusterId }])
   }
-}, 120_000)
+}, 240_000)
 
 it('restores a pool, leaves a deleted name out, and reserves a name whose backup is damaged', async () => {
   const from = join(scratch, 'store')
   const store = openBackupStore(from)
   let damaged = ''
   {
-    await using nodes = await PoolNodes.start(['a', 'b', 'c'])
+    await using nodes = await PoolNodes.start(['a', 'b', 'c'], calm)
     for (const name of ['anna', 'bad', 'gone', 'taken']) {
       const client = await nodes.get('a').pool.open(name)
       await client.set('name', name)
@@ -95,7 +98,7 @@ it('restores a pool, leaves a deleted name out, and reserves a name whose backup
   await writeFile(damaged, good.subarray(0, -5))
 
   const encryptionKey = randomBytes(32)
-  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { encryptionKey })
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { ...calm, encryptionKey })
   const { pool } = nodes.get('b')
   await (await pool.open('taken')).set('name', 'newer')
   const outcomes = async (names?: string[]): Promise<object> => {
@@ -114,10 +117,16 @@ it('restores a pool, leaves a deleted name out, and reserves a name whose backup
   expect(await text(await pool.open('anna'), 'since')).toBe('then')
   expect(await text(await pool.open('taken'), 'name')).toBe('newer')
   expect(await outcomes(['gone'])).toEqual({ gone: 'restored' })
-}, 120_000)
+
+  const first = await store.newest(`${POOL}/anna`)
+  await store.add((await pool.open('anna')).backup(), { keys: resolveKeyRing(encryptionKey) })
+  await expect(pool.restore('anna', { from, backup: first?.path })).rejects.toThrow(/exists already/)
+  await pool.restore('anna', { from, backup: first?.path, replace: true })
+  expect(await text(await pool.open('anna'), 'since')).toBeUndefined()
+}, 240_000)
 
 it('keeps a group that was recovered offline, adopts it on request, and keeps the data of nodes that return', async () => {
-  await using nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e'])
+  await using nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e'], calm)
   await expect.poll(() => nodes.get('a').node.raft.joined(POOL)?.members().filter(({ voter }) => voter).length, wait).toBe(5)
   const anna = await nodes.get('a').pool.open('anna')
   await anna.set('plan', 'pro')
@@ -140,4 +149,4 @@ it('keeps a group that was recovered offline, adopts it on request, and keeps th
   await nodes.stop(lost[0])
   const { groups } = await inspectNode({ dataDir: nodes.dataDir(lost[0]) })
   expect(groups.find(({ namespace }) => namespace === anna.namespace)).toMatchObject({ setAside: [{ clusterId: anna.clusterId }] })
-}, 180_000)
+}, 300_000)

@@ -189,6 +189,21 @@ export function chooseGroup (backups: readonly ListedBackup[], clusterId?: strin
     'Choose one by its cluster id')
 }
 
+/** An operator's choice among the backups of a namespace. The beginning of a cluster id or of a file name is enough. */
+export interface BackupFilter { readonly clusterId?: string | undefined, readonly name?: string | undefined }
+
+export function matchingBackups (backups: readonly ListedBackup[], { clusterId = '', name = '' }: BackupFilter): ListedBackup[] {
+  return backups.filter(({ clusterId: id, path }) => {
+    return id.startsWith(clusterId) && (path === name || path.startsWith(name, path.lastIndexOf('/') + 1))
+  })
+}
+
+/** Returns the newest backup that matches. A choice is not narrowed by the standing of the groups. See {@link chooseGroup}. */
+export function chooseBackup (backups: readonly ListedBackup[], filter: BackupFilter): ListedBackup | undefined {
+  if (filter.clusterId === undefined && filter.name === undefined) return chooseGroup(backups).at(0)
+  return chooseGroup(matchingBackups(backups, filter).map(match => ({ ...match, standing: 'rival' }))).at(0)
+}
+
 /** Checking the path also keeps a caller from reading outside the store. */
 function nameOf (backup: StoredBackup): BackupName {
   const name = typeof backup?.path === 'string' ? parsePath(backup.path)?.backup : undefined

@@ -5,9 +5,9 @@ import { DirectoryTarget } from './directory-target.js'
 import { parseBucketUrl } from './s3-address.js'
 import { S3Target } from './s3-target.js'
 
-export { BackupStore, chooseGroup } from './backup-store.js'
+export { BackupStore, chooseBackup, chooseGroup, matchingBackups } from './backup-store.js'
 export { resolveKeep } from './retention.js'
-export type { BackupChoice, BackupProgress, BackupProgressOptions, BackupSelection } from './backup-store.js'
+export type { BackupChoice, BackupFilter, BackupProgress, BackupProgressOptions, BackupSelection } from './backup-store.js'
 export type { BackupStanding, ListedBackup, NamespaceBackups, StoredBackup } from './catalog.js'
 export type { BackupKeep, Retention } from './retention.js'
 

@@ -124,7 +124,7 @@ export const poolRestoreCommands = {
     options: {
       from: { type: 'string', value: 'PLACE', help: 'directory or s3://bucket/prefix with the backups; with one --name, also a file' },
       name: { type: 'string', multiple: true, value: 'NAME', help: 'restore only this name, also if it was deleted (repeatable)' },
-      backup: { type: 'string', value: 'PATH', help: 'with one --name: path or time of a stored backup (default: the newest)' },
+      backup: { type: 'string', value: 'NAME', help: 'with one --name: name of a stored backup, or its beginning (default: the newest)' },
       cluster: { type: 'string', value: 'ID', help: 'with one --name: take the newest backup of the group with this cluster id' },
       replace: { type: 'boolean', help: 'set a namespace that exists back to the backup; its data is set aside' },
       cancel: { type: 'boolean', help: 'give up the restore or recovery of --name' },

@@ -1,6 +1,8 @@
 import { BackupError } from '../../errors.js'
 import { checkNamespace } from '../../api/validate.js'
-import { backupChoice, backupProgress, backupStoreOf, fileOrPlace, matching, nameOf, noBackup, readBackupFile } from '../backup-place.js'
+import {
+  backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, nameOf, noBackup, readBackupFile
+} from '../backup-place.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson, warningLine } from '../output.js'
@@ -36,14 +38,11 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
 
 /** A damaged backup is not replaced by an older one, because only the operator can accept the loss of the writes between them. */
 async function restoreStored (source: string, restore: Restore, parsed: Parsed, { signal, output }: RunContext): Promise<Restored> {
-  const { chooseGroup } = await import('../../backup/store/index.js')
+  const { chooseBackup } = await import('../../backup/store/index.js')
   const json = parsed.flag('json')
   const store = await backupStoreOf(parsed, 'from')
   const all = await store.list({ namespace: source, signal })
-  const matches = matching(parsed, all)
-  const isChosen = parsed.text('cluster') !== undefined || parsed.text('backup') !== undefined
-  // An operator's choice is not narrowed by the standing of the groups.
-  const backup = chooseGroup(isChosen ? matches.map(match => ({ ...match, standing: 'rival' })) : matches).at(0)
+  const backup = chooseBackup(all, backupFilter(parsed))
   if (backup === undefined) throw noBackup(parsed, store, source)
   const own = all.filter(({ clusterId }) => clusterId === backup.clusterId)
   if (own[0].standing === 'deleted' || own[0].standing === 'replaced') {

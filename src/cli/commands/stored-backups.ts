@@ -1,5 +1,7 @@
 import { BackupError, EncryptionKeyError } from '../../errors.js'
-import { backupChoice, backupProgress, backupStoreOf, fileOrPlace, matching, nameOf, noBackup, readBackupFile } from '../backup-place.js'
+import {
+  backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, nameOf, noBackup, readBackupFile
+} from '../backup-place.js'
 import { keyRing } from '../key-file.js'
 import { errorText, printLines, table, toJson, warningLine } from '../output.js'
 import { keyFile, reach } from '../shared-options.js'
@@ -10,7 +12,8 @@ import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 const SHORT_ID = 12
 
 async function selected (parsed: Parsed, store: BackupStore, signal: AbortSignal): Promise<ListedBackup[]> {
-  return matching(parsed, await store.list({ namespace: parsed.text('namespace'), pool: parsed.text('pool'), signal }))
+  const { matchingBackups } = await import('../../backup/store/index.js')
+  return matchingBackups(await store.list({ namespace: parsed.text('namespace'), pool: parsed.text('pool'), signal }), backupFilter(parsed))
 }
 
 const subjectOf = (parsed: Parsed): string | undefined => parsed.text('namespace') ?? parsed.text('pool')

@@ -48,7 +48,10 @@ export class IncomingBackup {
       throw error instanceof MalformedFrameError ? invalidBackup(error.message, error) : error
     }
     if (bytes !== manifest.bytes) throw invalidBackup(`its chunks have ${bytes} bytes, and its manifest says ${manifest.bytes}`)
-    if (manifest.policy !== undefined) decodePolicy(manifest.policy)
+    if (manifest.policy !== undefined && decodePolicy(manifest.policy).admission !== undefined) {
+      throw new BackupError(`The backup of ${header.namespace} has an allow-list of its own, which would shut out the nodes of a pool: ` +
+        'restore it with "raftmesh restore", and copy its keys with "raftmesh export" and "raftmesh import"')
+    }
   }
 
   async delete (): Promise<void> { await deleteRange(this.store, prefixRange(this.#prefix), { sync: true }) }

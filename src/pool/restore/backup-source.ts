@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/backup-file.js'
-import { chooseGroup, openBackupStore } from '../../backup/store/index.js'
+import { chooseBackup, openBackupStore } from '../../backup/store/index.js'
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import type { PoolRestoreOptions } from '../../api/api.js'
@@ -27,13 +27,15 @@ export function storedSource (store: BackupStore, listed: ListedBackup, signal: 
 
 /** Finds the backup that the options of `restore` name. */
 export async function findSource (namespace: string, { from, backup, clusterId, signal }: PoolRestoreOptions): Promise<BackupSource> {
+  for (const [option, value] of Object.entries({ backup, clusterId })) {
+    if (value === undefined || (typeof value === 'string' && value !== '')) continue
+    throw new InvalidArgumentError(`${option} must be a text that is not empty, got ${describe(value)}`)
+  }
   const file = typeof from === 'string' ? await stat(from).catch(() => undefined) : undefined
   if (typeof from === 'string' && file?.isFile() !== true) {
     const store = openBackupStore(from)
     const all = await store.list({ namespace, signal })
-    const [listed] = backup === undefined
-      ? chooseGroup(all, clusterId)
-      : all.filter(each => [each.path, store.locate(each), each.createdAt].includes(backup))
+    const listed = chooseBackup(all, { clusterId, name: backup })
     if (listed !== undefined) return storedSource(store, listed, signal)
     const which = backup ?? clusterId
     throw new NotFoundError(`${store.location} has no backup ${which === undefined ? '' : `"${which}" `}of ${namespace}: ` +

@@ -27,7 +27,7 @@ export interface RestorerInit extends AdopterInit {
 }
 
 /** What the caller wants for a name that has a group already. */
-interface Wish { readonly origin: PoolBackupOrigin, readonly replace: boolean, readonly isNamed: boolean }
+interface Wish { readonly origin: PoolBackupOrigin, readonly replace: boolean, readonly call: 'one' | 'named' | 'all' }
 
 /** Restores and recovers the namespaces of a running pool. See the same methods of `Pool`. */
 export class PoolRestorer {
@@ -40,7 +40,7 @@ export class PoolRestorer {
     const adopter = await this.#adopter(options ?? {})
     const source = await findSource(namespace, options ?? {})
     await using opened = await openSource(source, this.init.keysOf(name))
-    const wish = { origin: originOf(opened.header), replace, isNamed: true }
+    const wish = { origin: originOf(opened.header), replace, call: 'one' } as const
     const begun = await this.#begin(adopter, name, wish, options)
     if (begun === undefined) return await this.#awaitEarlier(adopter, name, options)
     return await this.#complete(adopter, begun, source, opened, options)
@@ -129,7 +129,7 @@ export class PoolRestorer {
       throw error
     }
     const origin = originOf(source.listed as PoolBackupOrigin)
-    const begun = await this.#begin(adopter, name, { origin, replace: options.replace === true, isNamed }, options)
+    const begun = await this.#begin(adopter, name, { origin, replace: options.replace === true, call: isNamed ? 'named' : 'all' }, options)
     if (begun === undefined) return skip
     return async () => {
       await using opened = await this.#orAbandon(adopter, begun, options, async () => await openSource(source, this.init.keysOf(name)))
@@ -196,10 +196,12 @@ export class PoolRestorer {
 }
 
 /** Returns whether a restore has nothing to do for a name that has a group. */
-function isDone ({ id, adopted, adoption }: Placement, { origin, replace, isNamed }: Wish): boolean {
+function isDone ({ id, state, adopted, adoption }: Placement, { origin, replace, call }: Wish): boolean {
   const isSame = adopted?.origin?.clusterId === origin.clusterId && adopted.origin.createdAt === origin.createdAt
-  if (replace) return !isNamed && adoption === undefined && (isSame || (adopted?.origin !== undefined && id === origin.clusterId))
-  return isNamed ? isSame : adopted?.origin !== undefined || id === origin.clusterId
+  if (replace) return call === 'all' && adoption === undefined && (isSame || (adopted?.origin !== undefined && id === origin.clusterId))
+  // `restore` cannot say that it has skipped a name, and the namespace may have changed since.
+  if (call === 'one') return isSame && state === 'restoring'
+  return call === 'named' ? isSame : adopted?.origin !== undefined || id === origin.clusterId
 }
 
 const originOf = ({ namespace, clusterId, createdAt, revision }: PoolBackupOrigin): PoolBackupOrigin => {

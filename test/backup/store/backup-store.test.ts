@@ -101,6 +101,12 @@ describe('the newest backup of a namespace', () => {
     await expect(store.newest(NS)).rejects.toThrow(ConflictError)
   })
 
+  it('is of a recovered group, whose index has not jumped', async () => {
+    await add({ index: 100, createdAt: daysAgo(1) })
+    const recovered = await add({ clusterId: B, index: 90, revision: RESTORED })
+    expect(await store.newest(NS)).toMatchObject({ ...recovered, standing: 'current' })
+  })
+
   it('is not of a group that was replaced before its successor was deleted', async () => {
     await add({ index: 100, createdAt: Date.now() - 2_000 })
     await add({ clusterId: B, index: RESTORED, createdAt: Date.now() - 1_000 })

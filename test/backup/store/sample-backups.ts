@@ -10,6 +10,8 @@ export interface Sample {
   readonly namespace?: string
   readonly clusterId?: string
   readonly index?: number
+  /** Default: the index. */
+  readonly revision?: number
   readonly createdAt?: number
   /** Number of full chunks of random data. Default: one small chunk. */
   readonly chunks?: number
@@ -26,6 +28,6 @@ export async function * sampleBackup (sample: Sample = {}): AsyncGenerator<Uint8
   const hash = sha256(chunk)
   for (let i = 0; i < count; i++) tally.add({ hash, data: chunk })
   const sizes = { chunks: count, bytes: count * raw.length, storedBytes: count * chunk.length }
-  const fields = { namespace, clusterId, revision: index, createdAt: new Date(createdAt).toISOString() }
+  const fields = { namespace, clusterId, revision: sample.revision ?? index, createdAt: new Date(createdAt).toISOString() }
   yield * encodeBackup(fields, { id: 'sample', ...sizes, digest: hex(tally.digest()), index, term: 1, time: createdAt }, chunks(), keys)
 }
