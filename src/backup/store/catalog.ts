@@ -8,7 +8,7 @@ import type { TargetFile } from './target.js'
  * - `current`: a restore takes its backups.
  * - `rival`: it is one of several groups that could be the right one. A restore needs a cluster id.
  * - `replaced`: a restored or recovered group has taken its place.
- * - `deleted`: it was deleted on purpose.
+ * - `deleted`: it was deleted on purpose, or has merged into another group.
  */
 export type BackupStanding = 'current' | 'rival' | 'replaced' | 'deleted'
 
@@ -82,15 +82,13 @@ function judge (namespace: string, groups: Group[]): NamespaceBackups {
 
 /** Only an operator makes a successor, by a restore or a recovery. It replaces a group that has made no backup since. */
 function replaces (successor: Group, old: Group): boolean {
-  // A name may be created again right after its deletion, well within the tolerance.
-  if (successor.isDeleted && oldestOf(old).createdAt > successor.backups[0].createdAt) return false
-  const first = oldestOf(successor)
+  const first = successor.backups[successor.backups.length - 1]
   const [last] = old.backups
+  // No tolerance here: a name that is created again at once, or a group that has absorbed the successor, must not count as deleted.
+  if (successor.isDeleted && last.createdAt > successor.backups[0].createdAt) return false
   return positionOf(first) >= LEAST_SUCCESSOR_POSITION && positionOf(first) > positionOf(last) &&
     Date.parse(last.createdAt) <= Date.parse(first.createdAt) + CLOCK_TOLERANCE_MS
 }
 
 /** A recovered group goes on with the log of the old one, so only its revision jumps. */
 const positionOf = ({ index, revision = 0 }: StoredBackup): number => Math.max(index, revision)
-
-const oldestOf = ({ backups }: Group): StoredBackup => backups[backups.length - 1]

@@ -118,6 +118,14 @@ describe('the newest backup of a namespace', () => {
     expect(await store.isDeleted(NS)).toBe(false)
     expect(await store.newest(NS)).toMatchObject({ clusterId: C, standing: 'current' })
   })
+
+  it('is of a group that has outlived a restored one, however briefly', async () => {
+    await add({ index: 100, createdAt: Date.now() - 2_000 })
+    await add({ clusterId: B, index: RESTORED, createdAt: Date.now() - 1_000 })
+    await store.markDeleted(NS, B)
+    const newest = await add({ index: 101 })
+    expect(await store.newest(NS)).toEqual({ ...newest, standing: 'current' })
+  })
 })
 
 describe('retention', () => {
