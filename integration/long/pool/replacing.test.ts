@@ -73,7 +73,8 @@ it('keeps every tenant if each node is killed and replaced after "raftmesh ready
     const { cli } = await start()
     const waiting = cli.run('ready', POOL, '--timeout', '4m')
     const advice = `raftmesh pool drain ${POOL} ${old.peer}`
-    await expect.poll(async () => (await cli.run('safe-to-stop')).out, wait).toContain(advice)
+    await expect.poll(async () => (await cli.run('ready', POOL, '--timeout', '10s')).err, wait).toContain(advice)
+    expect(await cli.run('safe-to-stop')).toMatchObject({ code: 1, out: expect.stringContaining('must not be stopped') as string })
     if (round === 0) {
       const { code, err } = await runCli(['ready', POOL, '--peer', nodes[0].address, '--timeout', '20s'])
       expect([code, err]).toEqual([1, expect.stringMatching(/tenants\/\w+: it has 2 of 3 copies: node n0 is down/)])
