@@ -198,6 +198,20 @@ describe('scheduled backups of a pool', { timeout: 180_000 }, () => {
     await pools.until(status => status.backups?.behindCount === 0)
   })
 
+  it('mark a name that is deleted with force while its only node is down, and name it in an alarm until then', async () => {
+    await using pools = await PoolNodes.start(['a', 'b', 'c'], { backups: { to }, replicas: 1 })
+    await pools.get('a').pool.open('anna')
+    await pools.get('a').pool.backup()
+    const [host] = (await pools.get('a').pool.find('anna'))?.nodes ?? []
+    await pools.stop([...pools.running.values()].find(({ peer }) => peer === host)?.name ?? '')
+    const [{ pool }] = pools.running.values()
+    const { alarms } = await pools.until(status => status.backups?.behindCount === 1)
+    expect(alarms.join()).toContain('No node that is up makes backups of anna')
+    await expect(pool.backup()).rejects.toThrow(/1 of 1 namespaces .* anna: none of its nodes/)
+    await pool.delete('anna', { force: true })
+    await until(async () => { expect(await store.isDeleted(`${POOL}/anna`)).toBe(true) })
+  })
+
   it('are refused on request if no node makes any', async () => {
     await using pools = await PoolNodes.start(['a', 'b', 'c'])
     await expect(pools.get('a').pool.backup()).rejects.toThrow(/No node of \/raft\/tenants that is up makes backups/)

@@ -169,7 +169,9 @@ export class Directory {
   /** These are written with the deletion, so no crash loses them, and they do not depend on the nodes of the deleted group. */
   async #deletionTasks (name: string, clusterId: string, options: AbortOptions): Promise<TxnOperation[]> {
     const records = await this.readAll<NodeRecord>(NODES, options)
-    return deletionTasks([...records].flatMap(([peer, { value }]) => value.backups === true ? peer : []), name, clusterId)
+    // The tasks of a lost node would pile up.
+    const peers = [...records].flatMap(([peer, { value }]) => value.backups === true && value.lost !== true ? peer : [])
+    return deletionTasks(peers, name, clusterId)
   }
 
   /** Changes the record of a node, and tries again if another change comes first. `also`: more operations of the same step. */

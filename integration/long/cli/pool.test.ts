@@ -47,3 +47,18 @@ it('the commands create, use, drain and delete through any node of a pool', asyn
   expect(await json('pool', 'rm', POOL, 'anna', '--yes', '--data', 'b')).toEqual({ deleted: `${POOL}/anna` })
   expect(await json<PoolPlacement[]>('pool', 'ls', POOL, '--data', 'b')).toEqual([])
 })
+
+it('start makes backups of a namespace and a pool, and the commands show and force them', async () => {
+  const refused = await cli('start', '--namespace', '/raft/plain', '--backup-to', 'saved', '--backup-every', '5')
+  expect(refused.stderr).toContain('--backup-every must be')
+  expect((await cli('start', '--namespace', '/raft/plain', '--backup-keep', '3')).stderr).toContain('--backup-keep needs --backup-to')
+  await startNode('saver', '--pool', POOL, '--replicas', '1', '--bootstrap-mode', 'force', '--namespace', '/raft/plain',
+    '--backup-to', 'saved', '--backup-every', '15m', '--backup-keep', '30d')
+  await cli('pool', 'create', POOL, 'anna', '--data', 'saver')
+  await cli('set', `${POOL}/anna`, 'plan', 'pro', '--data', 'saver')
+  expect(await cli('pool', 'backup', POOL, '--data', 'saver')).toMatchObject({ stdout: `all 1 namespaces of ${POOL} are backed up\n` })
+  for (const namespace of [`${POOL}/anna`, '/raft/plain']) {
+    await expect.poll(async () => (await cli('status', namespace, '--data', 'saver')).stdout, wait).toMatch(/^backups +up to date; the last one is \d+ s old$/m)
+  }
+  expect((await cli('pool', 'status', POOL, '--data', 'saver')).stdout).toContain('backups overdue or failing: 0')
+})
