@@ -36,6 +36,10 @@ function evaluate (expression: string, scrapes: readonly Scrape[]): Sample[] {
   const of = (part: string): Sample[] => evaluate(part, scrapes)
   // From the operator that binds least.
   const forms: ReadonlyArray<[RegExp, (...parts: string[]) => Sample[]]> = [
+    [/^(.+) or (.+)$/, (left, right) => {
+      const keys = new Set(of(left).map(keyOf))
+      return [...of(left), ...of(right).filter(sample => !keys.has(keyOf(sample)))]
+    }],
     [/^(.+) and (.+)$/, (left, right) => {
       const keys = new Set(of(right).map(keyOf))
       return of(left).filter(sample => keys.has(keyOf(sample)))

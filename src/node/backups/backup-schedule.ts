@@ -108,6 +108,9 @@ export class BackupSchedule implements ScheduledBackups {
 
   onLeader (): void { if (this.#needsLeader) this.#kick() }
 
+  /** A backup of a member that has left is replaced at once. */
+  onMembers (): void { if (this.#record?.isWithdrawn === false && this.#validRecord === undefined) this.#kick() }
+
   request (request: number): BackupOutcome {
     this.#noteRequest(request)
     if ((this.#validRecord?.request ?? 0) >= request) return { isDone: true }

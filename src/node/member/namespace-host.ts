@@ -542,6 +542,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     else if (this.#wasClosed && this.member.leading) this.kv.lead(group.status().term)
     this.#wasClosed = group.closed
     this.membership.onConfiguration()
+    this.backups?.onMembers()
     // A watch checks its rights when it wakes. A waiter that has lost them must leave its line before its turn comes.
     this.kv.wakeWatches()
     this.node.balancer?.changed()

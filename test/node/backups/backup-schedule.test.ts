@@ -197,12 +197,21 @@ describe('the schedule of backups', () => {
 
   it.each<[string, (group: Group) => void]>([
     ['its file is gone', group => { group.lostFiles.add('file 0'); group.open(group.maker) }],
-    ['the key or the target has changed', group => { group.basis = 'second key' }],
-    ['its maker has left', group => { group.members = group.members.filter(peer => peer !== group.maker); group.stop(group.maker) }]
+    ['the key or the target has changed', group => { group.basis = 'second key' }]
   ])('backs up an unchanged group again if %s', async (_what, change) => {
     const group = await Group.start()
     change(group)
     await group.clock.advance(EVERY + MINUTE)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('replaces the backup of a member that has left at once', async () => {
+    const group = await Group.start()
+    group.members = group.members.filter(peer => peer !== group.maker)
+    group.stop(group.maker)
+    expect(group.states).toEqual(['pending'])
+    for (const schedule of group.running.values()) schedule.onMembers()
+    await group.clock.advance(1_000)
     expect([group.made.length, group.states]).toEqual([2, ['current']])
   })
 
