@@ -92,8 +92,8 @@ groups:
           description: Correct the clocks of the nodes. "raftmesh cron ls" marks the jobs, and "raftmesh cron rewind" lets one go on.
 
       - alert: RaftBackupOverdue
-        # An unchanged namespace is never overdue, however old its backup is.
         expr: max by (namespace, exported_namespace) (raft_backup_overdue) == 1 or max by (namespace, exported_namespace) (raft_backup_failing) == 1
+        # An unchanged namespace is never overdue, however old its backup is.
         for: 10m
         labels: { severity: warning }
         annotations:
