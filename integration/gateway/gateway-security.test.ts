@@ -63,7 +63,7 @@ describe('health checks', () => {
     expect(await ask('/ready')).toEqual([503, { ok: false, reasons: { '/raft/missing': 'this node has not joined it yet' } }])
     // The group needs this node, whether the gateway serves its namespace or not.
     // A new leader needs a moment to count the voters.
-    await expect.poll(async () => await ask('/safe-to-stop'), wait).toEqual([503, { ok: false, reasons: { 'a namespace that is not served here': 'no voter may fail now' } }])
+    await expect.poll(async () => await ask('/safe-to-stop'), wait).toEqual([503, { ok: false, reasons: { 'a namespace that is not served here': 'no voter may fail now', '/raft/missing': 'this node has not joined it yet' } }])
     const { status } = await http.call('/safe-to-stop')
     expect(status).toBe(503)
   })
