@@ -198,6 +198,22 @@ it('ends with a deletion, and starts again for the next group of the name', asyn
   await eventually(() => { expect(calls.map(({ tenant }) => tenant.clusterId === clusterId)).toEqual([false, true]) })
 }, TIMEOUT)
 
+it('moves to the group of a restored tenant, and starts for one that is restored under a new name', async () => {
+  await using nodes = await PoolNodes.start(['a'], SINGLE)
+  const { pool } = nodes.get('a')
+  const calls = new Calls()
+  await pool.work('jobs', calls.on('a'))
+  const anna = await pool.open('anna')
+  await anna.set('plan', 'free')
+  await eventually(() => { expect(calls.all).toHaveLength(1) })
+  await pool.restore('berta', { from: anna.backup() })
+  await pool.restore('anna', { from: (await pool.open('berta')).backup(), replace: true })
+  await eventually(() => { expect(calls.all.map(({ name }) => name)).toEqual(['anna', 'berta', 'anna']) })
+  const [old, , restored] = calls.all
+  expect([old.signal.aborted, old.tenant.closed, calls.overlaps]).toEqual([true, true, []])
+  expect(await restored.tenant.getText('plan')).toBe('free')
+}, TIMEOUT)
+
 it('calls a function again that throws, abandons one that ignores its signal, and checks its arguments', async () => {
   await using nodes = await PoolNodes.start(['a'], SINGLE)
   const { pool } = nodes.get('a')
