@@ -258,6 +258,17 @@ describe('a member that is too far behind', () => {
     expect(away.journal.commands).toEqual(leader.journal.commands)
   })
 
+  it('shows the progress of a transfer', async () => {
+    const world = await World.group(three, { snapshots: tight })
+    const { away } = await lagging(world, 600_000)
+    const seen: number[] = []
+    world.wire.onChunk = () => { seen.push(away.handle.stats().snapshotProgress) }
+    world.wire.rejoin(away.node.peer)
+    await world.until(() => away.handle.stats().snapshotsInstalled === 1)
+    expect(seen.slice(0, 2)).toEqual([0, 1])
+    expect(away.handle.stats().snapshotProgress).toBe(0)
+  })
+
   it('resumes a transfer after a restart of the receiver', async () => {
     const world = await World.group(three, { snapshots: tight })
     const { leader, away } = await lagging(world, 1_500_000)

@@ -19,6 +19,8 @@ interface Scene extends GroupShape {
   /** Former incarnations of applicants, which did not respond. */
   replaces?: string[]
   candidates?: string[]
+  /** Peers that are short of disk space. */
+  short?: string[]
   options?: Partial<StewardOptions>
   record?: Partial<GroupRecord>
   /** Milliseconds in good health before the plan is made. */
@@ -47,7 +49,8 @@ function planFor (scene: Scene): Plan | undefined {
     applicants: (scene.applicants ?? []).map(member => ({ member, byHand: scene.byHand?.includes(member) === true, replaces: scene.replaces ?? [] })),
     candidates: new Set(scene.candidates ?? scene.learners ?? []),
     record: { ...emptyRecord, ...scene.record },
-    options
+    options,
+    shortages: new Map(scene.short?.map(peer => [peer, 'short']))
   })
 }
 
@@ -59,6 +62,12 @@ describe('steward plan: new members', () => {
   it('makes room in a full group by removing the learner that has been absent longest', () => {
     const full = { voters: ['A.1'], learners: ['B.1', 'C.1', 'D.1'], candidates: [], silent: ['B.1', 'C.1'], options: { maxMembers: 4 } }
     expect(plan({ ...full, applicants: ['E.1'], record: { absent: { 'B.1': WALL, 'C.1': WALL - 1 } } })).toEqual(['remove C.1', 'add-learner E.1'])
+  })
+
+  it('gives no vote to a learner that is short of space, in a group of a pool', () => {
+    const scene = { voters: ['A.1', 'B.1'], learners: ['C.1'], short: ['C'] }
+    expect(plan(scene)).toEqual(['add-voter C.1'])
+    expect(plan({ ...scene, options: { needsRoom: true } }) ?? []).not.toContain('add-voter C.1')
   })
 
   it('adds all applicants as learners in one change', () => {

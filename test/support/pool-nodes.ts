@@ -13,7 +13,12 @@ export interface PoolNode { readonly name: string, readonly peer: string, readon
 export class PoolNodes implements AsyncDisposable {
   readonly running = new Map<string, PoolNode>()
 
-  private constructor (private readonly directory: string, private readonly options: PoolOptions) {}
+  private constructor (private readonly directory: string, private readonly options: PoolOptions, private readonly others: readonly string[] = []) {}
+
+  /** Returns no nodes yet. Those that are added join a pool in other processes, at these addresses. */
+  static async join (addresses: readonly string[], options: PoolOptions = {}): Promise<PoolNodes> {
+    return new PoolNodes(await mkdtemp(join(tmpdir(), 'raftmesh-pool-')), options, addresses)
+  }
 
   static async start (names: readonly string[], options: PoolOptions = {}): Promise<PoolNodes> {
     const nodes = new PoolNodes(await mkdtemp(join(tmpdir(), 'raftmesh-pool-')), options)
@@ -60,7 +65,7 @@ export class PoolNodes implements AsyncDisposable {
   }
 
   async #create (name: string): Promise<RaftNode> {
-    const bootstrap = [...this.running.values()].slice(0, 2).flatMap(({ node }) => node.addresses())
+    const bootstrap = [...this.others, ...[...this.running.values()].slice(0, 2).flatMap(({ node }) => node.addresses())]
     return await createNode({ name, dataDir: this.dataDir(name), bootstrap })
   }
 
