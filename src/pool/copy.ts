@@ -26,8 +26,8 @@ const WAIT_MS = 1_000
 const COMMIT_MS = 20
 /** How long a new group waits for the votes of all its nodes before a majority makes it ready, in ms. */
 const ALL_VOTES_MS = 3_000
-/** A copy without progress is given up after `repairAfter`, but within these limits, in ms. */
-const PATIENCE = { min: 10_000, max: 60_000 }
+/** A copy without progress is given up after this time, in ms. A node that is only busy must not lose its moves. */
+const PATIENCE_MS = 60_000
 
 export interface CopyInit {
   readonly ports: PoolPorts
@@ -81,11 +81,10 @@ export class Copy {
   /** Returns whether this copy works. Call it regularly. */
   look (): CopyCondition {
     if (this.#assigned === undefined) return WORKING
-    const { ports: { self }, options: { repairMs } } = this.init
     const { state, arriving, abandoned = [] } = this.#assigned.value
     // Each further target gets twice the time, because no node sees progress while the leader writes a large snapshot.
-    const patienceMs = Math.min(PATIENCE.max, Math.max(PATIENCE.min, repairMs)) * 2 ** abandoned.length
-    return this.#health.look(this.#cluster, state === 'ready' && arriving.includes(self), patienceMs)
+    const patienceMs = PATIENCE_MS * 2 ** abandoned.length
+    return this.#health.look(this.#cluster, state === 'ready' && arriving.includes(this.init.ports.self), patienceMs)
   }
 
   get cluster (): Cluster | undefined { return this.#cluster }

@@ -12,7 +12,7 @@ import type { PoolNode, PoolStatus } from '../../../src/index.js'
 
 const MIB = 1 << 20
 const RESERVE = 64 * MIB
-const TIMEOUT = 240_000
+const TIMEOUT = 480_000
 const run = promisify(execFile)
 const UNSHARE = ['--user', '--map-root-user', '--mount', '--']
 const canMount = await run('unshare', [...UNSHARE, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).then(() => true, () => false)

@@ -52,6 +52,20 @@ describe('a pool with faulty disks', () => {
     })
   })
 
+  it('relieves a short node, and moves nothing back once it has room', async () => {
+    await inMacrotask(() => {
+      const world = poolWith(4, 3, ['a', 'b', 'c'])
+      const [short] = world.nodes
+      world.break(short, 'short')
+      world.start(world.nodes[3])
+      world.whenRepaired(['a', 'b', 'c'])
+      world.mend(short)
+      world.whenStatus('the alarm ends', ({ alarms }) => alarms.length === 0)
+      world.pass(20_000)
+      expect([...short.hosts.keys()]).toEqual(['/raft/pool'])
+    })
+  })
+
   it('gives up a move that makes no progress, and sends no copy to a full node', async () => {
     await inMacrotask(() => {
       const world = poolWith(6, 6, ['a'])
