@@ -1,4 +1,4 @@
-/** A program that hosts a pool, and runs on when its store fails. Arguments: name, data directory, reserve, and addresses of other nodes. */
+/** A program that hosts a pool. Arguments: name, data directory, reserve, and addresses of other nodes. */
 import { createNode } from '../../../src/index.js'
 import { POOL } from '../../../test/support/pool-nodes.js'
 
