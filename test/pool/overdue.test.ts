@@ -21,7 +21,7 @@ function watching (placement: Placement) {
     for (const op of then) if ('key' in op) written.set(op.key as string, op.type === 'set' ? JSON.parse(op.value as string) : undefined)
     return { succeeded: true, revision: 9 }
   }
-  const directory = new Directory({ namespace: '/raft/pool', txn } as unknown as KeyValue)
+  const directory = new Directory({ namespace: '/raft/pool', txn, rows: () => [] } as unknown as KeyValue)
   const watch = new OverdueWatch({ ports: { clock, log: silentLog }, directory, fence: { key: 'fence', exists: true } })
   const rows = {
     settings: { replicas: 3 },
@@ -70,10 +70,10 @@ describe('a placement that does not change', () => {
 it('chooses no nodes for a name before the settings of the pool are written', async () => {
   const clock = new ManualClock()
   let hasSettings = false
-  using _read = vi.spyOn(Directory.prototype, 'read').mockImplementation(async key => {
+  using read = vi.spyOn(Directory.prototype, 'read').mockImplementation(async key => {
     return key === SETTINGS && hasSettings ? { value: { replicas: 3 }, revision: 1 } : undefined
   })
-  using _readAll = vi.spyOn(Directory.prototype, 'readAll').mockImplementation(async prefix => {
+  using readAll = vi.spyOn(Directory.prototype, 'readAll').mockImplementation(async prefix => {
     return new Map([NODES, PRESENCE].includes(prefix) ? UP.map(peer => [peer, { value: { addresses: [], copies: 0 }, revision: 1 }]) : [])
   })
   using change = vi.spyOn(Directory.prototype, 'change').mockImplementation(async (_name, _before, after) => {
@@ -82,6 +82,7 @@ it('chooses no nodes for a name before the settings of the pool are written', as
   const admin = new PoolAdmin({ directory: { namespace: '/raft/pool' } as PoolAdminInit['directory'], clock, random: () => 0 })
   const creating = admin.create('anna')
   await clock.advance(500)
+  expect([read, readAll].map(({ mock }) => mock.calls.length > 0)).toEqual([true, true])
   expect(change).not.toHaveBeenCalled()
   hasSettings = true
   await clock.advance(500)

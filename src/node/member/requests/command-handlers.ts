@@ -50,8 +50,9 @@ interface Caller { readonly by: string, readonly peer: string, readonly sender: 
 type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
 
 /** The parts of this node that serve requests which are for no single namespace. */
-export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> &
-  Partial<Pick<NodeContext, 'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'>>
+export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> & Partial<Pick<NodeContext,
+  'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'
+>>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
