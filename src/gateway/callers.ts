@@ -16,6 +16,8 @@ export interface Caller {
   readonly isOperator: boolean
   /** Returns false once the caller's session has ended, or its token has expired or was revoked. */
   readonly isValid: () => boolean
+  /** For a token: the namespace against whose limits its request counts, and whether the gateway serves others too. */
+  readonly tenant?: { readonly namespace: string, readonly hasNeighbours: boolean }
 }
 
 export interface CallersInit {

@@ -35,8 +35,8 @@ export class EventStreams {
   readonly #limit: SharedLimit
   #timer: Timer | undefined
 
-  constructor (private readonly clock: Clock, most: number, private readonly report: (error: unknown) => void) {
-    this.#limit = new SharedLimit(most, 'open event streams')
+  constructor (private readonly clock: Clock, most: number, private readonly report: (error: unknown) => void, mostOfNamespace?: number) {
+    this.#limit = new SharedLimit(most, 'open event streams', mostOfNamespace)
   }
 
   get size (): number { return this.#open.size }

@@ -144,7 +144,7 @@ function makeContext (node: GatewayNode, given: GatewayOptions | undefined): Gat
     callers: new Callers({
       options, clock, self: node.peerId.toString(), isGranted: token => served.isGranted(token), isStarting: () => served.isStarting()
     }),
-    streams: new EventStreams(clock, options.limits.streams, report),
+    streams: new EventStreams(clock, options.limits.streams, report, options.limits.namespaceStreams),
     watches: new SharedWatches(clock, toChangeEvent),
     mesh: new MeshView(node, served, clock),
     metrics: prometheusMetrics(node.raft, served),

@@ -19,7 +19,20 @@ export interface GatewayLimits {
   streams?: number | undefined
   /** Maximum number of failed logins per minute from one address. Default 20. */
   failedLogins?: number | undefined
+  /**
+   * Maximum number of requests at the same time from all access tokens of one namespace. Default: half of what the others leave of
+   * `requests`, if the gateway serves several namespaces or a pool.
+   */
+  namespaceRequests?: number | undefined
+  /** Maximum number of open event streams of all access tokens of one namespace. Default: a share of `streams`, as for requests. */
+  namespaceStreams?: number | undefined
+  /** Maximum bytes in all request bodies of one namespace's access tokens. Default: a share of 32 times `body`, as for requests. */
+  namespaceBytes?: Size | undefined
+  /** Maximum number of requests per second from all access tokens of one namespace. Default: no limit. */
+  namespaceRate?: number | undefined
 }
+
+type NamespaceLimit = Extract<keyof GatewayLimits, `namespace${string}`>
 
 /** Options of `gateway`. */
 export interface GatewayOptions {
@@ -57,7 +70,7 @@ export interface ResolvedGatewayOptions {
   readonly admin: boolean
   readonly proxies: BlockList
   readonly dashboard: boolean
-  readonly limits: InNumbers<GatewayLimits>
+  readonly limits: InNumbers<Omit<GatewayLimits, NamespaceLimit>> & Partial<Record<NamespaceLimit, number>>
 }
 
 const MIN_SECRET = 32
@@ -73,10 +86,12 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
   warnIfBlank(secret, 'The secret of the gateway')
   checkNames(namespaces, 'namespaces')
   checkNames(pools, 'pools')
-  checkOptions(limits, ['body', 'requests', 'streams', 'failedLogins'], 'the limits of gateway')
+  const known = ['body', 'requests', 'streams', 'failedLogins', 'namespaceRequests', 'namespaceStreams', 'namespaceBytes', 'namespaceRate']
+  checkOptions(limits, known, 'the limits of gateway')
   const limit = (name: keyof GatewayLimits, fallback: number, max: number): number => {
     return checkNumber(limits?.[name], fallback, `limits.${name}`, { min: 1, max, integer: true })
   }
+  const optional = (name: NamespaceLimit, max: number): number | undefined => limits?.[name] === undefined ? undefined : limit(name, 1, max)
   return {
     secret,
     namespaces,
@@ -88,7 +103,13 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
       body: checkSize(limits?.body, 8 << 20, 'limits.body', { min: 1, max: 64 << 20, integer: true }),
       requests: limit('requests', 1_000, 100_000),
       streams: limit('streams', 4_000, 100_000),
-      failedLogins: limit('failedLogins', 20, 1_000_000)
+      failedLogins: limit('failedLogins', 20, 1_000_000),
+      namespaceRequests: optional('namespaceRequests', 100_000),
+      namespaceStreams: optional('namespaceStreams', 100_000),
+      namespaceBytes: limits?.namespaceBytes === undefined
+        ? undefined
+        : checkSize(limits.namespaceBytes, 1, 'limits.namespaceBytes', { min: 1, max: 2 ** 31, integer: true }),
+      namespaceRate: optional('namespaceRate', 1_000_000)
     }
   }
 }

@@ -7,8 +7,10 @@ import { parseJsonBody, readBody } from './body.js'
 import { bearerOf } from './callers.js'
 import { retryLater } from './event-stream.js'
 import { isRead } from './exchange.js'
+import { FairStarts } from './fair-starts.js'
 import { describeTemporary, HttpError } from './http-errors.js'
 import { accessOf, servingMember, tokenAccess } from './namespace-access.js'
+import { NamespaceRates } from './namespace-rates.js'
 import { checkWriteWithoutEtag } from './preconditions.js'
 import { json, Reply } from './reply.js'
 import { SharedLimit } from './shared-limit.js'
@@ -47,11 +49,14 @@ interface Accepted { readonly caller: Caller, readonly access: NamespaceAccess, 
 export class RequestServer {
   readonly #running: SharedLimit
   readonly #bodyBytes: SharedLimit
+  readonly #rates: NamespaceRates | undefined
+  readonly #starts = new FairStarts()
 
   constructor (private readonly context: GatewayContext) {
-    const { requests, body } = context.options.limits
-    this.#running = new SharedLimit(requests, 'requests at the same time')
-    this.#bodyBytes = new SharedLimit(MAX_LARGE_BODIES * body, 'bytes in the bodies of requests')
+    const { requests, body, namespaceRequests, namespaceBytes, namespaceRate } = context.options.limits
+    this.#running = new SharedLimit(requests, 'requests at the same time', namespaceRequests)
+    this.#bodyBytes = new SharedLimit(MAX_LARGE_BODIES * body, 'bytes in the bodies of requests', namespaceBytes)
+    this.#rates = namespaceRate === undefined ? undefined : new NamespaceRates(context.clock, namespaceRate)
   }
 
   /** Returns the function that serves one path of an endpoint. */
@@ -65,7 +70,11 @@ export class RequestServer {
       try {
         const accepting = endpoint.scope === 'namespace' ? this.#askPool(exchange) : undefined
         if (accepting !== undefined) accepted = await accepting
-        const caller = accepted?.caller ?? this.context.callers.identify(request, connection)
+        const caller = this.#withTenant(accepted?.caller ?? this.context.callers.identify(request, connection), request, accepted?.access)
+        // Before the limits, so that a flood that repeats its refused requests at once has to wait as well.
+        const turn = this.#turnOf(caller, endpoint, request)
+        if (turn !== undefined) await turn
+        if (caller.tenant !== undefined) this.#rates?.take(caller.tenant.namespace)
         this.#running.take(caller)
         running = { exchange, caller, access: accepted?.access, bodyBytes: 0 }
         const result = await this.#carryOut(endpoint, urls, running)
@@ -91,6 +100,23 @@ export class RequestServer {
     return login.parse(parseJsonBody(await readBody(exchange, MAX_LOGIN_BYTES))).secret
   }
 
+  /** Adds the namespace for which the request of a token counts. A token cannot choose one in which it has no role. */
+  #withTenant (caller: Caller, request: RequestHead, access: NamespaceAccess | undefined): Caller {
+    if (caller.isOperator) return caller
+    const { served } = this.context
+    const named = access?.namespace ?? namespaceIn(request)
+    const namespace = access !== undefined || served.isOpenTo(caller, named) ? named : served.openTo(caller).at(0)
+    return namespace === undefined ? caller : { ...caller, tenant: { namespace, hasNeighbours: served.hasSeveral } }
+  }
+
+  /** Returns undefined if a request may start now, and otherwise a promise of its turn. */
+  #turnOf ({ tenant }: Caller, { scope, admin }: Endpoint, request: RequestHead): Promise<void> | undefined {
+    if (!this.context.served.hasSeveral) return undefined
+    if (tenant !== undefined) return this.#starts.enter(tenant.namespace)
+    // The operator must not wait behind a flood that it wants to end.
+    return scope === 'node' || admin === true ? undefined : this.#starts.enter(namespaceIn(request))
+  }
+
   /** Lets the members check an access token for a namespace of a pool, unless this node can serve it. Undefined if there is no need. */
   #askPool ({ request, connection }: Exchange): Promise<Accepted | undefined> | undefined {
     const { context } = this
@@ -100,7 +126,7 @@ export class RequestServer {
     const principal = principalOf(token)
     if (principal === undefined || callers.mayBeSecret(token)) return undefined
     const caller = { principal, isOperator: false, isValid: () => expiryOf(principal) > clock.wall() }
-    const namespace = new URL(request.url).searchParams.get('ns') ?? ''
+    const namespace = namespaceIn(request)
     const pooled = pools.locate(namespace)
     if (pooled === undefined || !caller.isValid()) return undefined
     if (servingMember(context, namespace) !== undefined && served.isOpenTo(caller, namespace)) return undefined
@@ -175,6 +201,8 @@ export class RequestServer {
     })
   }
 }
+
+const namespaceIn = (request: RequestHead): string => new URL(request.url).searchParams.get('ns') ?? ''
 
 /** Keeps a write from ignoring its conditions, if its handler does not judge them. */
 function checkConditions ({ headers, mayCreate }: Endpoint, request: RequestHead): void {

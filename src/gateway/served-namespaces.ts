@@ -62,6 +62,9 @@ export class ServedNamespaces {
     })
   }
 
+  /** Whether the gateway serves more than one namespace, or a pool. */
+  get hasSeveral (): boolean { return this.#served.size > 1 || this.pools.all().length > 0 }
+
   find (namespace: string): Cluster | undefined {
     this.refresh()
     if (!this.#served.has(namespace) && this.raft.joined(namespace) !== undefined) this.#look()

@@ -104,6 +104,8 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['JSON of a transaction', defaultLimits.batch, txnShape(defaultLimits.batch).values],
   ['requests at the same time', gateway.requests],
   ['open event streams', gateway.streams],
+  ['requests, streams and bytes'],
+  ['requests per second'],
   ['failed logins', gateway.failedLogins],
   ['headers', MAX_HEADER_BYTES]
 ]

@@ -20,6 +20,12 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
     proxies: parsed.list('http-proxy'),
     namespaces: served.filter(name => name !== pool),
     pools: served.filter(name => name === pool),
+    limits: {
+      namespaceRequests: parsed.number('http-namespace-requests'),
+      namespaceStreams: parsed.number('http-namespace-streams'),
+      namespaceBytes: parsed.number('http-namespace-bytes'),
+      namespaceRate: parsed.number('http-namespace-rate')
+    },
     ...(parsed.flag('http-admin') ? { admin: true } : {})
   }
 }
@@ -95,6 +101,15 @@ export const httpOptions = {
   'http-namespace': {
     type: 'string', multiple: true, value: 'NS',
     help: 'with --key-file: serve this namespace or pool to HTTP clients, which do not need the key (repeatable)'
+  },
+  'http-namespace-requests': {
+    type: 'string', value: 'N', least: 1,
+    help: 'requests at the same time from the access tokens of one namespace (default: half of what the others leave)'
+  },
+  'http-namespace-streams': { type: 'string', value: 'N', least: 1, help: 'the same for open event streams' },
+  'http-namespace-bytes': { type: 'string', value: 'BYTES', least: 1, help: 'the same for the bytes in request bodies' },
+  'http-namespace-rate': {
+    type: 'string', value: 'N', least: 1, help: 'requests per second from the access tokens of one namespace (default: no limit)'
   },
   'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' }
 } as const satisfies Record<string, OptionSpec>
