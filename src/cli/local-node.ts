@@ -1,22 +1,19 @@
-import { randomBytes } from 'node:crypto'
 import { connect } from 'node:net'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { systemClock } from '../base/async/clock.js'
 import { Deadlines } from '../base/async/deadlines.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
-import { resolveClientOptions } from '../api/options.js'
-import { Client } from '../node/client/client.js'
 import { controlPath } from '../node/service/control-address.js'
 import { storeDirectory } from '../storage/directory/store-directory.js'
 import { SocketStream } from '../wire/index.js'
 import { requestConnection } from '../node/client/request-connection.js'
 import { commandLogger } from './logger.js'
+import { oneNodeClient } from './one-node-client.js'
 import { NotRunningError } from './reach.js'
-import { silentLog } from '../base/log.js'
-import type { RaftNode } from '../api/api.js'
+import type { Client, RaftNode } from '../api/api.js'
 import type { ClientInit, ReachedNode } from './reach.js'
-import type { PeerFinder } from '../node/client/client-requests.js'
+import type { OneNode } from './one-node-client.js'
 import type { ControlGreeting } from '../node/service/control-address.js'
 import type { CommandPort, SendOptions } from '../node/protocol/requests.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -53,22 +50,14 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   get namespaces (): readonly string[] { return this.greeting.namespaces }
 
+  get asOperator (): OneNode { return { peerId: this.peerId, port: this, label: `the node on ${this.dataDir}` } }
+
   mayBeIn (pool: string): boolean { return this.namespaces.includes(pool) || this.greeting.used?.includes(pool) === true }
 
-  async client (namespace: string, { encryptionKey, timeoutMs }: ClientInit): Promise<Client> {
+  async client (namespace: string, init: ClientInit): Promise<Client> {
     const { namespaces } = this
     if (!namespaces.includes(namespace)) throw new UnknownNamespaceError(notHosted(`The node on ${this.dataDir}`, namespace, namespaces))
-    return new Client({
-      namespace,
-      options: resolveClientOptions({ peers: [this.peerId], timeouts: { request: timeoutMs, attempt: timeoutMs }, encryptionKey }),
-      port: this,
-      clock: systemClock,
-      random: Math.random,
-      newId: () => randomBytes(8).toString('hex'),
-      log: silentLog,
-      finder: routing => this.#finder(() => { routing.hosts(this.peerId) }),
-      signJoin: async () => { throw new InvalidArgumentError('Only a node itself can ask to join: use "raftmesh member add"') }
-    })
+    return oneNodeClient(this.asOperator, namespace, init)
   }
 
   async guest ({ timeoutMs, signal }: ClientInit): Promise<RaftNode> {
@@ -101,12 +90,6 @@ export class LocalNode implements ReachedNode, CommandPort {
     this.#deadlines.close()
     await this.#guest?.stop()
     await this.#connection.then(async connection => { await connection.close() }, () => { /* there is none to close */ })
-  }
-
-  /** There is only one peer to find. It forwards requests to the leader. */
-  #finder (search: () => void): PeerFinder {
-    const report = (): string => `the node on ${this.dataDir} does not respond`
-    return { search, report, reach: async () => false, refresh: () => {}, close: () => {} }
   }
 
   async #open (signal: AbortSignal): Promise<CommandConnection> {

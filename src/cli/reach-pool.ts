@@ -5,6 +5,7 @@ import { NoLeaderError, UnavailableError, UnknownNamespaceError } from '../error
 import { FOR_POOL } from '../api/pool-rights.js'
 import { PoolAdmin } from '../pool/admin.js'
 import { Directory, SETTINGS } from '../pool/directory.js'
+import { passedClient } from './passed-client.js'
 import type { Client } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PoolRestorer } from '../pool/restore/restorer.js'
@@ -18,7 +19,7 @@ export async function withPoolAdmin<T> (
 ): Promise<T> {
   await using directory = await node.client(pool, init).catch(async (error: unknown) => {
     if (!(error instanceof UnknownNamespaceError) || !node.mayBeIn(pool)) throw error
-    return await findDirectory(node, pool, init, error)
+    return await passedClient(node, pool, '', init) ?? await findDirectory(node, pool, init, error)
   })
   // The first planner of a new pool marks its directory, a moment after that has formed.
   for (const endsAt = systemClock.now() + init.timeoutMs; !await isDirectory(directory, init);) {

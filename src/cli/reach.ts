@@ -7,6 +7,7 @@ import type { Client, RaftNode } from '../api/api.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Request, Response } from '../wire/index.js'
 import type { Parsed } from './command.js'
+import type { OneNode } from './one-node-client.js'
 import type { Output } from './output.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -17,6 +18,8 @@ export interface ReachedNode extends AsyncDisposable {
   readonly peerId: PeerId
   /** Namespaces that the node has joined. Only known for a node on this machine. */
   readonly namespaces?: readonly string[]
+  /** The way to the node for requests with its own rights. Undefined if the command is not its operator. */
+  readonly asOperator: OneNode | undefined
   /** Returns false if the node is known to be in no pool of this name. */
   mayBeIn: (pool: string) => boolean
   /** @throws UnknownNamespaceError if the node does not host the namespace */

@@ -3,6 +3,7 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { createNode } from '../node/service/create-node.js'
+import { commandPort } from '../node/service/raft-service.js'
 import { endsAtRelay, isCircuit, namedPeer, peerOfAddress } from '../node/peers/addresses.js'
 import { nameResolver } from '../node/peers/dns-names.js'
 import { HOP_PROTOCOL } from '../node/relay/circuit.js'
@@ -16,6 +17,8 @@ import { checkAddress } from '../api/address.js'
 import type { Client, RaftNode } from '../api/api.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { RelayService } from '../node/relay/relay-service.js'
+import type { CommandPort } from '../node/protocol/requests.js'
+import type { OneNode } from './one-node-client.js'
 import type { Parsed } from './command.js'
 import type { ClientInit, ReachedNode } from './reach.js'
 import type { Identify } from '@libp2p/identify'
@@ -58,6 +61,15 @@ export class RemoteNode implements ReachedNode {
       await node.stop()
       throw error
     }
+  }
+
+  get asOperator (): OneNode | undefined {
+    const { peerId, operatorToken } = this
+    if (operatorToken === undefined) return undefined
+    const port: CommandPort = {
+      request: async (_peer, body, options) => await commandPort(this.node.raft).request(peerId, { ...body, operatorToken }, options)
+    }
+    return { peerId, port, label: `the node ${peerId.toString()}` }
   }
 
   mayBeIn (): boolean { return true }

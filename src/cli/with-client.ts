@@ -29,6 +29,8 @@ export function withClient (handler: Handler, use: ClientUse = {}): Command['run
     await using client = await node.client(namespace, init).catch(async (error: unknown) => {
       const pool = namespace.slice(0, namespace.lastIndexOf('/'))
       if (!(error instanceof UnknownNamespaceError) || needsMember || !isNamespace(pool) || !node.mayBeIn(pool)) throw error
+      const passed = await (await import('./passed-client.js')).passedClient(node, pool, namespace.slice(pool.length + 1), init)
+      if (passed !== undefined) return passed
       isHosted = false
       return await (await import('./reach-pool.js')).clientInPool(node, namespace, init, error)
     })
@@ -36,8 +38,8 @@ export function withClient (handler: Handler, use: ClientUse = {}): Command['run
     try {
       return await handler(client, parsed, context)
     } catch (error) {
-      if (error instanceof NotAuthorizedError && !isHosted) {
-        throw new NotAuthorizedError(`${error.message}. This node has no copy of ${namespace}, and so has no rights in it: ` +
+      if (error instanceof NotAuthorizedError && !isHosted && node.asOperator !== undefined) {
+        throw new NotAuthorizedError(`${error.message}. This node has no copy of ${namespace}, and does not pass the request on: ` +
           'run this on one of the nodes that "raftmesh pool ls" shows for it', { cause: error })
       }
       if (!(error instanceof NotAuthorizedError) || parsed.list('peer').length === 0 || parsed.text('token-file') !== undefined) throw error

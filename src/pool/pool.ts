@@ -147,9 +147,14 @@ export class Pool implements PoolApi {
     return this.#workers.add(work, run, options)
   }
 
-  isEncrypted (name?: string): boolean {
-    return (name === undefined ? this.options.directory : this.options.optionsOf(name).join).encryptionKey !== undefined
+  isEncrypted (name?: string): boolean { return this.keyOf(name) !== undefined }
+
+  /** Returns the key of a name. Without a name: that of the directory, which is a ring. */
+  keyOf (name?: string): PoolOptions['encryptionKey'] {
+    return (name === undefined ? this.options.directory : this.options.optionsOf(name).join).encryptionKey
   }
+
+  get directoryClient (): Client { return this.#client }
 
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }
   async list (options?: PoolListOptions): Promise<PoolPlacement[]> { return await this.#open.list(options) }

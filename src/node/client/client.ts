@@ -26,7 +26,7 @@ import { readQuota, toSetQuota } from '../handle/quota.js'
 import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
-import { freeWhenWritten } from '../../wire/index.js'
+import { copyResponseBytes, freeWhenWritten } from '../../wire/index.js'
 import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
@@ -42,7 +42,7 @@ import type { Action, ClientInit, ClientRequestOptions, Read } from './client-re
 import type { BackupManifest } from '../../backup/backup-file.js'
 import type { SnapshotReader } from '../../backup/backup.js'
 import type { Readiness } from '../../formation/index.js'
-import type { PeerInfo, SnapshotPart } from '../../wire/index.js'
+import type { PeerInfo, Response, SnapshotPart } from '../../wire/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -375,6 +375,12 @@ export class Client extends KvHandle implements ClientApi {
       return [{ peer, addresses: signed !== undefined && await signed.isValid() ? [...signed.addresses] : [] }]
     }))
     return found.flat()
+  }
+
+  /** Sends the request of another client as this one's own. Resolves with the response, and the member that sent it. */
+  async passOn (action: Action, options: ClientRequestOptions): Promise<{ response: Response, peer: PeerId }> {
+    const read: Read<{ response: Response, peer: PeerId }> = (response, peer) => ({ response: copyResponseBytes(response), peer })
+    return await this.#requests.request('the request', this.#inNameOfPool(action), read, options)
   }
 
   peers (): PeerId[] { return this.#requests.routing.peers() }

@@ -16,6 +16,7 @@ import { WeakMembers } from '../../base/memory/weak-members.js'
 import { RestingFinder } from '../client/resting-finder.js'
 import { ClientFinder } from '../client/client-finder.js'
 import { serve } from '../member/requests/command-handlers.js'
+import { passingPool, PoolPassage } from './pool-passage.js'
 import { closeNamespaces } from './close-namespaces.js'
 import { CommandStreams } from './command-port.js'
 import { ControlSocket } from './control-socket.js'
@@ -59,6 +60,7 @@ import { hasMetPeers } from '../peers/unknown-node.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../access/policy.js'
+import type { CommandPort } from '../protocol/requests.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../../api/api.js'
@@ -205,16 +207,22 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       })
       const requests = { clock, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes }
       const connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
+      const poolOf = (name: string): ReturnType<typeof passingPool> => passingPool(this.pools.byName.get(name))
+      const hostedKeys = (namespace: string): KeyRing | undefined => this.#hosts.get(namespace)?.options.keys
       const keys: NamespaceKeys = {
-        ringOf: namespace => this.#hosts.get(namespace)?.options.keys,
+        // Requests that this node passes on are sealed with the key of their pool.
+        ringOf: namespace => hostedKeys(namespace) ?? poolOf(namespace)?.keys,
         hosts: namespace => this.#hosts.has(namespace)
       }
+      const isOperator = (token: string): boolean => isSecret(token, this.#init.operatorToken)
+      const passage = new PoolPassage({ self: peerId, isOperator, poolOf })
       const handle = async (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
+        if (request.passTo !== undefined) return await passage.pass(request, sender)
         return await serve(this.#hosts, node, request, sender)
       }
       const serveSelf = async (body: Omit<Request, 'id'>): ReturnType<typeof serve> => await handle(body, { peer: peerId })
       const deadlines = new Deadlines(clock)
-      const port = new CommandStreams(connections, deadlines, components.peerId, serveSelf, keys.ringOf)
+      const port = new CommandStreams(connections, deadlines, components.peerId, serveSelf, hostedKeys)
       const addresses = new AddressNotes(components, clock)
       const log = this.#log
       const introductions = dialer.introducer = new Introductions({
@@ -322,7 +330,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         joins: new JoinLimit(clock, limits.joins),
         pools: this.pools,
         objectionsToStop: async () => await this.objectionsToStop(),
-        isOperator: token => isSecret(token, this.#init.operatorToken),
+        isOperator,
         polls: new PollLimit(limits.watches),
         scans: new PollLimit(limits.scans, SCANS),
         checkSlice: new TimeSlice(clock, CHECKS_MS),
@@ -739,6 +747,13 @@ export function partsOf (raft: Raft): ServiceParts {
 export async function discardData (raft: Raft, namespace: string): Promise<void> {
   if (!(raft instanceof RaftService)) throw notRunning()
   await (await raft.release(namespace))?.discard(namespace)
+}
+
+/** Returns the port through which a node's raft service sends requests. */
+export function commandPort (raft: Raft): CommandPort {
+  const port = raft instanceof RaftService ? raft.running?.node.port : undefined
+  if (port === undefined) throw notRunning()
+  return port
 }
 
 /** Connects to a peer with the dialer of a node's raft service. */

@@ -1,0 +1,33 @@
+import { randomBytes } from 'node:crypto'
+import { systemClock } from '../base/async/clock.js'
+import { silentLog } from '../base/log.js'
+import { InvalidArgumentError } from '../errors.js'
+import { resolveClientOptions } from '../api/options.js'
+import { Client } from '../node/client/client.js'
+import type { CommandPort } from '../node/protocol/requests.js'
+import type { ClientInit } from './reach.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** A node that takes all requests of a client, and forwards them as needed. `label` names it in errors. */
+export interface OneNode { readonly peerId: PeerId, readonly port: CommandPort, readonly label: string }
+
+/** Returns a client that sends all its requests to one node. */
+export function oneNodeClient ({ peerId, port, label }: OneNode, namespace: string, { encryptionKey, timeoutMs }: ClientInit): Client {
+  return new Client({
+    namespace,
+    options: resolveClientOptions({ peers: [peerId], timeouts: { request: timeoutMs, attempt: timeoutMs }, encryptionKey }),
+    port,
+    clock: systemClock,
+    random: Math.random,
+    newId: () => randomBytes(8).toString('hex'),
+    log: silentLog,
+    finder: routing => ({
+      search: () => { routing.hosts(peerId) },
+      report: () => `${label} does not respond`,
+      reach: async () => false,
+      refresh: () => {},
+      close: () => {}
+    }),
+    signJoin: async () => { throw new InvalidArgumentError('Only a node itself can ask to join: use "raftmesh member add"') }
+  })
+}
