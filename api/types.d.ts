@@ -38,6 +38,9 @@ declare module 'raftmesh' {
     readonly rewritten: number;
     readonly failure?: string | undefined;
   }
+  export interface BackupChoice extends AbortOptions {
+    readonly clusterId?: string | undefined;
+  }
   export class BackupError extends RaftMeshError {
     static readonly name: string;
   }
@@ -48,13 +51,75 @@ declare module 'raftmesh' {
     readonly clusterId: string;
     readonly revision?: number | undefined;
     readonly createdAt: string;
+    readonly poolSettings?: object | undefined;
     readonly key?: {
       readonly id: string;
       readonly salt: string;
     } | undefined;
   }
+  export type BackupKeep = number | string | {
+    readonly count?: number | undefined;
+    readonly age?: Duration | undefined;
+  };
+  export interface BackupName {
+    readonly namespace: string;
+    readonly clusterId: string;
+    readonly createdAt: string;
+    readonly index: number;
+    readonly revision?: number | undefined;
+  }
   export interface BackupOperations {
     backup: (options?: AbortOptions) => AsyncIterable<Uint8Array>;
+  }
+  export interface BackupOptions {
+    to: string;
+    every?: Duration | undefined;
+    keep?: BackupKeep | undefined;
+  }
+  export interface BackupProgress {
+    readonly step: 'write' | 'read';
+    readonly bytes: number;
+    readonly total: number;
+  }
+  export interface BackupProgressOptions extends AbortOptions {
+    readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
+  }
+  export interface BackupSelection extends AbortOptions {
+    readonly namespace?: string | undefined;
+    readonly pool?: string | undefined;
+  }
+  export type BackupStanding = 'current' | 'rival' | 'replaced' | 'deleted';
+  export interface BackupStats {
+    readonly state: 'current' | 'pending' | 'failing' | 'overdue' | 'unknown';
+    readonly lagMs: number;
+    readonly last?: {
+      readonly at: number;
+      readonly ageMs: number;
+      readonly peer: string;
+      readonly path: string;
+      readonly bytes: number;
+      readonly revision?: number | undefined;
+    } | undefined;
+    readonly lastFailure?: {
+      readonly at: number;
+      readonly peer: string;
+      readonly message: string;
+    } | undefined;
+  }
+  export class BackupStoreError extends RaftMeshError {
+    static readonly name: string;
+  }
+  export interface BackupStoreOptions {
+    readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+  }
+  export interface Backups {
+    readonly location: string;
+    list: (selection?: BackupSelection) => Promise<ListedBackup[]>;
+    newest: (namespace: string, options?: BackupChoice) => Promise<ListedBackup | undefined>;
+    read: (backup: StoredBackup, options?: BackupProgressOptions) => AsyncIterable<Uint8Array>;
+    verify: (backup: StoredBackup, options?: BackupProgressOptions) => Promise<BackupHeader>;
+    add: (backup: AsyncIterable<Uint8Array>, options?: BackupProgressOptions) => Promise<StoredBackup>;
+    prune: (group: Pick<StoredBackup, 'namespace' | 'clusterId'>, keep: BackupKeep, options?: AbortOptions) => Promise<StoredBackup[]>;
   }
   export type BatchOperation = {
     type: 'set';
@@ -230,6 +295,7 @@ declare module 'raftmesh' {
     readonly commandSet?: number | undefined;
     readonly outdated?: readonly string[] | undefined;
     readonly quota?: QuotaStatus | undefined;
+    readonly backups?: BackupStats | undefined;
     readonly quiesced: boolean;
     readonly logBytes: number;
     readonly proposals: number;
@@ -239,6 +305,7 @@ declare module 'raftmesh' {
     readonly leaderChanges: number;
     readonly snapshotsTaken: number;
     readonly snapshotsInstalled: number;
+    readonly snapshotProgress?: number | undefined;
     readonly cronJobsAhead?: number | undefined;
     readonly refused: number;
     readonly strangers: number;
@@ -679,6 +746,7 @@ declare module 'raftmesh' {
     encryptAtRest?: boolean | undefined;
     clusterId?: string | undefined;
     onSplit?: OnSplit | undefined;
+    backups?: BackupOptions | undefined;
   }
   export type JsonBatchOperation<T> = {
     type: 'set';
@@ -938,6 +1006,9 @@ declare module 'raftmesh' {
     readonly up: number;
     readonly queuedBytes: number;
   }
+  export interface ListedBackup extends StoredBackup {
+    readonly standing: BackupStanding;
+  }
   class Listening implements AsyncIterableIterator<LogMessage> {
     get missed(): number;
     next(): Promise<IteratorResult<LogMessage, void>>;
@@ -1133,6 +1204,9 @@ declare module 'raftmesh' {
   export type OnSplit = 'keep-both' | 'winner' | 'last-writer' | SplitFunction;
   export type Once = CommandSession;
   export type OnceOptions = SessionCommandOptions;
+  export interface OpenBackupsOptions extends BackupStoreOptions {
+    readonly encryptionKey?: JoinOptions['encryptionKey'];
+  }
   export interface OtherGroup {
     readonly clusterId: string;
     readonly peers: readonly string[];
@@ -1163,17 +1237,56 @@ declare module 'raftmesh' {
     setRole: (peer: PeerId | string, role: Role | 'default', options?: RoleOptions) => Promise<void>;
     cancelMerge: (clusterId: string, options?: ChangeOptions) => Promise<void>;
   }
-  export interface Pool extends AsyncDisposable {
+  export interface Pool extends AsyncDisposable, PoolRestoreOperations {
     readonly name: string;
     open: (name: string, options?: PoolOpenOptions) => Promise<Client>;
     client: (name: string, options?: PoolClientOptions) => Promise<Client>;
+    work: (work: string, run: PoolWorkFunction, options?: PoolWorkOptions) => Promise<PoolWorker>;
     isEncrypted: (name?: string) => boolean;
     find: (name: string, options?: AbortOptions) => Promise<PoolPlacement | undefined>;
     list: (options?: PoolListOptions) => Promise<PoolPlacement[]>;
     delete: (name: string, options?: PoolDeleteOptions) => Promise<boolean>;
     drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>;
+    drained: (node: PeerId | string, options?: ReadyOptions) => Promise<void>;
+    leave: (options?: ReadyOptions) => Promise<void>;
+    ready: (options?: ReadyOptions) => Promise<void>;
+    backup: (options?: PoolBackupOptions) => Promise<PoolBackupProgress>;
     status: (options?: AbortOptions) => Promise<PoolStatus>;
     close: () => Promise<void>;
+  }
+  export interface PoolAdoptOptions extends AbortOptions {
+    missingStayOff?: boolean | undefined;
+    maxLeaseWait?: Duration | undefined;
+    onProgress?: ((progress: PoolAdoptProgress) => void) | undefined;
+  }
+  export interface PoolAdoptProgress {
+    readonly name: string;
+    readonly step: 'sending' | 'closing' | 'leases' | 'copying' | 'done';
+    readonly bytes?: number | undefined;
+    readonly total?: number | undefined;
+    readonly waitMs?: number | undefined;
+    readonly result?: PoolRestoreResult | undefined;
+    readonly done?: number | undefined;
+    readonly count?: number | undefined;
+  }
+  export interface PoolAdopted {
+    readonly name: string;
+    readonly clusterId: string;
+    readonly backup?: PoolBackupOrigin | undefined;
+  }
+  export interface PoolBackupOptions extends AbortOptions {
+    onProgress?: ((progress: PoolBackupProgress) => void) | undefined;
+  }
+  export interface PoolBackupOrigin {
+    readonly namespace: string;
+    readonly clusterId: string;
+    readonly createdAt: string;
+    readonly revision?: number | undefined;
+  }
+  export interface PoolBackupProgress {
+    readonly total: number;
+    readonly done: number;
+    readonly failed: number;
   }
   export interface PoolClientOptions extends Pick<ClientOptions, 'preset' | 'timeouts' | 'accessToken'>, AbortOptions {
   }
@@ -1182,6 +1295,7 @@ declare module 'raftmesh' {
   }
   export interface PoolDirectoryOptions extends Pick<JoinOptions, 'bootstrap' | 'preset' | 'timeouts'> {
     admission?: 'open' | 'key' | 'allow-list' | undefined;
+    clusterId?: string | undefined;
   }
   export interface PoolDrainOptions extends AbortOptions {
     cancel?: boolean | undefined;
@@ -1203,6 +1317,14 @@ declare module 'raftmesh' {
     readonly state: 'up' | 'down' | 'lost';
     readonly draining: boolean;
     readonly copies: number;
+    readonly disk?: {
+      readonly state: DiskStats['state'];
+      readonly freeBytes: number;
+      readonly reserveBytes: number;
+    } | undefined;
+    readonly diskStalled?: boolean | undefined;
+    readonly failedCopies?: number | undefined;
+    readonly failure?: string | undefined;
   }
   export interface PoolOpenOptions extends PoolNamespaceSettings, AbortOptions {
     create?: boolean | undefined;
@@ -1214,6 +1336,7 @@ declare module 'raftmesh' {
     hosts?: boolean | undefined;
     encryptionKey?: JoinOptions['encryptionKey'];
     directory?: PoolDirectoryOptions | undefined;
+    backups?: BackupOptions | undefined;
     namespaces?: PoolNamespaceOptions | ((name: string) => PoolNamespaceOptions) | undefined;
   }
   export interface PoolPlacement {
@@ -1224,7 +1347,37 @@ declare module 'raftmesh' {
     readonly nodes: readonly string[];
     readonly leaving: readonly string[];
     readonly moving: boolean;
+    readonly restoring?: boolean | undefined;
   }
+  export interface PoolRecoverOptions extends PoolAdoptOptions {
+    force?: boolean | undefined;
+  }
+  export interface PoolRestoreAllOptions extends PoolAdoptOptions, Pick<PoolRestoreOptions, 'replace'> {
+    from: string;
+    names?: readonly string[] | undefined;
+  }
+  export interface PoolRestoreOperations {
+    restore: (name: string, options: PoolRestoreOptions) => Promise<PoolAdopted>;
+    restoreAll: (options: PoolRestoreAllOptions) => Promise<PoolRestoreResult[]>;
+    recover: (name: string, options?: PoolRecoverOptions) => Promise<PoolAdopted>;
+    cancelRestore: (name: string, options?: AbortOptions) => Promise<boolean>;
+  }
+  export interface PoolRestoreOptions extends PoolAdoptOptions {
+    from: string | AsyncIterable<Uint8Array>;
+    backup?: string | undefined;
+    clusterId?: string | undefined;
+    replace?: boolean | undefined;
+  }
+  export type PoolRestoreResult = (PoolAdopted & {
+    readonly outcome: 'restored' | 'skipped';
+  }) | {
+    readonly name: string;
+    readonly outcome: 'deleted';
+  } | {
+    readonly name: string;
+    readonly outcome: 'failed';
+    readonly error: Error;
+  };
   export interface PoolStatus {
     readonly name: string;
     readonly replicas: number;
@@ -1243,7 +1396,21 @@ declare module 'raftmesh' {
       readonly to: readonly string[];
     }>;
     readonly moveCount: number;
+    readonly backups?: {
+      readonly behind: readonly string[];
+      readonly behindCount: number;
+    } | undefined;
     readonly alarms: readonly string[];
+  }
+  export type PoolWorkFunction = (tenant: Client, name: string, signal: AbortSignal) => unknown;
+  export interface PoolWorkOptions extends AbortOptions {
+    onError?: ((error: Error, name: string) => unknown) | undefined;
+    ttl?: Duration | undefined;
+    grace?: Duration | undefined;
+  }
+  export interface PoolWorker extends AsyncDisposable {
+    names: () => string[];
+    close: () => Promise<void>;
   }
   export interface PopOptions extends AbortOptions {
     visibility?: Duration | undefined;
@@ -1442,9 +1609,8 @@ declare module 'raftmesh' {
     compact: Raft['compact'];
     pool: (name: string, options?: PoolOptions) => Promise<Pool>;
     pools: () => Pool[];
-    stop: (options?: {
-      leave?: boolean | undefined;
-    }) => Promise<void>;
+    stop: (options?: StopOptions) => Promise<void>;
+    safeToStop: (options?: AbortOptions) => Promise<StopCheck>;
     shutdown: (options?: ShutdownOptions) => Promise<Drained>;
     isReady: () => boolean;
   }
@@ -1642,8 +1808,7 @@ declare module 'raftmesh' {
     lease?: number | undefined;
     ttl?: Duration | undefined;
   }
-  export interface ShutdownOptions extends DrainOptions {
-    leave?: boolean | undefined;
+  export interface ShutdownOptions extends DrainOptions, StopOptions {
   }
   export type Size = number | string;
   export interface Skip {
@@ -1691,6 +1856,14 @@ declare module 'raftmesh' {
     digest?: (() => Uint8Array | string | Promise<Uint8Array | string>) | undefined;
     close?: (() => Promise<void>) | undefined;
   }
+  export interface StopCheck {
+    readonly ok: boolean;
+    readonly reasons: Readonly<Record<string, string>>;
+  }
+  export interface StopOptions {
+    leave?: boolean | undefined;
+    onProgress?: ((missing: string) => void) | undefined;
+  }
   export class StoreCorruptError extends RaftMeshError {
     static readonly name: string;
   }
@@ -1709,6 +1882,10 @@ declare module 'raftmesh' {
   export class StorePoisonedError extends RaftMeshError {
     static readonly name: string;
     readonly outcome: 'unknown';
+  }
+  export interface StoredBackup extends BackupName {
+    readonly bytes: number;
+    readonly path: string;
   }
   export interface Subscription extends AsyncDisposable {
     close: () => Promise<void>;
@@ -1862,6 +2039,7 @@ declare module 'raftmesh' {
   export function migrateNode(options: MigrateOptions): Promise<Migrated>;
   export function migrationReport(options: MigrationReportOptions): Promise<MigrationReport>;
   export const once: typeof openCommandSession;
+  export function openBackups(place: string, options?: OpenBackupsOptions): Backups;
   export function openCommandSession(group: CommandTarget, { signal, clock }?: AbortOptions & {
     clock?: Clock | undefined;
   }): Promise<CommandSession>;
@@ -1890,6 +2068,10 @@ declare module 'raftmesh/gateway' {
     requests?: number | undefined;
     streams?: number | undefined;
     failedLogins?: number | undefined;
+    namespaceRequests?: number | undefined;
+    namespaceStreams?: number | undefined;
+    namespaceBytes?: Size | undefined;
+    namespaceRate?: number | undefined;
   }
   export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'> & Partial<Pick<RaftNode, 'pools'>>;
   export interface GatewayOptions {
