@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createNode } from '../../src/index.js'
+import { isTransient } from '../../src/recipes/shared/waiting.js'
 import type { Pool, PoolOptions, PoolStatus, RaftNode } from '../../src/index.js'
 
 export const POOL = '/raft/tenants'
@@ -47,8 +48,9 @@ export class PoolNodes implements AsyncDisposable {
   /** Resolves with the first status that `isDone` accepts. The test's timeout ends the wait. */
   async until (isDone: (status: PoolStatus) => boolean): Promise<PoolStatus> {
     for (;; await pause(50)) {
-      const status = await [...this.running.values()][0].pool.status()
-      if (isDone(status)) return status
+      // On a busy machine, the directory may need longer than a request to elect its first leader.
+      const status = await [...this.running.values()][0].pool.status().catch((error: unknown) => { if (!isTransient(error)) throw error })
+      if (status !== undefined && isDone(status)) return status
     }
   }
 

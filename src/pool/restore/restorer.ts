@@ -1,6 +1,8 @@
+import { setMaxListeners } from 'node:events'
 import { asError, ConflictError, InvalidArgumentError, NotFoundError, RaftMeshError, UnknownNamespaceError } from '../../errors.js'
 import { chooseGroup, openBackupStore } from '../../backup/store/index.js'
 import { checkBoolean, checkDuration, checkOptions, checkSignal, describe } from '../../base/arguments.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { checkSettings } from '../options.js'
 import { Adopter } from './adopter.js'
@@ -48,8 +50,15 @@ export class PoolRestorer {
 
   async restoreAll (options: PoolRestoreAllOptions): Promise<PoolRestoreResult[]> {
     checkOptions(options, ['from', 'names', 'replace', ...ADOPT_OPTIONS], 'the options of restoreAll')
+    using stopping = new LinkedSignal([options?.signal])
+    // Each name adds listeners.
+    setMaxListeners(0, stopping.signal)
+    return await this.#restoreAll({ ...options, signal: stopping.signal })
+  }
+
+  async #restoreAll (options: PoolRestoreAllOptions): Promise<PoolRestoreResult[]> {
     const { directory } = this.init
-    const store = openBackupStore(options?.from)
+    const store = openBackupStore(options.from)
     const { names, signal, onProgress } = options
     if (names !== undefined && !Array.isArray(names)) throw new InvalidArgumentError(`names must be a list, got ${describe(names)}`)
     names?.forEach((name: string) => directory.namespaceOf(name))
