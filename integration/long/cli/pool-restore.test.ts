@@ -4,7 +4,8 @@ import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { openBackupStore } from '../../../src/backup/store/index.js'
-import { CLI, directory, run, start, useGatewayProcesses } from '../../gateway/gateway-processes.js'
+import { cli, json } from './commands.js'
+import { directory, start, useGatewayProcesses } from '../../gateway/gateway-processes.js'
 import type { PoolPlacement, PoolStatus } from '../../../src/index.js'
 import type { ChildProcess } from 'node:child_process'
 
@@ -14,18 +15,8 @@ const children = new Map<string, ChildProcess>()
 
 useGatewayProcesses()
 
-async function cli (...args: string[]): Promise<{ code?: number, stdout: string, stderr: string }> {
-  return await run(process.execPath, [CLI, ...args], { cwd: directory }).catch((error: unknown) => error as never)
-}
-
-async function json<T> (...args: string[]): Promise<T> {
-  const { stdout, stderr } = await cli(...args, '--json')
-  if (stdout === '') throw new Error(stderr)
-  return JSON.parse(stdout) as T
-}
-
-/** Starts the nodes of a new pool, and waits until all are up. */
-async function startPool (names: readonly string[], ...flags: string[]): Promise<void> {
+/** Starts the nodes of a new pool, and waits until all are up. Returns the address of the first. */
+async function startPool (names: readonly string[], ...flags: string[]): Promise<string> {
   const startNode = async (name: string, ...own: string[]): Promise<string> => {
     const args = ['start', '--pool', POOL, '--name', name, '--data', name, '--json', '--expect', String(names.length), ...flags, ...own]
     const { child, found } = await start(args, /"addresses":\["([^"]+)"/)
@@ -35,6 +26,7 @@ async function startPool (names: readonly string[], ...flags: string[]): Promise
   const first = await startNode(names[0])
   await Promise.all(names.slice(1).map(async name => await startNode(name, '--join', first)))
   await untilUp(names[0], names.length)
+  return first
 }
 
 async function untilUp (via: string, count: number): Promise<void> {
@@ -89,15 +81,20 @@ it('sets a tenant back, restores a pool whose disks are destroyed, and recovers 
   expect((await cli('get', `${POOL}/t1`, 'name', '--data', survivor)).stdout).toBe('newer\n')
 }, 400_000)
 
-it('restores the tenant of a lost node in a pool with one replica', async () => {
-  await startPool(['a', 'b', 'c'], '--replicas', '1')
+it('with one replica, recovers a tenant over HTTP, and restores it after the loss of its node', async () => {
+  const first = await startPool(['a', 'b', 'c'], '--replicas', '1')
   const { nodes: [peer] } = await json<PoolPlacement>('pool', 'create', POOL, 'anna', '--data', 'a')
   const { nodes } = await json<PoolStatus>('pool', 'status', POOL, '--data', 'a')
   const [holder, via] = [true, false].map(holds => nodes.find(node => (node.peer === peer) === holds)?.name as string)
   await json('set', `${POOL}/anna`, 'plan', 'pro', '--data', holder)
+  const { found: url } = await start(['start', '--pool', POOL, '--name', 'web', '--data', 'web', '--json', '--join', first, '--http', '127.0.0.1:0', '--http-admin'], /"(http:[^"]+)"/)
+  const recover = async (body: object): Promise<Response> => await fetch(new URL('/v1/pool/namespaces/anna/recover', url), { method: 'POST', body: JSON.stringify(body) })
+  await untilUp(via, 4)
+  expect(await (await recover({})).text()).toContain('is not lost')
+  expect(await (await recover({ force: true, maxLeaseWait: 0 })).json()).toMatchObject({ state: 'ready', nodes: [peer] })
   await json('backup', `${POOL}/anna`, 'file', '--data', holder)
   await destroy(holder)
-  await untilUp(via, 2)
+  await untilUp(via, 3)
   expect((await cli('pool', 'recover', POOL, 'anna', '--missing-stay-off', '--data', via)).stderr).toContain('raftmesh pool restore')
   await json('pool', 'restore', POOL, '--name', 'anna', '--from', 'file', '--replace', '--missing-stay-off', '--max-lease-wait', '0', '--data', via)
   expect((await cli('get', `${POOL}/anna`, 'plan', '--data', via)).stdout).toBe('pro\n')

@@ -1,21 +1,12 @@
 import { expect, it } from 'vitest'
-import { CLI, directory, run, start, useGatewayProcesses } from '../../gateway/gateway-processes.js'
+import { cli, json } from './commands.js'
+import { start, useGatewayProcesses } from '../../gateway/gateway-processes.js'
 import type { PoolPlacement, PoolStatus } from '../../../src/index.js'
 
 const POOL = '/raft/tenants'
 const wait = { timeout: 60_000, interval: 1_000 }
 
 useGatewayProcesses()
-
-async function cli (...args: string[]): Promise<{ code?: number, stdout: string, stderr: string }> {
-  return await run(process.execPath, [CLI, ...args], { cwd: directory }).catch((error: unknown) => error as never)
-}
-
-async function json<T> (...args: string[]): Promise<T> {
-  const { stdout, stderr } = await cli(...args, '--json')
-  if (stdout === '') throw new Error(stderr)
-  return JSON.parse(stdout) as T
-}
 
 /** Starts a node, and returns its address. */
 async function startNode (name: string, ...args: string[]): Promise<string> {
