@@ -8,14 +8,16 @@ export interface CliPlace {
   /** Program that runs Node, for example in another network namespace. */
   readonly execPath?: string
   readonly cwd?: string
+  /** Path of the command's script, for example that of an earlier release. */
+  readonly main?: string
 }
 
 export interface CliResult { code: number | null, out: string, err: string }
 
 export type CliEvent = { event: string } & Record<string, unknown>
 
-function launchCli (args: readonly string[], { execPath = process.execPath, cwd }: CliPlace = {}): ChildProcess {
-  return spawn(execPath, [programPath('src/cli/main.js'), ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd })
+function launchCli (args: readonly string[], { execPath = process.execPath, cwd, main = programPath('src/cli/main.js') }: CliPlace = {}): ChildProcess {
+  return spawn(execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd })
 }
 
 /** Runs `raftmesh` to its end. */
