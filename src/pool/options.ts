@@ -78,7 +78,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
 export function refuseMachine (options: unknown): void {
   if (typeof options !== 'object' || options === null || !('machine' in options)) return
   throw new InvalidArgumentError('The namespaces of a pool are key-value stores, and cannot have a state machine of your own: ' +
-    'leave out the option machine, or host that namespace with node.join()')
+    'leave out the option machine, or join that namespace outside the pool')
 }
 
 /** Checks settings before they enter the directory, where a wrong one would stop the founder. */

@@ -42,6 +42,8 @@ interface Nodes {
   readonly replicas: number
   readonly records: ReadonlyMap<string, Versioned<NodeRecord>>
   readonly presence: ReadonlyMap<string, Versioned<Presence>>
+  /** Number of nodes that each group must be able to lose. */
+  readonly tolerance: number
 }
 
 interface GroupAnswer { readonly ready: boolean, readonly faultTolerance: number, readonly why: string }
@@ -68,7 +70,8 @@ export class PoolReadiness {
       if (settings === undefined) return ofPool('no node has joined the pool yet')
       const { purpose, node = hosts ? self : undefined } = options
       if (purpose === 'ready' && node !== undefined && !presence.has(node)) return ofPool('this node has not joined the pool yet')
-      const nodes = { replicas: settings.value.replicas, records, presence }
+      const { replicas } = settings.value
+      const nodes = { replicas, records, presence, tolerance: toleranceFor(purpose, { replicas, records, presence }) }
       // The other groups are still empty, or their data is not wanted any more.
       const groups = [...placements].filter(([, { value: { state } }]) => !['creating', 'deleting', 'deleted'].includes(state))
         .map(([name, { value }]) => ({ name, placement: value }))
@@ -95,10 +98,10 @@ export class PoolReadiness {
   }
 
   /** Finds a lack that the directory knows already, so that no group need be asked. */
-  #lackOfNodes (name: string, { nodes: wished, arriving }: Placement, { replicas, records, presence }: Nodes): Shortfall[] {
+  #lackOfNodes (name: string, { nodes: wished, arriving }: Placement, { replicas, records, presence, tolerance }: Nodes): Shortfall[] {
     const { directory, ports: { self } } = this.init
     const down = without(wished, arriving).filter(peer => peer !== self && !presence.has(peer))
-    if (wished.length - down.length - majority(wished.length) >= toleranceFor(replicas)) return []
+    if (wished.length - down.length - majority(wished.length) >= tolerance) return []
     const reasons = down.map(peer => `node ${records.get(peer)?.value.name ?? peer} is down`)
     const why = `it has ${wished.length - down.length} of ${replicas} copies${down.length === 0 ? '' : `: ${reasons.join(', and ')}`}`
     return [{ namespace: directory.namespaceOf(name), why }]
@@ -134,14 +137,14 @@ export class PoolReadiness {
   }
 
   /** Asks the leader of a group. Returns why the group cannot lose a node, if that is so. */
-  async #ask (client: Client, { replicas }: Nodes, options: CheckOptions): Promise<string | undefined> {
+  async #ask (client: Client, { tolerance }: Nodes, options: CheckOptions): Promise<string | undefined> {
     const { clock, raft } = this.init.ports
     const { purpose, isUncounted, signal } = options
     try {
       for (const endsAt = clock.now() + SETTLE_MS; ; await pause(clock, RETRY_MS, signal)) {
         const { ready, faultTolerance, why } = await (client as AskingClient)[GROUP_READINESS]({ signal })
         const copy = raft.joined?.(client.namespace)
-        const needed = copy !== undefined && isUncounted?.(copy) === true ? 0 : toleranceFor(replicas)
+        const needed = copy !== undefined && isUncounted?.(copy) === true ? 0 : tolerance
         if (faultTolerance < needed) return ready ? 'it has fewer than three voters, so none may fail' : why
         if (ready || purpose === 'stop') return undefined
         // While a pool moves copies, some group is always changing its members.
@@ -161,8 +164,14 @@ export class PoolReadiness {
   }
 }
 
-/** Returns how many nodes each group must be able to lose. A pool with one replica promises no more than that its groups respond. */
-const toleranceFor = (replicas: number): number => replicas > 1 ? 1 : 0
+/**
+ * Returns how many nodes each group must be able to lose. A pool with one replica promises no more than that its groups respond. The same
+ * holds for `ready` while a pool has only its first one or two nodes, so that a script can wait before it starts the next one.
+ */
+function toleranceFor (purpose: CheckOptions['purpose'], { replicas, records, presence }: Omit<Nodes, 'tolerance'>): number {
+  const isStarting = records.size < 3 && [...records.keys()].every(peer => presence.has(peer))
+  return replicas === 1 || (purpose === 'ready' && isStarting) ? 0 : 1
+}
 
 /** Returns the message of an error that says something about a group, and throws any other. */
 function reasonOf (error: unknown, { signal }: AbortOptions): string {

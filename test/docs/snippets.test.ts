@@ -5,12 +5,13 @@ import { program, root, strictest } from './program.js'
 
 /** Declarations that the snippets of all pages may use. */
 const given = `
-import type { Client, Cluster, RaftNode } from 'raftmesh'
+import type { Client, Cluster, Pool, RaftNode } from 'raftmesh'
 declare global {
   const node: RaftNode
   const cluster: Cluster
   const cron: Cluster
   const client: Client
+  const pool: Pool
   const after: number
   const signal: AbortSignal
   const command: Uint8Array

@@ -30,7 +30,7 @@ it('the commands create, use, drain and delete through any node of a pool', asyn
 
   await startNode('b', ...inPool, '--join', first)
   await expect.poll(async () => (await status()).nodes.length, wait).toBe(2)
-  expect(await cli('pool', 'drain', POOL, 'a', '--peer', first)).toMatchObject({ stdout: 'a is empty, and may be stopped\n' })
+  expect((await cli('pool', 'drain', POOL, 'a', '--peer', first)).stdout).toMatch(/^a is empty, but the directory still needs it/)
   expect((await cli('pool', 'status', POOL, '--data', 'b')).stdout).toMatch(/^a +north +up, draining +0 /m)
   expect((await cli('get', `${POOL}/anna`, 'plan', '--data', 'a')).stdout).toBe('pro\n')
 

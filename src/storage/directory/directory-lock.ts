@@ -106,7 +106,7 @@ async function takeName (name: string): Promise<Release> {
   }
   // A holder that runs ends this connection at once. A copy never accepts it, so it ends when the name is free.
   await new Promise(resolve => {
-    const socket = connect(name).setTimeout(SILENT_HOLDER_MS, () => { socket.destroy() })
+    const socket = connect({ path: name, timeout: SILENT_HOLDER_MS }).on('timeout', () => { socket.destroy() })
     socket.on('error', () => { /* The second attempt tells whether the name is free. */ }).on('close', resolve).resume()
   })
   return await bindName(name)
