@@ -160,18 +160,21 @@ export class Directory {
       ...named.map(peer => ({ type: 'set' as const, key: assignmentsOf(peer) + name, value })),
       ...dismissed.map(peer => ({ type: 'delete' as const, key: assignmentsOf(peer) + name }))
     ]
-    if (after.state === 'deleted' && before?.value.id !== undefined) then.push(...await this.#deletionTasks(name, before.value.id, options))
+    if (after.state === 'deleted' && before?.value.id !== undefined) then.push(...await this.#deletionTasks(name, before.value, options))
     const compare = [unchanged(key, before), ...options.fence === undefined ? [] : [options.fence]]
     const { succeeded, revision } = await this.kv.txn({ compare, then }, { signal: options.signal })
     return succeeded ? { value: after, revision } : undefined
   }
 
   /** These are written with the deletion, so no crash loses them, and they do not depend on the nodes of the deleted group. */
-  async #deletionTasks (name: string, clusterId: string, options: AbortOptions): Promise<TxnOperation[]> {
+  async #deletionTasks (name: string, { id, adopted }: Placement, options: AbortOptions): Promise<TxnOperation[]> {
     const records = await this.readAll<NodeRecord>(NODES, options)
     // The tasks of a lost node would pile up.
     const peers = [...records].flatMap(([peer, { value }]) => value.backups === true && value.lost !== true ? peer : [])
-    return deletionTasks(peers, name, clusterId)
+    // An adopted group may have no backup yet. The backups of the groups before it would then bring the name back.
+    const origin = adopted?.origin?.namespace === this.namespaceOf(name) ? adopted.origin.clusterId : undefined
+    const groups = [...new Set([id, origin, ...adopted?.replaced ?? []])].filter(each => each !== undefined)
+    return groups.flatMap(clusterId => deletionTasks(peers, name, clusterId))
   }
 
   /** Changes the record of a node, and tries again if another change comes first. `also`: more operations of the same step. */

@@ -71,9 +71,11 @@ export function catalogOf (files: readonly TargetFile[]): NamespaceBackups[] {
 function judge (namespace: string, groups: Group[]): NamespaceBackups {
   for (const { backups } of groups) backups.sort(newestFirst)
   groups.sort(({ backups: [a] }, { backups: [b] }) => compareText(b.createdAt, a.createdAt) || newestFirst(a, b))
-  const living = groups.filter(group => !group.isDeleted && !groups.some(other => replaces(other, group)))
+  const isReplaced = (group: Group): boolean => groups.some(other => replaces(other, group))
+  const living = groups.filter(group => !group.isDeleted && !isReplaced(group))
   const backups = groups.flatMap(group => {
-    const ended = group.isDeleted ? 'deleted' : 'replaced'
+    // A pool's deletion also marks the earlier groups of the name. A restore of it must still find the last one.
+    const ended = isReplaced(group) ? 'replaced' : 'deleted'
     const standing: BackupStanding = living.includes(group) ? living.length === 1 ? 'current' : 'rival' : ended
     return group.backups.map(backup => ({ ...backup, standing }))
   })

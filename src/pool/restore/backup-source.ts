@@ -5,6 +5,7 @@ import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/b
 import { chooseBackup, openBackupStore } from '../../backup/store/index.js'
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
+import type { Placement } from '../directory.js'
 import type { PoolRestoreOptions } from '../../api/api.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
 import type { BackupStore, ListedBackup } from '../../backup/store/index.js'
@@ -23,6 +24,18 @@ export interface BackupSource {
 
 export function storedSource (store: BackupStore, listed: ListedBackup, signal: AbortSignal | undefined): BackupSource {
   return { listed, bytes: listed.bytes, read: () => store.read(listed, { signal }) }
+}
+
+/**
+ * Leaves out the backups of the name's present group, if that was created after a rival's last backup. A program has then opened the name
+ * before the restore, and the rival has the data.
+ */
+export function withoutNewcomer (backups: readonly ListedBackup[], present: Placement | undefined): readonly ListedBackup[] {
+  const rivals = backups.filter(({ standing }) => standing === 'rival')
+  const own = rivals.filter(({ clusterId }) => clusterId === present?.id)
+  const others = rivals.filter(({ clusterId }) => clusterId !== present?.id)
+  const isNewcomer = present?.adopted === undefined && own.every(({ createdAt }) => others.every(other => other.createdAt < createdAt))
+  return isNewcomer ? backups.filter(backup => !own.includes(backup)) : backups
 }
 
 /** Finds the backup that the options of `restore` name. */

@@ -6,7 +6,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { checkSettings } from '../options.js'
 import { Adopter } from './adopter.js'
-import { findSource, openSource, storedSource } from './backup-source.js'
+import { findSource, openSource, storedSource, withoutNewcomer } from './backup-source.js'
 import type { AdopterInit, Begun } from './adopter.js'
 import type { BackupSource, OpenedSource } from './backup-source.js'
 import type { Placement } from '../directory.js'
@@ -129,9 +129,11 @@ export class PoolRestorer {
     if (stored === undefined) throw new NotFoundError(`${store.location} has no backup of ${this.init.directory.namespaceOf(name)}`)
     if (stored.deleted && !isNamed) return { name, outcome: 'deleted' }
     const skip = async (): Promise<PoolRestoreResult> => ({ ...await this.#awaitEarlier(adopter, name, options), outcome: 'skipped' })
+    const hasRivals = stored.backups.some(({ standing }) => standing === 'rival')
+    const backups = hasRivals ? withoutNewcomer(stored.backups, (await adopter.placement(name))?.value) : stored.backups
     let source: BackupSource
     try {
-      source = storedSource(store, chooseGroup(stored.backups)[0], options.signal)
+      source = storedSource(store, chooseGroup(backups)[0], options.signal)
     } catch (error) {
       if (!isNamed && (await adopter.placement(name))?.value.adopted?.origin !== undefined) return skip
       await adopter.reserve(name)

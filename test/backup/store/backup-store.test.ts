@@ -119,6 +119,13 @@ describe('the newest backup of a namespace', () => {
     expect(await store.newest(NS)).toMatchObject({ clusterId: C, standing: 'current' })
   })
 
+  it('is of the last group if the deletion has marked the earlier ones too', async () => {
+    await add({ index: 100, createdAt: Date.now() - 2_000 })
+    await add({ clusterId: B, index: RESTORED, createdAt: Date.now() - 1_000 })
+    for (const clusterId of [A, B]) await store.markDeleted(NS, clusterId)
+    expect(await store.newest(NS)).toMatchObject({ clusterId: B, standing: 'deleted' })
+  })
+
   it('is of a group that has outlived a restored one, however briefly', async () => {
     await add({ index: 100, createdAt: Date.now() - 2_000 })
     await add({ clusterId: B, index: RESTORED, createdAt: Date.now() - 1_000 })
