@@ -77,3 +77,13 @@ it('does not let a node stop before it has opened its groups', async () => {
   await (await node.join('/raft/b', { bootstrap: { mode: 'join' } })).close()
   expect(await status()).toBe(200)
 })
+
+it('is ready with its first two nodes, but lets neither stop', async () => {
+  await using nodes = await PoolNodes.start(['a'], { directory: { bootstrap: { mode: 'force' } } })
+  await nodes.get('a').pool.ready()
+  const { node, pool } = await nodes.add('b', { directory: { bootstrap: { mode: 'join' } } })
+  await pool.ready()
+  await (await pool.open('anna')).set('plan', 'pro')
+  await pool.ready()
+  expect((await node.safeToStop()).ok).toBe(false)
+})
