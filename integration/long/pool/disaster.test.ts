@@ -79,7 +79,7 @@ it('brings back 100 tenants from a bucket after every disk is destroyed, and set
   await using fresh = await startPool(['d', 'e', 'f'], backups)
   const startedAt = performance.now()
   expect((await cli('pool', 'restore', POOL, '--from', backups, '--data', 'd')).stdout).toContain('100 restored')
-  console.log(`100 tenants were restored in ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`)
+  process.stdout.write(`100 tenants were restored in ${((performance.now() - startedAt) / 1_000).toFixed(1)} s\n`)
   const read = async (name: string, owner: string): Promise<Response> => {
     return await fetch(new URL(`/v1/kv/count?ns=${POOL}/${name}`, fresh.url), { headers: { authorization: `Bearer ${tokens.get(owner)}` } })
   }
