@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { programPath } from '../../test/support/program.js'
-import { runExample } from '../../test/support/run-example.js'
+import { programPath } from '../../../test/support/program.js'
+import { runExample } from '../../../test/support/run-example.js'
 
 describe('examples', () => {
   it('kv: two namespaces have separate states', async () => {

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../test/support/mesh.js'
+import { Mesh } from '../../../test/support/mesh.js'
 
 const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
 
