@@ -20,7 +20,7 @@ export interface PoolAdopted {
 }
 
 /**
- * What `restoreAll` has done for one name.
+ * The result of `restoreAll` for one name.
  *
  * - `skipped`: an earlier call has restored it, or the backup is of its present group.
  * - `deleted`: it was deleted on purpose, and stays so.

@@ -19,7 +19,7 @@ export function stepOf (placement: Placement): AdoptionStep | undefined {
 const AGAIN = 'Start its nodes. If they stay off, run "raftmesh pool restore" or "raftmesh pool recover" again with --missing-stay-off'
 const CANCEL = '"raftmesh pool restore --cancel" gives it up'
 
-/** What is wrong if a step does not end, and what helps. */
+/** Cause and remedy for each step that does not end. */
 export const STALLED: Readonly<Record<AdoptionStep, readonly [string, string]>> = {
   sending: ['A restore still waits for its backup', `If no restore runs any more, run "raftmesh pool restore" again. ${CANCEL}.`],
   closing: ['A restore or recovery waits for the end of the old group', `${AGAIN}. ${CANCEL}.`],

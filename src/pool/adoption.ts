@@ -31,7 +31,7 @@ export interface End {
   readonly copy?: { readonly clusterId: string, readonly term: number, readonly index: number } | undefined
 }
 
-/** What a placement keeps of its last adoption. */
+/** The record of a placement's last adoption. */
 export interface Adopted {
   readonly at: number
   /** Absent after a recovery. */

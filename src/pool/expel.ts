@@ -16,7 +16,7 @@ export async function expel (cluster: Cluster, { self, rights, replicas }: Expel
     const leader = cluster.leader()
     const mayLead = members.some(({ peer, voter }) => voter && peer.toString() === self)
     if (!mayLead || leader === undefined || !rights.isBanned(leader.toString())) return false
-    // That leader cannot read the directory, so it would carry out no move.
+    // A banned leader cannot read the directory, so it would carry out no move.
     await cluster.transferLeadership(self, { signal })
     return true
   }

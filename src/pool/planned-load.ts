@@ -8,7 +8,7 @@ export interface PlannedNode {
   readonly zone: string | undefined
   readonly state: 'up' | 'down' | 'lost'
   readonly draining: boolean
-  /** What is wrong with the disk of a node that is up. Such a node takes no copies. */
+  /** Set if the node is up, but its disk has a fault. Such a node takes no copies. */
   readonly trouble?: Shortage | 'stalled' | undefined
   /** The node gets a copy only if no other node can take it. */
   readonly avoided?: boolean | undefined

@@ -28,7 +28,7 @@ export interface RestorerInit extends AdopterInit {
   readonly onAdopted?: (name: string) => void
 }
 
-/** What the caller wants for a name that has a group already. */
+/** The caller's choices for a name that has a group already. */
 interface Wish { readonly origin: PoolBackupOrigin, readonly replace: boolean, readonly call: 'one' | 'named' | 'all' }
 
 /** Restores and recovers the namespaces of a running pool. See the same methods of `Pool`. */
@@ -153,7 +153,7 @@ export class PoolRestorer {
     return await adopter.begin(name, 'restore', before => {
       if (before?.id === undefined || before.state === 'deleting') return true
       const isRestored = before.adopted?.origin !== undefined
-      // Nobody has used this group yet, and it has lost nodes.
+      // The restored group has lost nodes before its first use, so replacing it loses no write.
       if (isRestored && before.state === 'restoring' && (missingStayOff === true || !adopter.hasMajority(before))) return true
       if (isDone(before, wish)) return false
       if (wish.replace) return true
