@@ -32,6 +32,15 @@ export const rights = {
   }
 } as const satisfies Record<string, OptionSpec>
 
+/** Options of a command that is for a running node, and not for one of its namespaces. */
+export const wholeNode = {
+  ...rights,
+  data: reach.data,
+  peer: reach.peer,
+  json: reach.json,
+  'key-file': { ...reach['key-file'], help: 'with --peer through a relay: file with the key of that relay' }
+} as const
+
 export const stopped = {
   data: {
     type: 'string', value: 'DIR', env: 'RAFTMESH_DATA',

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { toJson } from '../output.js'
 import { reachNode, requestTimeout } from '../reach.js'
-import { reach, rights } from '../shared-options.js'
+import { reach, wholeNode } from '../shared-options.js'
 import type { CompactionState } from '../../wire/index.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { ReachedNode } from '../reach.js'
@@ -40,15 +40,12 @@ async function ask (node: ReachedNode, start: boolean, limits: Parameters<Reache
   throw new UnavailableError(`The node ${node.peerId.toString()} runs a version of raftmesh that cannot compact: upgrade it`)
 }
 
-const { data, peer, json } = reach
-
 export const compactCommands = {
   compact: {
     positionals: [],
     summary: 'free the disk space of deleted data on a running node now',
     options: {
-      ...rights, data, peer, json,
-      'key-file': { ...reach['key-file'], help: 'with --peer through a relay: file with the key of that relay' },
+      ...wholeNode,
       timeout: { ...reach.timeout, help: 'give up if the node does not respond for this many ms (default 10000)' }
     },
     run: compact

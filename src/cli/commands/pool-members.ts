@@ -7,7 +7,7 @@ import { keyRing } from '../key-file.js'
 import { printLines, toJson } from '../output.js'
 import { ANSWER_MS, askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout } from '../reach.js'
-import { reach, rights } from '../shared-options.js'
+import { reach, wholeNode } from '../shared-options.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { ReachedNode } from '../reach.js'
 import type { WaitOptions } from '../../pool/wait.js'
@@ -148,15 +148,12 @@ async function checkSafeToStop (parsed: Parsed, { signal, output }: RunContext):
   return ok ? 0 : 1
 }
 
-const { data, peer, json } = reach
-
 export const safeToStopCommands = {
   'safe-to-stop': {
     positionals: [],
     summary: 'check that all groups of a node and of its pools keep their majority if it stops now; ends with 1 if not',
     options: {
-      ...rights, data, peer, json,
-      'key-file': { ...reach['key-file'], help: 'with --peer through a relay: file with the key of that relay' },
+      ...wholeNode,
       timeout: { ...reach.timeout, help: 'give up after this many ms (default and at most 600000)' }
     },
     run: checkSafeToStop
