@@ -1,4 +1,5 @@
 import type { ForeignClusterError } from '../errors.js'
+import type { PeerId } from '@libp2p/interface'
 
 /** Key of an internal option of `join` and `client`, whose value is a {@link GroupBinding}. */
 export const BINDING = Symbol('binding')
@@ -16,8 +17,10 @@ export interface GroupBinding {
   readonly isDeleted: (id: string) => boolean
   /** A client has met its first group, or one that has taken over the state of its group. */
   readonly bind: (id: string) => void
-  /** The group has served a request. */
-  readonly served: () => void
+  /** This peer of the group has served a request. */
+  readonly served: (peer: PeerId) => void
+  /** Returns whether the marker of this peer counts. A marker is not sealed, so anybody can claim to have one. */
+  readonly believes: (peer: PeerId) => Promise<boolean>
   /** A peer has the marker of this group. Returns true if that ends the clients, and false if they may meet another group. */
   readonly deleted: (id: string) => boolean
   /** Returns the error for a request that finds only this other group. */

@@ -14,7 +14,9 @@ interface Entry {
 }
 
 /** Maximum number of unknown tokens that are checked at the same time. Bounded, because anybody can send something like a token. */
-const MAX_NEW = 64
+const MAX_NEW = 256
+/** The same for one namespace. Checks of a tenant without a leader take long, and must leave room for the other tenants. */
+const MAX_NEW_OF_ONE = 64
 /** How long a check is used, in ms. It only decides between 401 and 403: the members judge every request themselves. */
 const CHECKED_MS = 1_000
 /** Clients that nobody has used for this long are closed, in ms. */
@@ -27,7 +29,8 @@ const UNUSED_MS = 30_000
 export class PoolTokens {
   /** By pool, name and token. */
   readonly #entries = new Map<string, Entry>()
-  #new = 0
+  /** The namespace of each token that gets its first check. */
+  readonly #new = new Map<Entry, string>()
   #isClosed = false
 
   constructor (private readonly clock: Clock) {}
@@ -65,10 +68,13 @@ export class PoolTokens {
   }
 
   #add (key: string, accessToken: string, { pool, name }: Pooled): Entry {
-    if (this.#new >= MAX_NEW) throw new BusyError(`This gateway checks ${MAX_NEW} access tokens already: try again in a moment`)
-    this.#new++
+    const namespace = JSON.stringify([pool.name, name])
+    if (this.#new.size >= MAX_NEW || [...this.#new.values()].filter(other => other === namespace).length >= MAX_NEW_OF_ONE) {
+      throw new BusyError('This gateway checks too many new access tokens already: try again in a moment')
+    }
     const entry: Entry = { client: pool.client(name, { accessToken }), check: Promise.resolve(), checkedAt: Infinity, users: 0 }
-    entry.check = this.#check(entry).finally(() => { this.#new-- })
+    this.#new.set(entry, namespace)
+    entry.check = this.#check(entry).finally(() => { this.#new.delete(entry) })
     this.#entries.set(key, entry)
     return entry
   }

@@ -6,6 +6,7 @@ import type { PoolPorts } from './ports.js'
 import type { GroupBinding } from '../api/group-binding.js'
 import type { Repeater } from '../base/async/repeater.js'
 import type { AbortOptions } from '../base/async/signals.js'
+import type { PeerId } from '@libp2p/interface'
 
 /** Key of the directory's cluster id in a node's memory. */
 const DIRECTORY = 'directory'
@@ -43,6 +44,8 @@ export class DirectoryIdentity implements GroupBinding {
   #mustForget = false
   #askMs = ASK.minMs
   readonly #deleted = new Set<string>()
+  /** The peers that have served a request of this process. */
+  readonly #servers = new Set<string>()
   readonly #steps: Repeater
 
   constructor (private readonly ports: PoolPorts, private readonly pool: string, private readonly options: ResolvedPoolOptions) {
@@ -86,10 +89,16 @@ export class DirectoryIdentity implements GroupBinding {
     return true
   }
 
-  served (): void {
+  served (peer: PeerId): void {
+    this.#servers.add(peer.toString())
     if (this.#served === this.id || this.id === undefined) return
     this.#served = this.id
     this.#steps.kick()
+  }
+
+  /** With a key, a stranger must not make this node forget its directory. The nodes that have erased it may no longer have that key. */
+  async believes (peer: PeerId): Promise<boolean> {
+    return this.#keys === undefined || this.#servers.has(peer.toString()) || await this.ports.directories.provesKey(this.#keys, peer)
   }
 
   deleted (id: string): boolean {

@@ -4,6 +4,7 @@ import type { ResolvedJoinOptions } from '../api/options.js'
 import type { Clock } from '../base/async/clock.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Log } from '../base/log.js'
+import type { PeerId } from '@libp2p/interface'
 
 /** A few texts that a node keeps across restarts. A write is durable when it resolves. */
 export interface PoolMemory {
@@ -22,6 +23,8 @@ export interface KnownDirectories {
   keep: () => Promise<void>
   /** Asks the connected peers, and gives `heard` each id. Resolves when that returns true, or no more responses are expected. */
   ask: (keys: ResolvedJoinOptions['keys'], heard: (id: string) => boolean, options: AbortOptions) => Promise<void>
+  /** Returns whether the peer is this node, or proves one of these keys by naming a directory. */
+  provesKey: (keys: ResolvedJoinOptions['keys'], peer: PeerId) => Promise<boolean>
   /** Returns whether this node has yet to try one of its bootstrap addresses. */
   isDialing: () => boolean
   /** Returns whether this node has the marker of the destroyed directory with this id. Without an id: of any directory of the pool. */

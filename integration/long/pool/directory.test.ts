@@ -9,6 +9,7 @@ import type { Pool, PoolOptions, RaftNode } from '../../../src/index.js'
 
 const PATIENT = { timeout: 60_000, interval: 50 }
 const FORCE = { bootstrap: { mode: 'force' } } as const
+const KEYS: Array<[string, PoolOptions]> = [['without a key', {}], ['with a key', { encryptionKey: new Uint8Array(32).fill(7) }]]
 let root: string
 const running = new Set<RaftNode>()
 
@@ -46,10 +47,7 @@ async function stoppedPool (options: PoolOptions = {}): Promise<string> {
 }
 
 describe('the directory of a pool', () => {
-  it.each([
-    ['without a key', {}],
-    ['with a key', { encryptionKey: new Uint8Array(32).fill(7) }]
-  ])('is not founded again by a newcomer %s, although its only peer has not opened the pool yet', async (_, options) => {
+  it.each(KEYS)('is not founded again by a newcomer %s, although its only peer has not opened the pool yet', async (_, options) => {
     const id = await stoppedPool(options)
     const user = await start('user')
     const newcomer = await start('new', user)
@@ -87,13 +85,13 @@ describe('the directory of a pool', () => {
     expect(host.raft.joined(POOL)?.stats().setAside).toHaveLength(1)
   })
 
-  it('is not destroyed while the pool has names, and lets all nodes begin a new pool afterwards', async () => {
-    await stoppedPool()
+  it.each(KEYS)('is not destroyed while the pool has names, and lets all nodes begin a new pool afterwards, %s', async (_, options) => {
+    await stoppedPool(options)
     let host = await start('host')
-    const pool = await open(host)
+    const pool = await open(host, options)
     const admin = await start(undefined, host)
     await host.raft.joined(POOL)?.setRole(admin.peerId, 'admin')
-    await using client = admin.client(POOL)
+    await using client = admin.client(POOL, { encryptionKey: options.encryptionKey })
     for (const handle of [host.raft.joined(POOL), client]) await expect(handle?.destroy()).rejects.toThrow(MembershipError)
     expect(await (await pool.open('anna')).getText('plan')).toBe('pro')
 
@@ -104,9 +102,9 @@ describe('the directory of a pool', () => {
     await stop(host)
 
     host = await start('host')
-    await (await (await open(host, { directory: FORCE })).open('berta')).set('plan', 'free')
+    await (await (await open(host, { ...options, directory: FORCE })).open('berta')).set('plan', 'free')
     // This node was off during the destruction.
-    const user = await open(await start('user', host), { hosts: false })
+    const user = await open(await start('user', host), { ...options, hosts: false })
     expect(await (await user.open('berta')).getText('plan')).toBe('free')
   })
 

@@ -125,10 +125,13 @@ export class ClientGroup {
   async refused (peer: PeerId, error: unknown, asks: boolean, options: SendOptions): Promise<void> {
     const { id } = this
     const isReported = error instanceof NamespaceDeletedError
+    const { binding, port } = this.#init
     if (id === undefined) this.isNameDeleted ||= isReported
     // A binding may have had another group when the request was sent.
-    else if (isReported && this.#init.binding === undefined) this.setDeleted(id)
-    else if ((isReported || (asks && mayHideDeletion(error))) && await hasMarker(this.#init.port, peer, id, options)) this.setDeleted(id)
+    else if (isReported && binding === undefined) this.setDeleted(id)
+    else if ((isReported || (asks && mayHideDeletion(error))) && await hasMarker(port, peer, id, options)) {
+      if (await binding?.believes(peer) ?? true) this.setDeleted(id)
+    }
   }
 
   /** Asks a peer which group it is in. This happens before any other request, so that concurrent requests cannot end up in two groups. */

@@ -249,7 +249,7 @@ export class ClientRequests {
       const response = await this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
       const answer = read(response, peer)
       this.routing.served(peer, anyone)
-      if (body.clusterId === this.#group.id) this.init.options.binding?.served()
+      if (body.clusterId === this.#group.id) this.init.options.binding?.served(peer)
       // While the client uses one member, all others that it knows could be replaced one by one.
       if (this.#group.isPinned) this.#finder.refresh(peer)
       if (response.leader !== undefined) this.#follow(response.leader, peer)
@@ -264,7 +264,9 @@ export class ClientRequests {
       // A peer that has erased an encrypted namespace cannot read the request.
       await this.#group.refused(peer, error, keys !== undefined && signal?.aborted !== true, { timeoutMs: attemptMs })
       if (error instanceof NamespaceDeletedError && this.init.options.binding !== undefined && !this.#group.isDeleted) {
-        throw new NoLeaderError(`A group of ${this.init.namespace} was deleted, and this client looks for a newer one: try again`)
+        this.routing.failed(peer, true)
+        throw new NoLeaderError(`Peer ${peer.toString()} says that a group of ${this.init.namespace} was deleted, and this client asks ` +
+          'other peers: try again')
       }
       this.#learn(peer, error, signal)
       // The address that the caller gave may be newer than those that this node knows.

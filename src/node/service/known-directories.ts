@@ -27,6 +27,9 @@ export function knownDirectories (node: Node, pool: string): KnownDirectories {
       })
       signal?.throwIfAborted()
     },
+    provesKey: async (keys, peer) => {
+      return peer.equals(components.peerId) || await known.ask(peer, { namespace: pool, keys }, { timeoutMs: ASK_MS }) !== undefined
+    },
     isDialing: () => entryPoints?.().some(({ tried }) => !tried) === true,
     isDeleted: async id => await (id === undefined ? deletions?.hasName(pool) : deletions?.has(fromString(id, 'base16'))) === true
   }
