@@ -52,7 +52,7 @@ describe('an event log', () => {
     expect(handle.needs.map(need => 'role' in need ? need.role : '')).toEqual(expect.arrayContaining(['read', 'write']))
     const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'open' }, clock: new ManualClock(), log: silentLog })
     const none = setRole(emptyPolicy, '*', new Uint8Array(0), 'none')
-    const rule = (prefix: string): void => { access.update({ voters: [], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(setRole(none, 'guest', utf8(prefix), 'write')) }) }
+    const rule = (prefix: string): void => { access.update({ voters: [], outgoing: [], learners: ['self.1'], learnersNext: [], policy: encodePolicy(setRole(none, 'guest', utf8(prefix), 'write')) }) }
     rule('\0log/x')
     access.check('guest', handle.needs)
     for (const other of ['log/x', '\0log/y', '\0queue/x']) {

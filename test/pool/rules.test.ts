@@ -41,7 +41,7 @@ describe('a namespace of a pool', () => {
     }
     const made = new Access({ namespace: '/raft/p/a', self: 'self', options: { admission: 'open', poolRights }, clock: new ManualClock(), log: () => {} })
     const policy = Object.entries(own).reduce((before, [peer, role]) => setRole(before, peer, ALL, role), emptyPolicy)
-    made.update({ voters: ['member.1'], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(policy) })
+    made.update({ voters: ['member.1'], outgoing: [], learners: ['self.1'], learnersNext: [], policy: encodePolicy(policy) })
     return made
   }
 

@@ -230,6 +230,13 @@ export class Access {
     throw this.#refusal(peer, 'join', `Peer ${peer} may not become a member of ${this.ports.namespace}: ${this.#poolAdvice(peer, 'write')}`)
   }
 
+  /** A node that loads its data, joins or was removed has no policy or an old one. Its refusal would be final for the caller. */
+  #checkPolicyKnown (): void {
+    const { namespace, self } = this.ports
+    if (this.#members.has(self)) return
+    throw new UnavailableError(`This node is no member of ${namespace} at the moment, so it does not know who has rights: ask another`)
+  }
+
   /** A refusal would be final for the caller, although another member may know that it has the right. */
   #checkRulesKnown (): void {
     const { namespace, options: { poolRights } } = this.ports
@@ -273,6 +280,7 @@ export class Access {
 
   #need (peer: string, wanted: Role, has: Role, what: string, key: Uint8Array): void {
     if (atLeast(has, wanted)) return
+    this.#checkPolicyKnown()
     if (isToken(peer)) {
       throw this.#refusal(peer, wanted, `This token may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, ` +
         `and the token has ${has}. Use a token with more rights`)

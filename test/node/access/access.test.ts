@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { NotAuthorizedError } from '../../../src/errors.js'
+import { NotAuthorizedError, UnavailableError } from '../../../src/errors.js'
 import { Access } from '../../../src/node/access/access.js'
 import { encode, toBatch, toGrant, toSet, toTxn } from '../../../src/node/handle/kv-operations.js'
 import { leasesOf, rightsForCommand, rightsForQuery, withoutFutureLeases } from '../../../src/node/access/kv-rights.js'
@@ -26,7 +26,7 @@ let logged: string[]
 function access (policy?: Policy | string, admission: 'open' | 'allow-list' | AdmissionFunction = 'open'): Access {
   const made = new Access({ namespace: '/raft/t', self: 'self', options: { admission }, clock, log: (...all) => { logged.push(all.join(' ')) } })
   const text = policy === undefined || typeof policy === 'string' ? policy : encodePolicy(policy)
-  made.update({ voters: ['member.1'], outgoing: [], learners: [], learnersNext: [], ...(text === undefined ? {} : { policy: text }) })
+  made.update({ voters: ['member.1'], outgoing: [], learners: ['self.1'], learnersNext: [], ...(text === undefined ? {} : { policy: text }) })
   return made
 }
 
@@ -41,6 +41,16 @@ describe('access', () => {
     for (const peer of ['member', 'self']) a.checkAdmin(peer, 'change the members')
     a.check('guest', put)
     expect(() => { a.checkAdmin('guest', 'change the members') }).toThrow(/guest may not change the members in \/raft\/t: this needs the role admin, and it has write\. .*setRole\('guest', 'admin'\)/)
+  })
+
+  it('is not refused for good by a node that loads its data or joins, and so has no policy or an old one', () => {
+    const loading = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'allow-list' }, clock, log: () => {} })
+    const check = (): void => { loading.check('friend', put) }
+    expect(check).toThrow(UnavailableError)
+    loading.update({ voters: ['member.1'], outgoing: [], learners: [], learnersNext: [] })
+    expect(check).toThrow(UnavailableError)
+    loading.update({ voters: ['member.1', 'self.1'], outgoing: [], learners: [], learnersNext: [] })
+    expect(check).toThrow(NotAuthorizedError)
   })
 
   it('is refused to peers that are not on the allow-list', () => {
@@ -82,7 +92,7 @@ describe('access', () => {
   it('changes with the configuration', () => {
     const a = access()
     a.check('guest', read)
-    a.update({ voters: ['other.1'], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(setRole(emptyPolicy, '*', bytes(''), 'none')) })
+    a.update({ voters: ['other.1'], outgoing: [], learners: ['self.1'], learnersNext: [], policy: encodePolicy(setRole(emptyPolicy, '*', bytes(''), 'none')) })
     expect(() => { a.check('guest', read) }).toThrow(NotAuthorizedError)
     expect(() => { a.checkAdmin('member', 'x') }).toThrow(NotAuthorizedError)
   })

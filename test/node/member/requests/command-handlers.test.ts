@@ -44,7 +44,7 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     callLeader: vi.fn(async ({ here }: { here: (group: unknown) => Promise<unknown> }) => await here(member.group))
   }
   const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'open' }, clock: { now: () => 0 } as Clock, log: () => {} })
-  access.update({ voters: ['asker.1', 'other.1'], outgoing: [], learners: [], learnersNext: [], ...(policy === undefined ? {} : { policy }) })
+  access.update({ voters: ['asker.1', 'other.1'], outgoing: [], learners: ['self.1'], learnersNext: [], ...(policy === undefined ? {} : { policy }) })
   const membership = {
     access, isReady: true, provisional: false, addressesOf: () => [], formationMessage: vi.fn(async () => Uint8Array.of(2)), peers: { known: vi.fn(async () => []) }, suspect: vi.fn(),
     ...fields.membership
