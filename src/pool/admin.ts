@@ -1,12 +1,14 @@
 import { raceSignal } from 'race-signal'
-import { CompactedError, DiskFullError, InvalidArgumentError, NotFoundError, UnavailableError } from '../errors.js'
+import { CompactedError, DiskFullError, NotFoundError, UnavailableError } from '../errors.js'
 import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../base/arguments.js'
 import { LinkedSignal, pause } from '../base/async/signals.js'
 import { majority } from '../raft/quorum.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { adoptionAlarms } from './adoption-alarms.js'
 import { BackupRequest } from './backup-request.js'
-import { adoptionOf, deleted, Directory, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without } from './directory.js'
+import {
+  adoptionOf, deleted, Directory, findNode, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without
+} from './directory.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
 import { OVERDUE, overdueAlarms } from './overdue.js'
@@ -131,10 +133,9 @@ export class PoolAdmin {
     const [given, { pool }] = [String(node), this.#directory]
     const missing = (): Error => new NotFoundError(`The pool ${pool} has no node "${given}": its status lists the nodes`)
     const records = await this.#directory.readAll<NodeRecord>(NODES, options)
-    const peers = records.has(given) ? [given] : [...records].filter(([, { value }]) => value.name === given).map(([peer]) => peer)
-    if (peers.length === 0) throw missing()
-    if (peers.length > 1) throw new InvalidArgumentError(`${peers.length} nodes of ${pool} are named "${given}": use the peer id`)
-    await this.#directory.changeNode(peers[0], before => {
+    const found = findNode(pool, [...records].map(([peer, { value }]) => ({ peer, name: value.name })), given)
+    if (found === undefined) throw missing()
+    await this.#directory.changeNode(found.peer, before => {
       if (before === undefined) throw missing()
       return { ...before, draining }
     }, options)

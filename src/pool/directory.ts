@@ -1,4 +1,4 @@
-import { InvalidNamespaceError, InvalidValueError } from '../errors.js'
+import { InvalidArgumentError, InvalidNamespaceError, InvalidValueError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { checkNamespace } from '../api/validate.js'
 import { deletionTasks } from './backup-rows.js'
@@ -198,4 +198,19 @@ export function unchanged (key: string, before: Versioned<unknown> | undefined):
 /** Returns the placement of a group that has ended. All its nodes drop their copies. */
 export function deleted ({ nodes, leaving }: Placement): Placement {
   return { state: 'deleted', nodes: [], arriving: [], leaving: [...leaving, ...nodes] }
+}
+
+/**
+ * Finds a node by its peer id or its name.
+ *
+ * @throws InvalidArgumentError if several nodes have that name
+ */
+export function findNode<T extends { peer: string, name?: string | undefined }> (
+  pool: string, nodes: readonly T[], given: string
+): T | undefined {
+  const own = nodes.find(({ peer }) => peer === given)
+  const named = own === undefined ? nodes.filter(({ name }) => name === given) : [own]
+  if (named.length <= 1) return named.at(0)
+  throw new InvalidArgumentError(`${named.length} nodes of ${pool} are named "${given}": use the peer id, one of ` +
+    `${named.map(({ peer }) => peer).join(', ')}. "raftmesh pool status" shows which of them is up`)
 }

@@ -1,5 +1,5 @@
-import { ConflictError, InvalidArgumentError } from '../errors.js'
-import { assignmentsOf, Directory } from './directory.js'
+import { ConflictError } from '../errors.js'
+import { assignmentsOf, Directory, findNode } from './directory.js'
 import type { PoolAdmin } from './admin.js'
 import type { Client, PoolNode, PoolStatus } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -34,10 +34,8 @@ export interface NodeShare {
 /** Reads the part of a node, given by its peer id or its name. Undefined if the pool has no such node. */
 export async function readShare (admin: PoolAdmin, client: Client, given: string, options: AbortOptions): Promise<NodeShare | undefined> {
   const status = await admin.status(options)
-  const named = status.nodes.filter(({ peer, name }) => peer === given || name === given)
-  if (named.length > 1) throw new InvalidArgumentError(`${named.length} nodes of ${status.name} are named "${given}": use the peer id`)
-  if (named.length === 0) return undefined
-  const [node] = named
+  const node = findNode(status.name, status.nodes, given)
+  if (node === undefined) return undefined
   const assigned = await new Directory(client).readAll<Placement>(assignmentsOf(node.peer), options)
   assigned.delete('')
   // A node that is up leaves a placement only after the group has confirmed that it is no member. One that is down never does.

@@ -1,3 +1,4 @@
+import { ClosedError } from '../errors.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { HOSTED } from './copy.js'
 import { Directory, nameIn, NODES, unchanged } from './directory.js'
@@ -87,7 +88,10 @@ export class Guard implements PoolRights {
     try {
       return await (this.#seat === undefined ? this.#watch(ended.signal) : this.#derive(this.#seat, ended.signal))
     } catch (error) {
-      if (!changed.signal.aborted) throw error
+      if (changed.signal.aborted) return 0
+      // A seat refuses calls a moment before its state says that it is closed.
+      if (this.#seat === undefined || !(error instanceof ClosedError)) throw error
+      this.#seat = undefined
       return 0
     }
   }
