@@ -70,6 +70,15 @@ describe('steward plan: new members', () => {
     expect(plan({ ...scene, options: { needsRoom: true } }) ?? []).not.toContain('add-voter C.1')
   })
 
+  it('moves the vote of a member that is short of space to a learner with room, in the directory of a pool', () => {
+    const scene = { voters: ['A.1', 'B.1', 'C.1'], learners: ['D.1'], short: ['C'] }
+    const options = { needsRoom: true, relieves: true }
+    expect(plan(scene)).toBeUndefined()
+    expect(plan({ ...scene, options })).toEqual(['add-learner C.1', 'add-voter D.1'])
+    expect(plan({ ...scene, options, short: ['C', 'D'] })).toBeUndefined()
+    expect(plan({ ...scene, options, voters: ['A.1', 'B.1', 'D.1'], learners: ['C.1'] })).toBeUndefined()
+  })
+
   it('adds all applicants as learners in one change', () => {
     expect(plan({ voters: ['A.1', 'B.1'], applicants: ['D.1', 'C.1'] })).toEqual(['add-learner C.1', 'add-learner D.1'])
   })

@@ -23,6 +23,8 @@ export interface StewardOptions extends HealthOptions {
   readonly maxMembers: number
   /** Whether a learner that is short of disk space gets no vote. A pool finds another node instead. */
   readonly needsRoom?: boolean | undefined
+  /** Whether a voter that is short of disk space gives its vote to a learner. Only together with `needsRoom`. */
+  readonly relieves?: boolean | undefined
 }
 
 /** A node that has sent a signed join request. */
@@ -85,8 +87,8 @@ export function planStewardship (facts: StewardView): Plan | undefined {
   const view = withRoomyCandidates(facts)
   const { status, record } = view
   if (!mayChange(status) || !isHealthy(view, status.configuration.voters)) return undefined
-  const plan = admit(view) ?? dropDoubles(view) ?? promoteReplacement(view) ?? revote(view) ?? dropAbsent(view) ??
-    { changes: [], why: 'absent members are recorded' }
+  const plan = admit(view) ?? dropDoubles(view) ?? promoteReplacement(view) ?? revote(view) ?? relieve(view) ??
+    dropAbsent(view) ?? { changes: [], why: 'absent members are recorded' }
   const noted = recordAbsent(plan.record ?? record, absentees(view, plan.changes))
   // Only a change of who is absent is worth a log entry, not a change of the time since when.
   const isNews = plan.changes.length > 0 || plan.record !== undefined ||
@@ -267,6 +269,17 @@ function revote (view: StewardView): Plan | undefined {
   }
   if (gain === 0) return { changes, why: `${voters.length} voters survive no more failures than ${after.length}` }
   return { changes, why: `${gain === 1 ? 'a learner has' : `${gain} learners have`} kept up` }
+}
+
+/** Gives the vote of a member that is short of disk space to a learner with room. A leader that is short hands over first. */
+function relieve (view: StewardView): Plan | undefined {
+  const { status: { id, configuration: { voters } }, options, shortages } = view
+  if (options.relieves !== true || shortages === undefined) return undefined
+  const short = voters.find(voter => voter !== id && shortages.has(peerOf(voter)))
+  const heir = readyLearners(view).find(learner => !shortages.has(peerOf(learner)))
+  if (short === undefined || heir === undefined) return undefined
+  const changes = changesToVoters(voters, [...voters.filter(voter => voter !== short), heir])
+  return { changes, why: 'a voter is short of disk space: a learner with room takes over' }
 }
 
 /**

@@ -533,7 +533,10 @@ export class Membership {
   }
 
   #makeSteward (group: GroupHandle): Steward {
-    const { access, health, init: { node: { clock, random }, options: { maxVoters, minVoters, replaceMs, removeMs } } } = this
+    const { access, health, init: { node: { clock, random }, options } } = this
+    const { maxVoters, minVoters, replaceMs, removeMs, keepsVotes, isBookkeeping } = options
+    // The votes in a pool's namespaces follow their placements. Those in its directory do not.
+    const space = { needsRoom: keepsVotes, relieves: isBookkeeping !== undefined }
     return new Steward({
       clock,
       random,
@@ -543,7 +546,7 @@ export class Membership {
       nodes: () => this.init.node.health?.facts,
       onFaultTolerance: (faultTolerance, faults) => { health.measured({ faultTolerance, faults }, activePeers(group)) },
       onProgress: detail => { this.#report('membership', detail) }
-    }, { maxVoters, minVoters, replaceMs, removeMs, needsRoom: this.init.options.keepsVotes })
+    }, { maxVoters, minVoters, replaceMs, removeMs, ...space })
   }
 
   #makeJoiner (own: Incarnation): Joiner {
