@@ -17,6 +17,11 @@ export interface PoolAdopted {
   readonly clusterId: string
   /** Absent after a recovery. */
   readonly backup?: PoolBackupOrigin | undefined
+  /**
+   * Whether the new group has its first scheduled backup. Until it has, a restore of the pool takes the state from before this restore.
+   * Absent if the call has not waited for one: after a recovery, without backups, and in `restoreAll` without `names` or `replace`.
+   */
+  readonly backedUp?: boolean | undefined
 }
 
 /**
@@ -34,8 +39,11 @@ export type PoolRestoreResult =
 /** Progress of the restore or recovery of one name. */
 export interface PoolAdoptProgress {
   readonly name: string
-  /** The backup goes to a node, the old group ends, its leases run out, and the new group gets its copies. Only `restoreAll` has `done`. */
-  readonly step: 'sending' | 'closing' | 'leases' | 'copying' | 'done'
+  /**
+   * The backup goes to a node, the old group ends, its leases run out, and the new group gets its copies and its first backup. Only
+   * `restoreAll` has `done`.
+   */
+  readonly step: 'sending' | 'closing' | 'leases' | 'copying' | 'backup' | 'done'
   /** For `sending`: the bytes so far, and the size of the file if it is known. */
   readonly bytes?: number | undefined
   readonly total?: number | undefined

@@ -112,7 +112,9 @@ export class PoolAdmin {
     return await this.#persist(`${this.#directory.namespaceOf(name)} is not deleted yet`, options, async (signal, waitsFor) => {
       let found = await this.#directory.placement(name, { signal })
       if (found === undefined || found.value.state === 'deleted') return target !== undefined
-      if (target?.id !== undefined && found.value.id !== target.id) return true
+      // An adoption that has come first has given the name another group, and has deleted nothing.
+      const { id, adopted } = found.value
+      if (target?.id !== undefined && id !== target.id && adopted?.replaced.includes(target.id) !== true) return true
       target = found.value
       // A group that is still being created is empty, because `open` returns no handle before it is ready.
       const after: Placement = force || target.state === 'creating' || target.id === undefined

@@ -38,6 +38,8 @@ export interface Adopted {
   readonly origin?: PoolBackupOrigin | undefined
   /** Cluster ids of the earlier groups. Their data is set aside, and not erased. */
   readonly replaced: readonly string[]
+  /** True until the first scheduled backup, before which the earlier group counts as current. Absent if none is awaited. */
+  readonly awaitsBackup?: boolean | undefined
 }
 
 /** Missing members may have granted leases that no survivor knows. They are taken to have the default ttl, in ms. */

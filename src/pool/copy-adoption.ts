@@ -14,6 +14,8 @@ import type { Timer } from '../base/async/clock.js'
 export const FOUNDING = 'founding/'
 /** Number of earlier groups that a placement names. */
 const MAX_REPLACED = 8
+/** Time between two looks at the first backup of a restored group, in ms. */
+const BACKUP_MS = 500
 
 /** The copy of a namespace on this node, as an adoption uses it. */
 export interface AdoptingCopy {
@@ -22,6 +24,7 @@ export interface AdoptingCopy {
   readonly directory: Directory
   readonly name: string
   readonly options: () => JoinOptions
+  readonly makesBackups: boolean
   /** Returns the newest placement. */
   readonly assigned: () => Versioned<Placement> | undefined
   /** Returns the cluster id that this node has joined last. */
@@ -94,6 +97,17 @@ export class CopyAdoption {
     await this.copy.change(assigned, { ...assigned.value, strays: [...strays, self] }, signal)
   }
 
+  /** Records that a restored group has its first backup. Resolves with the time until the next look. */
+  async reportBackup (cluster: Cluster, signal: AbortSignal): Promise<number> {
+    const assigned = this.copy.assigned()
+    const adopted = assigned?.value.adopted
+    if (assigned === undefined || adopted?.awaitsBackup !== true || !this.copy.makesBackups) return Infinity
+    if (assigned.value.id !== cluster.clusterId) return Infinity
+    if (cluster.stats().backups?.last === undefined) return BACKUP_MS
+    await this.copy.change(assigned, { ...assigned.value, adopted: { ...adopted, awaitsBackup: false } }, signal)
+    return Infinity
+  }
+
   /** Closes the log for an adoption, or opens it again. This node must lead. Resolves with true if there was anything to do. */
   async lead ({ value }: Versioned<Placement>, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
     const { ports: { adoption: ports, self }, directory, name } = this.copy
@@ -116,14 +130,18 @@ export class CopyAdoption {
   /** Sets the data of another group aside. Resolves with false if this node has none, and so may drop its copy as usual. */
   async #leave (assigned: Versioned<Placement>, signal: AbortSignal): Promise<boolean> {
     const { ports: { self, adoption }, hostedId, options } = this.copy
-    const { id, state, arriving, leaving, adopted, strays = [] } = assigned.value
+    const { id, state, arriving, leaving, adopted, strays = [], keepers = [] } = assigned.value
     const isStray = strays.includes(self) && arriving.length === 0
     if (id === undefined || state === 'deleting' || !(isStray || adopted?.replaced.includes(hostedId() ?? '') === true)) return false
     await this.copy.suspend()
     await adoption.setAside(this.#namespace, id, options())
     const others = without(strays, [self])
-    const after = { ...assigned.value, leaving: without(leaving, [self]), strays: others.length === 0 ? undefined : others }
-    await this.copy.change(assigned, after, signal)
+    await this.copy.change(assigned, {
+      ...assigned.value,
+      leaving: without(leaving, [self]),
+      strays: others.length === 0 ? undefined : others,
+      keepers: [...without(keepers, [self]), self]
+    }, signal)
     return true
   }
 
@@ -194,7 +212,8 @@ export class CopyAdoption {
       arriving: nodes.slice(1),
       abandoned: leaving,
       settings: backup?.settings ?? before.settings,
-      adopted: { at, origin: backup?.origin, replaced }
+      keepers: before.keepers,
+      adopted: { at, origin: backup?.origin, replaced, awaitsBackup: (backup !== undefined && this.copy.makesBackups) || undefined }
     }, signal)
     return true
   }

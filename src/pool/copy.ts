@@ -63,6 +63,7 @@ export class Copy {
     this.adoption = new CopyAdoption({
       ports, memory, directory, name,
       options: () => options.optionsOf(name).join,
+      makesBackups: options.backups !== undefined,
       assigned: () => this.#assigned,
       hostedId: () => this.#hosted?.id,
       suspend: async () => {
@@ -128,7 +129,8 @@ export class Copy {
       if (!placement.nodes.includes(self)) return await this.#leave(assigned, signal)
       if (placement.id === undefined) return placement.nodes[0] === self ? await this.#found(assigned, signal) : Infinity
       await this.#remember(placement)
-      return await this.#lead(assigned, await this.#join(placement, signal), signal)
+      const cluster = await this.#join(placement, signal)
+      return Math.min(await this.#lead(assigned, cluster, signal), await this.adoption.reportBackup(cluster, signal))
     } catch (error) {
       if (error instanceof ForeignClusterError && this.#cluster === undefined) {
         await this.adoption.reportStray(assigned, error, signal)

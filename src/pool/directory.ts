@@ -41,6 +41,10 @@ export interface Placement {
   readonly adopted?: Adopted | undefined
   /** Nodes that should have a copy, but have another group of this name. They keep it closed. */
   readonly strays?: readonly string[] | undefined
+  /** Nodes that have left the placement with data that is set aside. A deletion erases that too. */
+  readonly keepers?: readonly string[] | undefined
+  /** Cluster ids of the groups whose backups a name without a group waits for. A deletion marks them. */
+  readonly reservedFor?: readonly string[] | undefined
 }
 
 /** Returns the adoption that is under way. A deletion ends it. */
@@ -48,9 +52,9 @@ export const adoptionOf = (placement: Placement | undefined): Adoption | undefin
   return placement?.state === 'deleting' ? undefined : placement?.adoption
 }
 
-/** Returns the nodes that get an assignment for a placement. */
+/** Returns the nodes that get an assignment for a placement. A survivor must report its end, also if a move has taken its copy since. */
 export function namedIn ({ nodes, leaving, adoption }: Placement): string[] {
-  return [...new Set([...nodes, ...leaving, ...adoption?.nodes.slice(0, 1) ?? []])]
+  return [...new Set([...nodes, ...leaving, ...adoption?.nodes.slice(0, 1) ?? [], ...adoption?.survivors ?? []])]
 }
 
 /** A value with the revision of its row, for compare-and-set. */
@@ -113,6 +117,12 @@ export function versioned<T> ({ key, value, modRevision }: Row): Versioned<T> {
   }
 }
 
+export interface ChangeOptions extends AbortOptions {
+  readonly fence?: Comparison
+  /** The name ends without a marker among its backups, because no user has deleted it. */
+  readonly keepsBackups?: boolean
+}
+
 /** Reads and changes the rows of a pool's directory. */
 export class Directory {
   constructor (readonly kv: KeyValue) {}
@@ -150,7 +160,7 @@ export class Directory {
    * `before`, or `fence` does not hold.
    */
   async change (
-    name: string, before: Versioned<Placement> | undefined, after: Placement, options: AbortOptions & { fence?: Comparison }
+    name: string, before: Versioned<Placement> | undefined, after: Placement, options: ChangeOptions
   ): Promise<Versioned<Placement> | undefined> {
     const [key, value] = [PLACEMENTS + name, JSON.stringify(after)]
     const named = namedIn(after)
@@ -160,20 +170,23 @@ export class Directory {
       ...named.map(peer => ({ type: 'set' as const, key: assignmentsOf(peer) + name, value })),
       ...dismissed.map(peer => ({ type: 'delete' as const, key: assignmentsOf(peer) + name }))
     ]
-    if (after.state === 'deleted' && before?.value.id !== undefined) then.push(...await this.#deletionTasks(name, before.value, options))
+    if (after.state === 'deleted' && before !== undefined && options.keepsBackups !== true) {
+      then.push(...await this.#deletionTasks(name, before.value, options))
+    }
     const compare = [unchanged(key, before), ...options.fence === undefined ? [] : [options.fence]]
     const { succeeded, revision } = await this.kv.txn({ compare, then }, { signal: options.signal })
     return succeeded ? { value: after, revision } : undefined
   }
 
   /** These are written with the deletion, so no crash loses them, and they do not depend on the nodes of the deleted group. */
-  async #deletionTasks (name: string, { id, adopted }: Placement, options: AbortOptions): Promise<TxnOperation[]> {
+  async #deletionTasks (name: string, { id, adopted, reservedFor }: Placement, options: AbortOptions): Promise<TxnOperation[]> {
+    if (id === undefined && reservedFor === undefined) return []
     const records = await this.readAll<NodeRecord>(NODES, options)
     // The tasks of a lost node would pile up.
     const peers = [...records].flatMap(([peer, { value }]) => value.backups === true && value.lost !== true ? peer : [])
     // An adopted group may have no backup yet. The backups of the groups before it would then bring the name back.
     const origin = adopted?.origin?.namespace === this.namespaceOf(name) ? adopted.origin.clusterId : undefined
-    const groups = [...new Set([id, origin, ...adopted?.replaced ?? []])].filter(each => each !== undefined)
+    const groups = [...new Set([id, origin, ...adopted?.replaced ?? [], ...reservedFor ?? []])].filter(each => each !== undefined)
     return groups.flatMap(clusterId => deletionTasks(peers, name, clusterId))
   }
 
@@ -196,8 +209,8 @@ export function unchanged (key: string, before: Versioned<unknown> | undefined):
 }
 
 /** Returns the placement of a group that has ended. All its nodes drop their copies. */
-export function deleted ({ nodes, leaving }: Placement): Placement {
-  return { state: 'deleted', nodes: [], arriving: [], leaving: [...leaving, ...nodes] }
+export function deleted ({ nodes, leaving, keepers = [] }: Placement): Placement {
+  return { state: 'deleted', nodes: [], arriving: [], leaving: [...new Set([...leaving, ...nodes, ...keepers])] }
 }
 
 /**

@@ -24,6 +24,8 @@ export interface PlannedNamespace {
   readonly arriving: readonly string[]
   /** The part of `leaving` that has never voted. */
   readonly abandoned?: readonly string[] | undefined
+  /** An adoption needs the copies where they are, so no move may begin. */
+  readonly isHeld?: boolean | undefined
   /** The peers whose copy does not work. */
   readonly failed?: readonly string[] | undefined
   /** The peers whose copy has failed or is arriving, and makes no progress. */

@@ -137,6 +137,7 @@ class Survey {
       this.withoutMajority.push(namespace.name)
       return
     }
+    if (namespace.isHeld === true) return
     for (const peer of namespace.leaving) this.#node(peer).departures++
     if (namespace.arriving.length > 0) {
       const arriving = namespace.arriving.map(peer => this.#node(peer))

@@ -2,6 +2,7 @@ import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
 import { pause } from '../base/async/signals.js'
 import { GROUP_READINESS } from '../api/options.js'
 import { majority } from '../raft/quorum.js'
+import { stepOf } from './adoption-alarms.js'
 import { NODES, PLACEMENTS, PRESENCE, SETTINGS, without } from './directory.js'
 import { takesCopies } from './planned-load.js'
 import { plannedNodes } from './status.js'
@@ -98,8 +99,13 @@ export class PoolReadiness {
   }
 
   /** Finds a lack that the directory knows already, so that no group need be asked. */
-  #lackOfNodes (name: string, { nodes: wished, arriving }: Placement, { replicas, records, presence, tolerance }: Nodes): Shortfall[] {
+  #lackOfNodes (name: string, placement: Placement, { replicas, records, presence, tolerance }: Nodes): Shortfall[] {
     const { directory, ports: { self } } = this.init
+    const { state, nodes: wished, arriving } = placement
+    // A closed group still has a leader and all its voters, but serves nobody. Only one node has the data of the new group.
+    if (state === 'restoring' || (stepOf(placement) ?? 'sending') !== 'sending') {
+      return [{ namespace: directory.namespaceOf(name), why: 'it is being restored' }]
+    }
     const down = without(wished, arriving).filter(peer => peer !== self && !presence.has(peer))
     if (wished.length - down.length - majority(wished.length) >= tolerance) return []
     const reasons = down.map(peer => `node ${records.get(peer)?.value.name ?? peer} is down`)
@@ -124,7 +130,6 @@ export class PoolReadiness {
 
   async #askNamespace (name: string, placement: Placement, nodes: Nodes, options: CheckOptions): Promise<string | undefined> {
     const { ports: { raft, self }, directory, options: { optionsOf } } = this.init
-    if (placement.state === 'restoring') return 'it is being restored'
     const peers = placement.arriving.length > 0 ? [...placement.nodes, ...placement.leaving] : [...placement.nodes]
     await using client = raft.client(directory.namespaceOf(name), {
       peers,

@@ -1,4 +1,5 @@
 import { NO_NODE_FACTS, safetyOf } from '../base/group-safety.js'
+import { isUnderWay } from './adoption.js'
 import { backupStatusOf } from './backup-status.js'
 import { without } from './directory.js'
 import { diskAlarms } from './disk-alarms.js'
@@ -40,15 +41,25 @@ function reporters (presence: Contents['presence'], list: 'failed' | 'stuck'): M
   return peers
 }
 
+/**
+ * Returns whether an adoption forbids moves. A new member of the old group would not be among the survivors, and a closed log takes no
+ * change of members. The founder of the new group has the only copy, and may not have opened it yet.
+ */
+function isHeld ({ state, arriving, adoption }: Placement): boolean {
+  if (adoption !== undefined && (adoption.survivors !== undefined || isUnderWay(adoption))) return true
+  return state === 'restoring' && arriving.length === 0
+}
+
 /** Returns the next moves for a directory, and the peers that any namespace should be on. */
 export function planFor (contents: Contents): ReturnType<typeof plan> & { readonly hosts: ReadonlySet<string> } {
   const namespaces: PlannedNamespace[] = []
   const hosts = new Set<string>()
   const [failed, stuck] = [reporters(contents.presence, 'failed'), reporters(contents.presence, 'stuck')]
-  for (const [name, { value: { state, id, nodes, arriving, leaving, abandoned } }] of contents.placements) {
+  for (const [name, { value }] of contents.placements) {
+    const { state, id, nodes, arriving, leaving, abandoned } = value
     for (const peer of nodes) hosts.add(peer)
     if (id === undefined || state === 'deleting') continue
-    namespaces.push({ name, nodes, arriving, leaving, abandoned, failed: failed.get(name), stuck: stuck.get(name) })
+    namespaces.push({ name, nodes, arriving, leaving, abandoned, isHeld: isHeld(value), failed: failed.get(name), stuck: stuck.get(name) })
   }
   // Nodes that were lost long ago must not count as an outage.
   const nodes = plannedNodes(contents).filter(({ peer, state }) => state === 'up' || hosts.has(peer))

@@ -1,13 +1,16 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { openBackupStore } from '../../src/backup/store/index.js'
+import { PoolAdmin } from '../../src/pool/admin.js'
 import { deleted, Directory, NODES, PRESENCE } from '../../src/pool/directory.js'
 import { PoolRestorer } from '../../src/pool/restore/restorer.js'
+import { ManualClock } from '../node/support/manual-clock.js'
 import { A, B, C, sampleBackup } from '../backup/store/sample-backups.js'
 import type { KeyValue, PoolRestoreResult, TxnOperation } from '../../src/api/api.js'
-import type { Placement } from '../../src/pool/directory.js'
+import type { PoolAdminInit } from '../../src/pool/admin.js'
+import type { NodeRecord, Placement } from '../../src/pool/directory.js'
 import type { RestorerInit } from '../../src/pool/restore/restorer.js'
 
 const POOL = '/raft/tenants'
@@ -15,15 +18,17 @@ const namespace = `${POOL}/anna`
 const ready: Placement = { state: 'ready', id: B, nodes: ['a'], arriving: [], leaving: [] }
 
 /** Returns the directory of a pool of one node. An adoption ends as soon as its backup is sent. */
-function directoryWith (placement: Placement, written: TxnOperation[] = []): Directory {
+function directoryWith (
+  placement: Placement | undefined, written: TxnOperation[] = [], record: NodeRecord = { addresses: [], backups: true, version: 2 }
+): Directory {
   const txn = async ({ then }: { then: TxnOperation[] }): Promise<object> => ({ succeeded: true, revision: written.push(...then) })
   const directory = new Directory({ namespace: POOL, txn } as unknown as KeyValue)
-  const rows = { [NODES]: { addresses: [], backups: true, version: 2 }, [PRESENCE]: { copies: 1, version: 2 } }
+  const rows = { [NODES]: record, [PRESENCE]: { copies: 1, version: 2 } }
   const change = directory.change.bind(directory)
   return Object.assign(directory, {
     read: async () => ({ value: { replicas: 1 }, revision: 1 }),
     readAll: async (prefix: keyof typeof rows) => new Map([['a', { value: rows[prefix], revision: 1 }]]),
-    placement: async () => ({ value: placement, revision: 1 }),
+    placement: async () => placement === undefined ? undefined : { value: placement, revision: 1 },
     change: async (...args: Parameters<Directory['change']>) => {
       const [,, after] = args
       placement = after.adoption?.backup === undefined ? after : { ...ready, id: after.adoption.id }
@@ -31,6 +36,31 @@ function directoryWith (placement: Placement, written: TxnOperation[] = []): Dir
     }
   })
 }
+
+function restorerOf (directory: Directory, clock = new ManualClock()): PoolRestorer {
+  return new PoolRestorer({
+    directory,
+    clock,
+    random: () => 0,
+    reach: async () => true,
+    adoption: { newId: () => 'd'.repeat(16), send: async () => {} },
+    keysOf: () => undefined
+  } as unknown as RestorerInit)
+}
+
+/** Deletes `anna` with force. The admin makes a `Directory` of its own, so its calls are passed on to this one. */
+async function deleteFrom (directory: Directory): Promise<boolean> {
+  vi.spyOn(Directory.prototype, 'placement').mockImplementation(directory.placement)
+  vi.spyOn(Directory.prototype, 'change').mockImplementation(directory.change)
+  try {
+    const init = { directory: directory.kv as PoolAdminInit['directory'], clock: new ManualClock(), random: () => 0 }
+    return await new PoolAdmin(init).delete('anna', { force: true })
+  } finally {
+    vi.restoreAllMocks()
+  }
+}
+
+const markersIn = (written: TxnOperation[]): string[] => written.flatMap(operation => /deleted\/(\w+)"/.exec(JSON.stringify(operation))?.[1] ?? []).sort()
 
 describe('the restore of a pool whose name has two groups with backups', () => {
   let from: string
@@ -41,14 +71,9 @@ describe('the restore of a pool whose name has two groups with backups', () => {
   })
   afterEach(async () => { await rm(from, { recursive: true }) })
 
-  const restore = async (placement: Placement, replace: boolean): Promise<PoolRestoreResult[]> => await new PoolRestorer({
-    directory: directoryWith(placement),
-    clock: { now: () => 0, wall: () => 0 },
-    random: () => 0,
-    reach: async () => true,
-    adoption: { newId: () => 'd'.repeat(16), send: async () => {} },
-    keysOf: () => undefined
-  } as unknown as RestorerInit).restoreAll({ from, replace })
+  const restore = async (placement: Placement, replace: boolean): Promise<PoolRestoreResult[]> => {
+    return await restorerOf(directoryWith(placement)).restoreAll({ from, replace })
+  }
   const failure = (text: RegExp): object[] => [{ outcome: 'failed', error: { message: expect.stringMatching(text) } }]
 
   it('advises replace if a program has opened the name too early', async () => {
@@ -68,13 +93,89 @@ describe('the restore of a pool whose name has two groups with backups', () => {
   })
 })
 
+describe('the restore of a name with one backup', () => {
+  let from: string
+  let path: string
+  beforeEach(async () => {
+    from = await mkdtemp(join(tmpdir(), 'raftmesh-restore-'))
+    path = join(from, (await openBackupStore(from).add(sampleBackup({ namespace, clusterId: A, index: 100 }))).path)
+  })
+  afterEach(async () => { await rm(from, { recursive: true }) })
+
+  it.each(['damaged', 'one of two rivals'])('leaves markers if the name is only reserved and is deleted: the backup is %s', async how => {
+    if (how === 'damaged') await truncate(path, 10)
+    else await openBackupStore(from).add(sampleBackup({ namespace, clusterId: B, index: 3 }))
+    const written: TxnOperation[] = []
+    const directory = directoryWith(undefined, written)
+    expect(await restorerOf(directory).restoreAll({ from })).toMatchObject([{ outcome: 'failed' }])
+    expect(await deleteFrom(directory)).toBe(true)
+    expect(markersIn(written)).toEqual(how === 'damaged' ? [A] : [A, B])
+  })
+
+  it('leaves no marker if it is cancelled', async () => {
+    await truncate(path, 10)
+    const written: TxnOperation[] = []
+    const restorer = restorerOf(directoryWith(undefined, written))
+    await restorer.restoreAll({ from })
+    expect(await restorer.cancelRestore('anna')).toBe(true)
+    expect(markersIn(written)).toEqual([])
+  })
+
+  it.each([true, false])('waits for the first backup of the new group, and reports backedUp: %s', async comes => {
+    const [directory, clock] = [directoryWith(ready), new ManualClock()]
+    const read = directory.placement.bind(directory)
+    let awaitsBackup = true
+    directory.placement = async (...args) => {
+      const found = await read(...args)
+      return found === undefined || found.value.id === B ? found : { ...found, value: { ...found.value, adopted: { at: 0, replaced: [B], awaitsBackup } } }
+    }
+    let onWait = (): void => {}
+    const waiting = new Promise<void>(resolve => { onWait = resolve })
+    const restoring = restorerOf(directory, clock).restore('anna', { from, replace: true, onProgress: ({ step }) => { if (step === 'backup') onWait() } })
+    await Promise.race([waiting, restoring])
+    awaitsBackup = !comes
+    await clock.advance(comes ? 1_000 : 61_000)
+    expect((await restoring).backedUp).toBe(comes)
+  })
+
+  describe('while a node of an earlier release is in the pool', () => {
+    const old = { name: 'north', addresses: [] }
+
+    it('is refused with advice, as a recovery is, and changes nothing', async () => {
+      const written: TxnOperation[] = []
+      const restorer = restorerOf(directoryWith(ready, written, old))
+      const refusal = { name: 'ProtocolVersionError', message: expect.stringMatching(/too old.*upgrade north$/) }
+      await expect(restorer.restore('anna', { from, replace: true })).rejects.toMatchObject(refusal)
+      await expect(restorer.restoreAll({ from, replace: true })).rejects.toMatchObject(refusal)
+      await expect(restorer.recover('anna', { force: true })).rejects.toMatchObject(refusal)
+      expect(written).toEqual([])
+    })
+
+    it('can be cancelled', async () => {
+      const placement = { ...ready, adoption: { id: C, nodes: ['a'], at: 0 } }
+      expect(await restorerOf(directoryWith(placement, [], old)).cancelRestore('anna')).toBe(true)
+    })
+  })
+})
+
 describe('the deletion of a restored name', () => {
+  it('deletes the new group if the adoption has come first', async () => {
+    const directory = directoryWith(ready)
+    const change = directory.change.bind(directory)
+    vi.spyOn(directory, 'change').mockImplementationOnce(async (name, before) => {
+      await change(name, before, { ...ready, id: C, adopted: { at: 0, replaced: [B] } }, {})
+      return undefined
+    })
+    expect(await deleteFrom(directory)).toBe(true)
+    expect((await directory.placement('anna', {}))?.value.state).toBe('deleted')
+  })
+
   const marked = async (source: string): Promise<string[]> => {
     const origin = { namespace: source, clusterId: A, createdAt: new Date(0).toISOString() }
     const value: Placement = { ...ready, adopted: { at: 0, origin, replaced: [C] } }
     const written: TxnOperation[] = []
     await directoryWith(value, written).change('anna', { value, revision: 1 }, deleted(value), {})
-    return written.flatMap(operation => /deleted\/(\w+)"/.exec(JSON.stringify(operation))?.[1] ?? []).sort()
+    return markersIn(written)
   }
 
   it('marks its earlier groups too', async () => { expect(await marked(namespace)).toEqual([A, B, C]) })

@@ -80,6 +80,19 @@ it('sets one tenant back, and touches it only for a good backup and an administr
   }
 }, 240_000)
 
+it('ends the set-back of a tenant only when the backups show its new group as the current one', async () => {
+  const to = join(scratch, 'scheduled')
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { ...calm, backups: { to } })
+  const { pool } = nodes.get('a')
+  const anna = await pool.open('anna')
+  const from = await backupFile(anna, 'before')
+  await anna.set('plan', 'mistake')
+  await pool.backup()
+  const { clusterId, backedUp } = await pool.restore('anna', { from, replace: true })
+  expect(await openBackupStore(to).newest(`${POOL}/anna`)).toMatchObject({ clusterId, standing: 'current' })
+  expect(backedUp).toBe(true)
+}, 120_000)
+
 it('restores a pool, leaves a deleted name out, and reserves a name whose backup is damaged', async () => {
   const from = join(scratch, 'store')
   const store = openBackupStore(from)

@@ -37,6 +37,7 @@ function progressPrinter (parsed: Parsed, { output }: RunContext): (progress: Po
     }
     if (result !== undefined) show({ outcome: result.outcome, done, count }, `${done} of ${count}: ${name}: ${result.outcome}`)
     else if (step === 'leases') show({ waitMs }, `${name}: waiting ${Math.ceil(waitMs / 1_000)} s for the old group's leases`)
+    else if (step === 'backup') show({}, `${name}: it serves again, and its first backup is being made`)
     else if (step === 'sending' && performance.now() - shownAt >= PROGRESS_MS) {
       show({ bytes, total }, `${name}: sent ${bytes} of ${total} bytes`)
     }
@@ -48,8 +49,17 @@ function adoptedLine (pool: string, { name, clusterId, backup }: PoolAdopted): s
   return `${pool}/${name} is ${how}, as cluster ${clusterId}`
 }
 
+function warnOfMissingBackup (parsed: Parsed, { output }: RunContext, { name, backedUp }: PoolAdopted): void {
+  // The JSON has the field.
+  if (backedUp !== false || parsed.flag('json')) return
+  output.err(`raftmesh: ${name} has no new backup yet. Until it has, a restore of the pool takes its state from before this command. ` +
+    '"raftmesh pool backup" waits for one, or says why it fails')
+}
+
 /** Prints the results of a whole pool. Returns the exit code. */
-function printResults (parsed: Parsed, { output }: RunContext, results: readonly PoolRestoreResult[]): number {
+function printResults (parsed: Parsed, context: RunContext, results: readonly PoolRestoreResult[]): number {
+  const { output } = context
+  for (const result of results) if (result.outcome === 'restored') warnOfMissingBackup(parsed, context, result)
   const count = (outcome: PoolRestoreResult['outcome']): number => results.filter(result => result.outcome === outcome).length
   if (parsed.flag('json')) {
     output.out(toJson(results.map(result => {
@@ -77,6 +87,7 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
       return printResults(parsed, context, await restorer.restoreAll({ ...options, from, replace, ...names.length > 0 ? { names } : {} }))
     }
     const adopted = await restorer.restore(names[0], { ...options, from, backup, clusterId, replace })
+    warnOfMissingBackup(parsed, context, adopted)
     context.output.out(parsed.flag('json') ? toJson(adopted) : adoptedLine(pool, adopted))
     return 0
   })

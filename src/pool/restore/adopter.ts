@@ -12,7 +12,7 @@ import { founderOf, hashOfTicket, leaseWaitOf } from '../adoption.js'
 import type { OpenedSource } from './backup-source.js'
 import type { AdoptionStep } from '../adoption-alarms.js'
 import type { Adoption } from '../adoption.js'
-import type { Directory, NodeRecord, Placement, Presence, Settings, Versioned } from '../directory.js'
+import type { ChangeOptions, Directory, NodeRecord, Placement, Presence, Settings, Versioned } from '../directory.js'
 import type { PlannedNode } from '../planner.js'
 import type { PoolPorts } from '../ports.js'
 import type { Contents } from '../status.js'
@@ -52,7 +52,7 @@ export class Adopter {
     this.#candidates = plannedNodes(nodes).map(node => ({ ...node, copies: nodes.presence.get(node.peer)?.value.copies ?? 0 }))
   }
 
-  /** @throws NotAuthorizedError; ProtocolVersionError if the pool has nodes of an older version */
+  /** @throws NotAuthorizedError */
   static async create (init: AdopterInit, options: AdopterOptions): Promise<Adopter> {
     const { directory, caller } = init
     const { signal } = options
@@ -68,13 +68,16 @@ export class Adopter {
         directory.readAll<Presence>(PRESENCE, { signal })
       ])
       if (settings === undefined) throw new UnavailableError(`The pool ${directory.pool} has no nodes yet: start them`)
-      const old = [...records].filter(([, { value }]) => isOldNode(value) && value.lost !== true)
-      if (old.length > 0) {
-        throw new ProtocolVersionError(`Some nodes of ${directory.pool} are too old to restore or recover a namespace: ` +
-          `upgrade ${old.map(([peer, { value }]) => value.name ?? peer).join(', ')}`)
-      }
       return new Adopter(init, options, { settings: settings.value, records, presence })
     })
+  }
+
+  /** @throws ProtocolVersionError if the pool has nodes of an older version */
+  checkVersions (): void {
+    const old = [...this.nodes.records].filter(([, { value }]) => isOldNode(value) && value.lost !== true)
+    if (old.length === 0) return
+    throw new ProtocolVersionError(`Some nodes of ${this.init.directory.pool} are too old to restore or recover a namespace: ` +
+      `upgrade ${old.map(([peer, { value }]) => value.name ?? peer).join(', ')}`)
   }
 
   async placement (name: string): Promise<Versioned<Placement> | undefined> {
@@ -89,9 +92,11 @@ export class Adopter {
 
   /**
    * Records an adoption, in the place of any that is under way. `accepts` gets the placement first. It may throw, and if it returns false,
-   * nothing is recorded.
+   * nothing is recorded. `groups`: see {@link reserve}.
    */
-  async begin (name: string, kind: 'restore' | 'recovery', accepts: (before?: Placement) => boolean): Promise<Begun | undefined> {
+  async begin (
+    name: string, kind: 'restore' | 'recovery', accepts: (before?: Placement) => boolean, groups: readonly string[] = []
+  ): Promise<Begun | undefined> {
     const { adoption: { newId }, clock } = this.init
     const [id, ticket] = [newId() + newId() + newId() + newId(), newId() + newId()]
     const after = await this.#update(name, before => {
@@ -107,14 +112,14 @@ export class Adopter {
         ticket: kind === 'restore' ? hashOfTicket(ticket) : undefined,
         maxLeaseWaitMs: this.options.maxLeaseWaitMs
       }
-      return { ...before?.id === undefined ? reserved(before) : before, adoption }
+      return { ...before?.id === undefined ? reserved(before, groups) : before, adoption }
     })
     return after?.adoption?.id === id ? { name, id, ticket, founder: after.adoption.nodes[0] } : undefined
   }
 
-  /** Keeps `open` from creating a name whose backup cannot be restored. */
-  async reserve (name: string): Promise<void> {
-    await this.#update(name, before => before === undefined || before.state === 'deleted' ? reserved(before) : undefined)
+  /** Keeps `open` from creating a name whose backup cannot be restored. `groups`: cluster ids of the name's backups. */
+  async reserve (name: string, groups: readonly string[]): Promise<void> {
+    await this.#update(name, before => before === undefined || before.state === 'deleted' ? reserved(before, groups) : undefined)
   }
 
   /** Sends a backup to the founder, which checks it. Then it lets the nodes go on. */
@@ -154,7 +159,7 @@ export class Adopter {
       if (before === undefined || (!isReserved && adoptionOf(before) === undefined)) return undefined
       wasPending = true
       return isReserved ? deleted(before) : { ...before, adoption: undefined }
-    })
+    }, { keepsBackups: true })
     return wasPending
   }
 
@@ -182,6 +187,23 @@ export class Adopter {
         if (waitMs !== 0) onStep(step, waitMs)
       }
       if (clock.now() >= last.endsAt) throw new UnavailableError(`${STALLED[step][0]}: ${this.#namespace(name)}. ${STALLED[step][1]}`)
+    }
+  }
+
+  /**
+   * Waits for the first scheduled backup of the restored group `id`. Resolves with false if it is late, and with undefined if the name has
+   * no such group or no node makes backups.
+   */
+  async firstBackup ({ name, id }: Pick<Begun, 'name' | 'id'>, bytes: number, onWait: () => void): Promise<boolean | undefined> {
+    const { clock } = this.init
+    const endsAt = clock.now() + STEP_MS + bytes / SLOWEST_BYTES_PER_MS
+    for (let isFirst = true; ; isFirst = false) {
+      const placement = (await this.placement(name))?.value
+      if (placement?.id !== id) return undefined
+      if (placement.adopted?.awaitsBackup !== true) return placement.adopted?.awaitsBackup === false ? true : undefined
+      if (clock.now() >= endsAt) return false
+      if (isFirst) onWait()
+      await pause(clock, POLL_MS, this.options.signal)
     }
   }
 
@@ -218,13 +240,16 @@ export class Adopter {
   }
 
   /** Changes a placement, unless `change` returns undefined. It is called again after a conflict or an unknown outcome. */
-  async #update (name: string, change: (before: Placement | undefined) => Placement | undefined): Promise<Placement | undefined> {
+  async #update (
+    name: string, change: (before: Placement | undefined) => Placement | undefined, how: Pick<ChangeOptions, 'keepsBackups'> = {}
+  ): Promise<Placement | undefined> {
+    const options = { ...how, signal: this.options.signal }
     for (;;) {
       const before = await this.placement(name)
       const after = change(before?.value)
       if (after === undefined) return before?.value
       // A repeat after an unknown outcome loses its comparison.
-      if (await this.#retried(async () => await this.init.directory.change(name, before, after, this.options)) !== undefined) return after
+      if (await this.#retried(async () => await this.init.directory.change(name, before, after, options)) !== undefined) return after
     }
   }
 
@@ -245,8 +270,9 @@ async function retried<T> ({ clock }: AdopterInit, signal: AbortSignal | undefin
 }
 
 /** Returns the placement of a name that has no group, and that `open` must not create. */
-function reserved (before: Placement | undefined): Placement {
-  return { state: 'restoring', nodes: [], arriving: [], leaving: before?.leaving ?? [] }
+function reserved (before: Placement | undefined, groups: readonly string[]): Placement {
+  const reservedFor = [...new Set([...before?.reservedFor ?? [], ...groups])]
+  return { state: 'restoring', nodes: [], arriving: [], leaving: before?.leaving ?? [], reservedFor }
 }
 
 function noCopyError (namespace: string): NotFoundError {

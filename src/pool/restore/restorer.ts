@@ -44,8 +44,10 @@ export class PoolRestorer {
     await using opened = await openSource(source, this.init.keysOf(name))
     const wish = { origin: originOf(opened.header), replace, call: 'one' } as const
     const begun = await this.#begin(adopter, name, wish, options)
-    if (begun === undefined) return await this.#awaitEarlier(adopter, name, options)
-    return await this.#complete(adopter, begun, source, opened, options)
+    const adopted = begun === undefined
+      ? await this.#awaitEarlier(adopter, name, options)
+      : await this.#complete(adopter, begun, source, opened, options)
+    return await this.#awaitBackup(adopter, adopted, source, options)
   }
 
   async restoreAll (options: PoolRestoreAllOptions): Promise<PoolRestoreResult[]> {
@@ -109,16 +111,20 @@ export class PoolRestorer {
   async cancelRestore (name: string, options: AbortOptions = {}): Promise<boolean> {
     checkSignal(options, 'cancelRestore')
     this.init.directory.namespaceOf(name)
-    return await (await this.#adopter(options)).cancel(name)
+    // The versions are not checked, because an old node that has joined since may be what holds the adoption up.
+    const adopter = await Adopter.create(this.init, { missingStayOff: false, maxLeaseWaitMs: undefined, signal: options.signal })
+    return await adopter.cancel(name)
   }
 
   async #adopter ({ missingStayOff, maxLeaseWait, onProgress, signal }: PoolAdoptOptions): Promise<Adopter> {
     if (onProgress !== undefined && typeof onProgress !== 'function') throw new InvalidArgumentError('onProgress must be a function')
-    return await Adopter.create(this.init, {
+    const adopter = await Adopter.create(this.init, {
       missingStayOff: checkBoolean(missingStayOff, false, 'missingStayOff'),
       maxLeaseWaitMs: maxLeaseWait === undefined ? undefined : checkDuration(maxLeaseWait, 0, 'maxLeaseWait', { min: 0, max: DAY_MS }),
       signal
     })
+    adopter.checkVersions()
+    return adopter
   }
 
   /** Records the restore of one name of a pool. Returns its result, or the work that is left. */
@@ -136,7 +142,7 @@ export class PoolRestorer {
       source = storedSource(store, chooseGroup(backups)[0], options.signal)
     } catch (error) {
       if (!isNamed && (await adopter.placement(name))?.value.adopted?.origin !== undefined) return skip
-      await adopter.reserve(name)
+      await adopter.reserve(name, [...new Set(backups.map(({ clusterId }) => clusterId))])
       throw error
     }
     const origin = originOf(source.listed as PoolBackupOrigin)
@@ -144,12 +150,16 @@ export class PoolRestorer {
     if (begun === undefined) return skip
     return async () => {
       await using opened = await this.#orAbandon(adopter, begun, options, async () => await openSource(source, this.init.keysOf(name)))
-      return { ...await this.#complete(adopter, begun, source, opened, options), outcome: 'restored' }
+      const adopted = await this.#complete(adopter, begun, source, opened, options)
+      // Without these options, another restore would choose the same backup.
+      const isSetBack = isNamed || options.replace === true
+      return { ...isSetBack ? await this.#awaitBackup(adopter, adopted, source, options) : adopted, outcome: 'restored' }
     }
   }
 
   /** Resolves with undefined if the name is restored already. */
   async #begin (adopter: Adopter, name: string, wish: Wish, { missingStayOff }: PoolAdoptOptions): Promise<Begun | undefined> {
+    const namespace = this.init.directory.namespaceOf(name)
     return await adopter.begin(name, 'restore', before => {
       if (before?.id === undefined || before.state === 'deleting') return true
       const isRestored = before.adopted?.origin !== undefined
@@ -157,9 +167,9 @@ export class PoolRestorer {
       if (isRestored && before.state === 'restoring' && (missingStayOff === true || !adopter.hasMajority(before))) return true
       if (isDone(before, wish)) return false
       if (wish.replace) return true
-      throw new ConflictError(`${this.init.directory.namespaceOf(name)} exists already, and was not changed. ` +
+      throw new ConflictError(`${namespace} exists already, and was not changed. ` +
         'To set its data aside and go back to the backup, restore it with replace')
-    })
+    }, wish.origin.namespace === namespace ? [wish.origin.clusterId] : [])
   }
 
   async #complete (
@@ -198,6 +208,15 @@ export class PoolRestorer {
     const { id = '', adopted } = (await adopter.placement(name))?.value ?? {}
     await this.#finish(adopter, { name, id }, 0, options)
     return { name, clusterId: id, backup: adopted?.origin }
+  }
+
+  /** Until the new group has a backup, a restore of the pool would bring back the state from before this restore. */
+  async #awaitBackup (
+    adopter: Adopter, adopted: PoolAdopted, { bytes = 0 }: BackupSource, { onProgress }: PoolAdoptOptions
+  ): Promise<PoolAdopted> {
+    const { name, clusterId: id } = adopted
+    const backedUp = await adopter.firstBackup({ name, id }, bytes, () => { onProgress?.({ name, step: 'backup' }) })
+    return backedUp === undefined ? adopted : { ...adopted, backedUp }
   }
 
   async #finish (adopter: Adopter, begun: Pick<Begun, 'name' | 'id'>, bytes: number, { onProgress }: PoolAdoptOptions): Promise<void> {
