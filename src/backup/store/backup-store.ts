@@ -5,6 +5,7 @@ import { openBackup } from '../backup-file.js'
 import { backupOf, catalogOf, newestFirst } from './catalog.js'
 import { folderOf, groupPrefixOf, markerPathOf, newPathOf, parsePath, prefixOf } from './layout.js'
 import { isKept, resolveKeep } from './retention.js'
+import { hasCode } from './s3-client.js'
 import { matchingName, verifyBackup } from './verify.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
@@ -12,7 +13,7 @@ import type { BackupHeader } from '../backup-file.js'
 import type { ListedBackup, NamespaceBackups, StoredBackup } from './catalog.js'
 import type { BackupName } from './layout.js'
 import type { BackupKeep } from './retention.js'
-import type { Target } from './target.js'
+import type { Target, TargetOptions } from './target.js'
 
 /** Progress of the work on one backup. */
 export interface BackupProgress {
@@ -24,7 +25,7 @@ export interface BackupProgress {
 }
 
 export interface BackupProgressOptions extends AbortOptions { readonly onProgress?: ((progress: BackupProgress) => void) | undefined }
-export interface KeyOptions extends BackupProgressOptions { readonly keys?: KeyRing | undefined }
+export interface KeyOptions extends BackupProgressOptions, TargetOptions { readonly keys?: KeyRing | undefined }
 
 /** One namespace, or the namespaces of a pool without the pool's own. Neither: all. */
 export interface BackupSelection extends AbortOptions { readonly namespace?: string | undefined, readonly pool?: string | undefined }
@@ -49,10 +50,10 @@ export class BackupStore {
   get location (): string { return this.#target.locate('') }
 
   /** Returns the full path or URL of a backup. */
-  locate ({ path }: StoredBackup): string { return this.#target.locate(path) }
+  locate ({ path }: Pick<StoredBackup, 'path'>): string { return this.#target.locate(path) }
 
   /** Writes a backup and reads it back. Only then is it listed. The stream is closed in any case. */
-  async add (stream: AsyncIterable<Uint8Array>, { keys, signal, onProgress }: KeyOptions = {}): Promise<StoredBackup> {
+  async add (stream: AsyncIterable<Uint8Array>, { keys, signal, onProgress, onActivity }: KeyOptions = {}): Promise<StoredBackup> {
     const source = stream[Symbol.asyncIterator]()
     try {
       signal?.throwIfAborted()
@@ -66,7 +67,7 @@ export class BackupStore {
       const check = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
         await verifyBackup(counted(file, sum => onProgress?.({ step: 'read', bytes: sum, total: bytes })), keys)
       }
-      await this.#target.write(path, written, { signal, check, expectedBytes: storedBytes })
+      await this.#target.write(path, written, { signal, onActivity, check, expectedBytes: storedBytes })
       this.#forgetAdded()
       this.#added.set(path, performance.now())
       return { ...name, bytes, path }
@@ -98,6 +99,16 @@ export class BackupStore {
     return (await this.namespaces({ namespace, signal })).some(({ deleted }) => deleted)
   }
 
+  /** Returns whether a backup of a namespace is still listed at this full path or URL, with this size. */
+  async has (namespace: string, { path, bytes }: Pick<StoredBackup, 'path' | 'bytes'>, options: TargetOptions = {}): Promise<boolean> {
+    try {
+      return (await this.#target.list(prefixOf(namespace), options)).some(file => file.bytes === bytes && this.locate(file) === path)
+    } catch (error) {
+      if (hasCode(error, 'NoSuchBucket')) return false
+      throw error
+    }
+  }
+
   /** Returns the file as it is stored. Reading it throws BackupError if it is missing, or is another backup than its path says. */
   read (backup: StoredBackup, { signal, onProgress }: BackupProgressOptions = {}): AsyncIterable<Uint8Array> {
     const name = nameOf(backup)
@@ -120,9 +131,10 @@ export class BackupStore {
    *
    * @throws BackupError or EncryptionKeyError if no backup of the group is good. Nothing was deleted
    */
-  async prune (namespace: string, clusterId: string, keep: BackupKeep, { keys, signal }: KeyOptions = {}): Promise<StoredBackup[]> {
+  async prune (namespace: string, clusterId: string, keep: BackupKeep, { keys, ...options }: KeyOptions = {}): Promise<StoredBackup[]> {
+    const { signal, onActivity } = options
     const retention = resolveKeep(keep)
-    const files = await this.#target.list(groupPrefixOf(namespace, clusterId), { signal })
+    const files = await this.#target.list(groupPrefixOf(namespace, clusterId), { signal, onActivity })
     const modified = new Map(files.map(file => [file.path, file.modifiedAt]))
     const backups = files.flatMap(file => backupOf(file) ?? []).sort(newestFirst)
     this.#forgetAdded()
@@ -131,13 +143,18 @@ export class BackupStore {
     const ageOf = ({ createdAt, path }: StoredBackup): number => {
       return Math.min(Date.now() - Date.parse(createdAt), Math.min(targetNow, Date.now()) - (modified.get(path) ?? 0))
     }
+    const justAdded = [...this.#added.keys()].findLast(path => modified.has(path))
     let expired = backups.filter((backup, position) => !isKept(retention, position, ageOf(backup)))
     if (expired.length > 0) {
-      const good = await this.#firstGood(backups, { keys, signal })
-      expired = expired.filter(backup => newestFirst(good, backup) < 0)
+      const good = await this.#firstGood(backups, { keys, signal, onProgress: onActivity })
+      // Only the clock orders backups of one index. If it was set back, the one that was just added, maybe with a new key, seems older.
+      expired = expired.filter(backup => newestFirst(good, backup) < 0 && (backup.index < good.index || backup.path !== justAdded))
     }
-    for (const { path } of expired.toReversed()) await this.#target.remove(path, { signal })
-    await this.#target.removeLeftovers(prefixOf(namespace), { signal })
+    for (const { path } of expired.toReversed()) {
+      await this.#target.remove(path, { signal })
+      onActivity?.()
+    }
+    await this.#target.removeLeftovers(prefixOf(namespace), { signal, onActivity })
     return expired
   }
 
@@ -147,11 +164,11 @@ export class BackupStore {
     await this.#target.write(markerPathOf(namespace, clusterId), [new TextEncoder().encode(text)], { signal })
   }
 
-  async #firstGood (backups: readonly StoredBackup[], { keys, signal }: KeyOptions): Promise<StoredBackup> {
+  async #firstGood (backups: readonly StoredBackup[], { keys, ...options }: KeyOptions): Promise<StoredBackup> {
     const failures: Error[] = []
     for (const backup of backups) {
       try {
-        if (!this.#added.delete(backup.path)) await this.verify(backup, keys, { signal })
+        if (!this.#added.delete(backup.path)) await this.verify(backup, keys, options)
         return backup
       } catch (error) {
         if (!(error instanceof BackupError || error instanceof EncryptionKeyError)) throw error

@@ -6,8 +6,7 @@ import { BackupStoreError, messageOf } from '../../errors.js'
 import { expandHome } from '../../storage/directory/data-path.js'
 import { syncDirectory } from '../../storage/directory/sync-directory.js'
 import { missingFile, unchangedForLong } from './target.js'
-import type { AbortOptions } from '../../base/async/signals.js'
-import type { Target, TargetFile, WriteOptions } from './target.js'
+import type { Target, TargetFile, TargetOptions, WriteOptions } from './target.js'
 
 const PART = /\.[0-9a-f]{8}\.part$/
 const READ_BYTES = 256 * 1024
@@ -32,11 +31,11 @@ export class DirectoryTarget implements Target {
 
   locate (path: string): string { return join(this.#root, path) }
 
-  async list (prefix: string, { signal }: AbortOptions): Promise<TargetFile[]> {
-    return (await this.#walk(prefix, signal)).filter(({ path }) => !PART.test(path))
+  async list (prefix: string, options: TargetOptions): Promise<TargetFile[]> {
+    return (await this.#walk(prefix, options)).filter(({ path }) => !PART.test(path))
   }
 
-  async * read (path: string, { signal }: AbortOptions): AsyncGenerator<Uint8Array> {
+  async * read (path: string, { signal }: TargetOptions): AsyncGenerator<Uint8Array> {
     try {
       yield * createReadStream(this.locate(path), { highWaterMark: READ_BYTES, signal })
     } catch (cause) {
@@ -74,11 +73,11 @@ export class DirectoryTarget implements Target {
     await rm(this.locate(path), { force: true }).catch((cause: unknown) => { throw this.#failure('delete', cause) })
   }
 
-  async removeLeftovers (prefix: string, { signal }: AbortOptions): Promise<void> {
-    for (const { path } of unchangedForLong(await this.#walk(prefix, signal))) if (PART.test(path)) await this.remove(path)
+  async removeLeftovers (prefix: string, options: TargetOptions): Promise<void> {
+    for (const { path } of unchangedForLong(await this.#walk(prefix, options))) if (PART.test(path)) await this.remove(path)
   }
 
-  async #walk (prefix: string, signal: AbortSignal | undefined): Promise<TargetFile[]> {
+  async #walk (prefix: string, { signal, onActivity }: TargetOptions): Promise<TargetFile[]> {
     const files: TargetFile[] = []
     // Another node may delete a file at any time.
     const unlessMissing = (cause: unknown): undefined => {
@@ -91,6 +90,7 @@ export class DirectoryTarget implements Target {
       // One at a time, because calls to a dead file server would block all threads that the node's own store needs.
       for (const path of paths) {
         const facts = await stat(this.locate(path)).catch(unlessMissing)
+        onActivity?.()
         if (facts?.isDirectory() === true) await visit(`${path}/`)
         else if (facts?.isFile() === true) files.push({ path, bytes: facts.size, modifiedAt: facts.mtimeMs })
       }

@@ -13,6 +13,8 @@ export interface HttpRequest {
   /** The exchange fails after this many ms in which the server neither takes nor sends anything. */
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
+  /** Called whenever the server has taken or sent something. */
+  readonly onActivity: (() => void) | undefined
 }
 
 /** Dispose it to end the exchange. */
@@ -25,7 +27,7 @@ export interface HttpResponse extends Disposable {
 const SLICE_BYTES = 64 * 1024
 
 /** Sends one request, and follows no redirect. It does not use `fetch`, which cannot tell a slow upload from a stalled one. */
-export async function exchange ({ method, url, headers, body, timeoutMs, signal }: HttpRequest): Promise<HttpResponse> {
+export async function exchange ({ method, url, headers, body, timeoutMs, signal, onActivity }: HttpRequest): Promise<HttpResponse> {
   signal?.throwIfAborted()
   const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { method, headers })
   let response: IncomingMessage | undefined
@@ -52,7 +54,7 @@ export async function exchange ({ method, url, headers, body, timeoutMs, signal 
     try {
       for (;;) {
         signal?.throwIfAborted()
-        if (isDone()) return
+        if (isDone()) return onActivity?.()
         if (failure !== undefined) throw failure
         const woken = defer()
         wake = woken.resolve

@@ -27,7 +27,11 @@ export function openBackupStore (to: string, { env = process.env }: BackupStoreO
     throw new InvalidArgumentError(`The place of the backups must be a directory or s3://bucket/prefix, got ${describe(to)}`)
   }
   const scheme = /^\s*([a-z][a-z0-9+.-]+):\//i.exec(to)?.[1]
-  if (scheme === undefined) return new BackupStore(new DirectoryTarget(to))
+  if (scheme === undefined) {
+    // A mistyped bucket must not become a directory, where backups would succeed on the disk that they are meant to outlive.
+    if (!/^[\s"']*(?:s3:|s3\/\/|arn:)|:\/\//i.test(to.replace(/^[a-z]:/i, ''))) return new BackupStore(new DirectoryTarget(to))
+    throw new InvalidArgumentError('The place of the backups looks like a bucket: write it as s3://bucket/prefix, without quotation marks')
+  }
   if (scheme === 's3') return new BackupStore(new S3Target(parseBucketUrl(to, env), env))
   throw new InvalidArgumentError(`Backups cannot be kept at a URL with "${scheme}:". Name a directory, or s3://bucket/prefix`)
 }

@@ -37,6 +37,9 @@ export function parseBucketUrl (to: string, env: Variables): BucketAddress {
   }
   const folders = path.split('/').filter(folder => folder !== '')
   if (folders.some(folder => folder === '.' || folder === '..')) throw invalid('prefix', 'free of the folders "." and ".."')
+  if (/\p{Cc}|\s$/u.test(path)) throw invalid('prefix', 'free of control characters, and of spaces at its end')
+  // Without its endpoint, the backup would be sent to AWS.
+  if (SETTINGS.some(name => path.includes(`&${name}=`))) throw invalid('first setting', 'after a "?", and not after a "&"')
   const settings = new URLSearchParams(query)
   if ([...settings.keys()].some(name => !SETTINGS.includes(name))) {
     throw new InvalidArgumentError(`The URL of the bucket ${bucket} has an unknown setting: use only ${SETTINGS.join(', ')}`)

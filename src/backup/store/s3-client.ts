@@ -6,12 +6,12 @@ import { exchange } from './http-exchange.js'
 import { loadCredentials } from './s3-credentials.js'
 import { textOf } from './s3-xml.js'
 import type { IncomingHttpHeaders } from 'node:http'
-import type { AbortOptions } from '../../base/async/signals.js'
 import type { HttpResponse } from './http-exchange.js'
 import type { BucketAddress, Variables } from './s3-address.js'
 import type { Credentials } from './s3-credentials.js'
+import type { TargetOptions } from './target.js'
 
-export interface S3Request extends AbortOptions {
+export interface S3Request extends TargetOptions {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
   /** Path of an object, without the prefix. Absent: the bucket. */
   readonly path?: string
@@ -24,12 +24,17 @@ export class S3Failure extends BackupStoreError {
   constructor (message: string, readonly code: string | undefined, readonly isTransient: boolean) { super(message) }
 }
 
+export const hasCode = (error: unknown, code: string): boolean => error instanceof S3Failure && error.code === code
+
 const ATTEMPTS = 3
+/** A bucket of AWS asks for fewer requests for some seconds, while it adapts to a new load. */
+const THROTTLED_ATTEMPTS = 12
 const BACKOFF = { minMs: 250, maxMs: 2_000 }
 /** Most bytes of a response that is no file. A page of a listing has far fewer. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024
 const ACTIONS = { GET: 'read', PUT: 'write', POST: 'write', DELETE: 'delete' }
-const TRANSIENT_CODES = ['InternalError', 'RequestTimeout', 'SlowDown', 'ServiceUnavailable']
+const TRANSIENT_CODES = ['InternalError', 'OperationAborted', 'RequestTimeout', 'SlowDown', 'ServiceUnavailable']
+const CERTIFICATE_CODE = /CERT|^UNABLE_TO_VERIFY_LEAF_SIGNATURE$/
 
 /** Signs and sends requests to one bucket. It repeats a request after a failure that may pass. */
 export class S3Client {
@@ -61,8 +66,8 @@ export class S3Client {
   }
 
   /** Returns an object as a stream. After a broken connection, it continues where it was. */
-  async * download (path: string, { signal }: AbortOptions): AsyncGenerator<Uint8Array> {
-    const request: S3Request = { method: 'GET', path, signal }
+  async * download (path: string, { signal, onActivity }: TargetOptions): AsyncGenerator<Uint8Array> {
+    const request: S3Request = { method: 'GET', path, signal, onActivity }
     let offset = 0
     for (let failures = 0; ; failures++) {
       try {
@@ -92,7 +97,7 @@ export class S3Client {
 
   async #send (request: S3Request, { keys }: Credentials, more: Record<string, string> = {}): Promise<HttpResponse> {
     const { AwsV4Signer } = await import('aws4fetch')
-    const { method, path, query = {}, body = [], signal } = request
+    const { method, path, query = {}, body = [], signal, onActivity } = request
     const { region, prefix, timeoutMs } = this.#address
     const key = path === undefined ? '' : (prefix + path).split('/').map(encode).join('/')
     const search = Object.entries(query).map(([name, value]) => `${name}=${encode(value)}`).join('&')
@@ -102,17 +107,21 @@ export class S3Client {
     // A bucket with Object Lock requires it.
     if (method === 'PUT' && getFips() === 0) headers['content-md5'] = digest('md5', body).toString('base64')
     const signed = await new AwsV4Signer({ method, url, headers, ...keys, service: 's3', region }).sign()
-    return await exchange({ method, url: new URL(url), headers: Object.fromEntries(signed.headers), body, timeoutMs, signal })
+    return await exchange({ method, url: new URL(url), headers: Object.fromEntries(signed.headers), body, timeoutMs, signal, onActivity })
   }
 
   async #pauseOrThrow (request: S3Request, error: unknown, earlierFailures: number): Promise<void> {
     const { signal } = request
     signal?.throwIfAborted()
     if (error instanceof BackupStoreError && !(error instanceof S3Failure && error.isTransient)) throw error
-    if (earlierFailures + 1 >= ATTEMPTS) {
+    const { code = '' } = error as NodeJS.ErrnoException
+    if (CERTIFICATE_CODE.test(code)) {
+      throw this.failure(request, `has a certificate that is not trusted (${messageOf(error)}). ` +
+        'Check the endpoint, or name the file of your certificate authority in NODE_EXTRA_CA_CERTS')
+    }
+    if (earlierFailures + 1 >= (code === 'SlowDown' ? THROTTLED_ATTEMPTS : ATTEMPTS)) {
       if (error instanceof S3Failure) throw error
-      const reason = messageOf(error) || (error as NodeJS.ErrnoException).code
-      throw this.failure(request, `has failed (${reason}). Check the endpoint, the server and the network`)
+      throw this.failure(request, `has failed (${messageOf(error).trim() || code}). Check the endpoint, the server and the network`)
     }
     // Not a timer of the system clock, which would let the process of a command end.
     await sleep(backoffMs(earlierFailures, BACKOFF, Math.random), undefined, { signal }).catch(() => { signal?.throwIfAborted() })
@@ -126,6 +135,7 @@ export class S3Client {
     const advice = (): string => {
       if (region !== undefined && region !== this.#address.region) return `The bucket is in another region: set ?region=${region}`
       if (code === 'NoSuchBucket') return 'Create the bucket, or correct its name'
+      if (code === 'InvalidObjectState') return 'The object is archived: restore it in the bucket first'
       if (code === 'RequestTimeTooSkewed') return 'Correct the clock of this machine'
       if (/Token/.test(code ?? '')) return `Renew the session token in ${source}`
       if (code === 'InvalidAccessKeyId' || code === 'SignatureDoesNotMatch') return `Check the credentials in ${source}`

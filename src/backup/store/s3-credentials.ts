@@ -29,13 +29,14 @@ export async function loadCredentials (env: Variables, profile: string | undefin
     throw new BackupStoreError(`No credentials for S3: cannot read ${file} (${(error as NodeJS.ErrnoException).code}). ${ADVICE}`)
   })
   const name = profile ?? firstSet(env, 'AWS_PROFILE') ?? 'default'
-  const values = sectionOf(tryDecodeText(bytes) ?? '', name)
+  // A comment may be in any encoding, because the values are ASCII.
+  const values = sectionOf(tryDecodeText(bytes) ?? bytes.toString('latin1'), name)
   return credentialsOf(key => values.get(key), `the profile "${name}" of ${file}`)
 }
 
 function credentialsOf (get: (name: string) => string | undefined, source: string): Credentials {
   const value = (name: string, isNeeded: boolean): string => {
-    const text = get(name)?.trim() ?? ''
+    const text = get(name)?.trim().replace(/^(["'])(.*)\1$/, '$2') ?? ''
     if (text === '' && isNeeded) throw new BackupStoreError(`No credentials for S3: ${source} has no ${name}. ${ADVICE}`)
     // The error of an invalid HTTP header would quote it.
     if (/[^ -~]/.test(text)) throw new BackupStoreError(`${name} in ${source} has a character that is not printable ASCII: copy it again`)
@@ -52,8 +53,8 @@ function sectionOf (text: string, wanted: string): Map<string, string> {
   let section: string | undefined
   for (const line of text.split(/\r\n?|\n/)) {
     const content = line.replace(/(?:^|\s)[#;].*/, '').trim()
-    section = /^\[(.*)\]$/.exec(content)?.[1].trim() ?? section
-    const [, name, value] = /^(\w+)\s*=(.*)$/.exec(content) ?? []
+    section = /^\[\s*(?:profile\s)?(.*)\]$/.exec(content)?.[1].trim() ?? section
+    const [, name, value] = /^(\w+)\s*[=:](.*)$/.exec(content) ?? []
     if (section === wanted && name !== undefined) values.set(name.toUpperCase(), value)
   }
   return values

@@ -10,7 +10,12 @@ export interface TargetFile {
   readonly modifiedAt: number
 }
 
-export interface WriteOptions extends AbortOptions {
+export interface TargetOptions extends AbortOptions {
+  /** Called whenever the server or the disk shows that it still works. A slow call can then be told from one that hangs. */
+  readonly onActivity?: (() => void) | undefined
+}
+
+export interface WriteOptions extends TargetOptions {
   /** The size that the file will roughly have. */
   readonly expectedBytes?: number
   /** Reads the written file. If it throws, the file is removed and was never listed. */
@@ -22,15 +27,15 @@ export interface Target {
   /** Returns the full path or URL of a file, or of the target for an empty path. It never contains credentials. */
   locate: (path: string) => string
   /** Returns the complete files whose path begins with `prefix`, in any order. */
-  list: (prefix: string, options: AbortOptions) => Promise<TargetFile[]>
+  list: (prefix: string, options: TargetOptions) => Promise<TargetFile[]>
   /** @throws BackupError if the file does not exist */
-  read: (path: string, options: AbortOptions) => AsyncIterable<Uint8Array>
+  read: (path: string, options: TargetOptions) => AsyncIterable<Uint8Array>
   /** Writes a file, which is listed only when it is complete, durable and checked. */
   write: (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: WriteOptions) => Promise<void>
   /** Removes a file. A missing one is no error. */
-  remove: (path: string, options: AbortOptions) => Promise<void>
+  remove: (path: string, options: TargetOptions) => Promise<void>
   /** Removes the leftovers of writes under `prefix` that have shown no progress for a day. */
-  removeLeftovers: (prefix: string, options: AbortOptions) => Promise<void>
+  removeLeftovers: (prefix: string, options: TargetOptions) => Promise<void>
 }
 
 /** A write without progress for this long has no writer any more. */

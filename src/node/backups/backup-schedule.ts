@@ -37,7 +37,7 @@ export interface BackupMaker {
   readonly barrier: (signal: AbortSignal) => Promise<unknown>
   readonly make: (signal: AbortSignal) => Promise<MadeBackup>
   readonly prune: (signal: AbortSignal) => Promise<void>
-  readonly exists: (path: string, signal: AbortSignal) => Promise<boolean>
+  readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal) => Promise<boolean>
   readonly load: () => Promise<DatedRecord | undefined>
   readonly save: (record: DatedRecord) => Promise<void>
   readonly warn: (message: string) => void
@@ -84,7 +84,7 @@ export class BackupSchedule implements ScheduledBackups {
   #failure: { readonly message: string, readonly count: number, readonly retryAt: number, readonly request: number } | undefined
   #lastFailure: BackupStats['lastFailure']
   #failingPeers: readonly string[] = []
-  /** The last time at which no change was without a backup, in ms since 1970. Undefined if this member has not seen that yet. */
+  /** The last monotonic time at which no change was without a backup. Undefined if this member has not seen that yet. */
   #currentAt: number | undefined
   readonly #startedAt: number
   #auditAt = -Infinity
@@ -92,7 +92,7 @@ export class BackupSchedule implements ScheduledBackups {
   constructor (private readonly init: BackupScheduleInit) {
     const { clock, random, log, self } = init
     this.#peer = peerOf(self)
-    this.#startedAt = clock.wall()
+    this.#startedAt = clock.now()
     this.#turns = new Repeater(clock, async ({ signal }) => await this.#turn(signal), error => {
       log.error('the schedule of backups has failed, and is tried again: %e', error)
     }, WAIT_MS)
@@ -134,11 +134,18 @@ export class BackupSchedule implements ScheduledBackups {
     const record = this.#record
     const now = this.init.clock.wall()
     const isCurrent = this.#look()
-    const lagMs = isCurrent ? 0 : Math.max(0, now - Math.max(this.#currentAt ?? record?.at ?? this.#startedAt, record?.at ?? 0))
+    const lagMs = isCurrent ? 0 : this.#lagMs()
     const stats = { state: this.#stateOf(isCurrent, lagMs), lagMs, lastFailure: this.#lastFailure }
     if (record === undefined || record.isWithdrawn) return stats
     const { at, maker, path, bytes, revision } = record
     return { ...stats, last: { at, ageMs: Math.max(0, now - at), peer: peerOf(maker), path, bytes, revision } }
+  }
+
+  #lagMs (): number {
+    const { clock } = this.init
+    const ageMs = Math.max(0, clock.wall() - (this.#record?.at ?? -Infinity))
+    const since = this.#currentAt ?? (this.#record === undefined ? this.#startedAt : -Infinity)
+    return Math.round(Math.min(ageMs, clock.now() - since))
   }
 
   #stateOf (isCurrent: boolean, lagMs: number): BackupStats['state'] {
@@ -163,7 +170,7 @@ export class BackupSchedule implements ScheduledBackups {
     const record = this.#record
     if (record === undefined || record.isWithdrawn || !contains(record, this.init.version())) return false
     const isValid = this.#validRecord !== undefined
-    if (isValid) this.#currentAt = this.init.clock.wall()
+    if (isValid) this.#currentAt = this.init.clock.now()
     return isValid
   }
 
@@ -238,7 +245,7 @@ export class BackupSchedule implements ScheduledBackups {
     if (record?.maker !== self) return
     const isSame = record.basis === maker.basis()
     if (isSame && clock.now() < this.#auditAt) return
-    const exists = isSame && await maker.exists(record.path, signal)
+    const exists = isSame && await maker.exists(record, signal)
     this.#auditAt = clock.now() + AUDIT_MS
     const newest = this.#record ?? record
     if (!exists && newest.path === record.path) this.#record = { ...newest, serial: newest.serial + 1, isWithdrawn: true }
@@ -256,7 +263,7 @@ export class BackupSchedule implements ScheduledBackups {
       const old = this.#validRecord
       // Only the maker of a backup can promise an operator that the file is still there.
       const isKept = old !== undefined && contains(old, state) &&
-        (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old.path, signal)))
+        (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old, signal)))
       made = isKept ? undefined : await maker.make(signal)
       const next = { serial: (this.#record?.serial ?? 0) + 1, request: Math.max(request, this.#record?.request ?? 0) }
       if (made !== undefined) {

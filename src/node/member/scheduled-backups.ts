@@ -76,7 +76,7 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
       onProgress()
       const poolSettings = pool === undefined ? undefined : pool.settings() ?? {}
       const stream = backupStream({ namespace, keys, poolSettings, takeSnapshot: async () => ({ ...snapshot, close: () => {} }) })
-      const stored = await store.add(stream, { keys, signal, onProgress })
+      const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress })
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
       snapshot.close?.()
@@ -89,11 +89,9 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
     barrier: async signal => await operations.barrier({ timeoutMs: requestMs, signal }),
     make: async signal => await queue.run(make, signal),
     prune: async caller => {
-      await use(async (signal, onProgress) => await store.prune(namespace, clusterId, keep, { keys, signal, onProgress }), caller)
+      await use(async (signal, onActivity) => await store.prune(namespace, clusterId, keep, { keys, signal, onActivity }), caller)
     },
-    exists: async (path, caller) => {
-      return (await use(async signal => await store.list({ namespace, signal }), caller)).some(backup => store.locate(backup) === path)
-    },
+    exists: async (file, caller) => await use(async (signal, onActivity) => await store.has(namespace, file, { signal, onActivity }), caller),
     load: async () => {
       const stored = await open.storage.getStable(RECORD)
       if (stored === undefined) return undefined

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -68,6 +69,14 @@ describe('a backup store in a directory', () => {
     await expect(store.add(stream)).rejects.toThrow(/Name a directory, not a file/)
     expect(await stream.next()).toMatchObject({ done: true })
     await expect(store.list()).rejects.toThrow(BackupStoreError)
+  })
+
+  it('no longer has a backup that was cut short', async () => {
+    const backup = await add()
+    const file = { path: store.locate(backup), bytes: backup.bytes }
+    expect(await store.has(NS, file)).toBe(true)
+    await truncate(file.path, 10)
+    expect(await store.has(NS, file)).toBe(false)
   })
 
   it('notices a backup that was copied into the place of another', async () => {
@@ -169,6 +178,20 @@ describe('retention', () => {
     await truncate(store.locate(added[1]), 0)
     await expect(store.prune(NS, A, 1)).rejects.toThrow(BackupError)
     expect(await indexes()).toEqual([3, 2])
+  })
+
+  it('keeps the backup that was just added, although one of the same state has a later time', async () => {
+    await add({ createdAt: daysAgo(-1) })
+    const added = await add()
+    await store.prune(NS, A, 1)
+    expect(await store.list()).toContainEqual({ ...added, standing: 'current' })
+  })
+
+  it('shows activity between two deletions, so that a long pruning does not count as a hang', async () => {
+    for (const index of [1, 2, 3, 4]) await add({ index })
+    const left = new Set<number>()
+    await store.prune(NS, A, 1, { onActivity: () => left.add(readdirSync(join(root, `backups/raft/app/@${A}`)).length) })
+    expect([...left]).toEqual([4, 3, 2, 1])
   })
 
   it('removes the leftover of an interrupted write, but not a running write or a foreign file', async () => {

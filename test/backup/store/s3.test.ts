@@ -24,7 +24,8 @@ describe('the URL of a bucket', () => {
   it.each([
     's3://key:SECRET@bucket/a', 's3://key:a/SECRET@bucket', 's3://bucket?secret=SECRET', 's3://bucket?endpoint=http://key:SECRET@127.0.0.1',
     's3://bucket?endpoint=SECRET', 's3://bucket/../SECRET', 's3://bucket?region=a.SECRET/', 's3:/bucket', ' s3://bucket', 'gs://key:SECRET@bucket',
-    's3://bucket?endpoint=http://127.0.0.1&path-style=false', 's3://bucket?timeout=0', ''
+    's3://bucket?endpoint=http://127.0.0.1&path-style=false', 's3://bucket?timeout=0', '', 's3:bucket/SECRET', 's3//bucket', '"s3://bucket"',
+    's3:https://127.0.0.1/bucket', 'arn:aws:s3:::bucket', 's3://bucket/a&endpoint=http://127.0.0.1', 's3://bucket/a\r'
   ])('"%s" is refused, and not quoted', to => {
     expect(() => openBackupStore(to, { env: {} })).toThrow(InvalidArgumentError)
     expect(() => openBackupStore(to, { env: {} })).not.toThrow(/SECRET(?!_ACCESS)/)
@@ -47,6 +48,19 @@ it('credentials come from the variables, or from a profile of the shared file', 
   await expect(loadCredentials(inFile, 'other')).rejects.toThrow(/the profile "other" of .* has no AWS_ACCESS_KEY_ID/)
   await expect(loadCredentials({ ...inFile, AWS_ACCESS_KEY_ID: 'x' }, undefined)).rejects.toThrow(/environment has no AWS_SECRET_ACCESS_KEY/)
   await expect(loadCredentials({ HOME: home }, undefined)).rejects.toThrow(/No credentials for S3: cannot read .*\.aws/)
+})
+
+it.each([
+  ['quotation marks', '[ops]\naws_access_key_id = "a"\naws_secret_access_key = \'b\'\n'],
+  ['a comment in Latin-1', '# f\xfcr uns\n[ops]\naws_access_key_id = a\naws_secret_access_key = b\n'],
+  ['the heading of a config file', '[profile ops]\naws_access_key_id = a\naws_secret_access_key = b\n'],
+  ['colons', '[ops]\naws_access_key_id: a\naws_secret_access_key: b\n']
+])('a credentials file may have %s', async (_what, text) => {
+  const home = await mkdtemp(join(tmpdir(), 'raftmesh-home-'))
+  onTestFinished(async () => { await rm(home, { recursive: true }) })
+  const file = join(home, 'credentials')
+  await writeFile(file, text, 'latin1')
+  expect((await loadCredentials({ AWS_SHARED_CREDENTIALS_FILE: file }, 'ops')).keys).toEqual({ accessKeyId: 'a', secretAccessKey: 'b' })
 })
 
 it('XML text survives its entities', () => {

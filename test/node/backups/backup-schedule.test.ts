@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { pause } from '../../../src/base/async/signals.js'
 import { silentLog } from '../../../src/base/log.js'
 import { BackupSchedule } from '../../../src/node/backups/backup-schedule.js'
@@ -84,7 +84,7 @@ class Group {
         return { ...state, at, path, bytes: 1 }
       },
       prune: async () => { this.prunes++ },
-      exists: async path => !this.lostFiles.has(path),
+      exists: async ({ path }) => !this.lostFiles.has(path),
       load: async () => this.#disks.get(peer),
       save: async record => { this.#disks.set(peer, record) },
       warn: message => { this.warnings.push(message) }
@@ -100,6 +100,15 @@ describe('the schedule of backups', () => {
     expect(group.made.map(({ at }) => at - group.made[0].at)).toEqual([0, EVERY, 2 * EVERY, 3 * EVERY])
     expect(new Set(group.made.map(({ peer }) => peer)).size).toBe(1)
     expect([group.prunes, group.states]).toEqual([4, ['pending']])
+  })
+
+  it('reports overdue backups also after the clock was set back', async () => {
+    const group = await Group.start()
+    const wall = group.clock.wall.bind(group.clock)
+    vi.spyOn(group.clock, 'wall').mockImplementation(() => wall() - 100 * EVERY)
+    for (const peer of group.members) group.broken.add(peer)
+    await group.writeFor(4 * EVERY)
+    expect(group.states).toEqual(['overdue'])
   })
 
   it('sends nothing for an unchanged group, which stays current through elections', async () => {

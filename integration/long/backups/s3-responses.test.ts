@@ -1,0 +1,153 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
+import { buffer } from 'node:stream/consumers'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { openBackupStore } from '../../../src/backup/store/index.js'
+import { element } from '../../../src/backup/store/s3-xml.js'
+import { A, sampleBackup } from '../../../test/backup/store/sample-backups.js'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { BackupStore } from '../../../src/backup/store/index.js'
+
+const NS = '/raft/app'
+/** Chunks of a backup that needs two parts. */
+const TWO_PARTS = 40
+const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' }
+
+const refuse = (response: ServerResponse, status: number, code: string): true => {
+  response.writeHead(status).end(`<Error>${element('Code', code)}</Error>`)
+  return true
+}
+
+/** A bucket in memory, for the responses that AWS and other servers give and SeaweedFS does not. */
+class Bucket {
+  readonly objects = new Map<string, { data: Buffer, at: number }>()
+  /** Sees each request first, as "METHOD url". Returns true if it has responded. */
+  intercept = (_request: string, _response: ServerResponse): boolean => false
+  #parts: Buffer[] | undefined
+
+  async open (server: Server = createServer(), scheme = 'http'): Promise<BackupStore> {
+    server.on('request', (request, response) => { void this.#serve(request, response) })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => { server.close().closeAllConnections() })
+    return openBackupStore(`s3://bucket?endpoint=${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`, { env })
+  }
+
+  async #serve (request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+    const { method, url = '' } = request
+    const data = await buffer(request)
+    if (this.intercept(`${method} ${url}`, response)) return
+    const { pathname, searchParams: query } = new URL(url, 'http://127.0.0.1')
+    const key = decodeURIComponent(pathname.slice('/bucket/'.length))
+    if (key === '') return response.end(this.#listing())
+    if (query.has('uploads')) {
+      this.#parts = []
+      return response.end(element('UploadId', 'upload'))
+    }
+    if (query.has('uploadId')) {
+      if (this.#parts === undefined) return refuse(response, 404, 'NoSuchUpload')
+      if (method === 'POST') this.objects.set(key, { data: Buffer.concat(this.#parts), at: Date.now() })
+      if (method === 'PUT') this.#parts.push(data)
+      else this.#parts = undefined
+    } else if (method === 'PUT') this.objects.set(key, { data, at: Date.now() })
+    else if (method === 'DELETE') this.objects.delete(key)
+    else return this.objects.has(key) ? response.end(this.objects.get(key)?.data) : refuse(response, 404, 'NoSuchKey')
+    return response.end()
+  }
+
+  #listing (): string {
+    const entries = [...this.objects].map(([key, { data, at }]) => {
+      return element('Key', key) + element('Size', String(data.length)) + element('LastModified', new Date(at).toISOString())
+    })
+    return `<ListBucketResult>${entries.map(entry => `<Contents>${entry}</Contents>`).join('')}</ListBucketResult>`
+  }
+}
+
+const isCompletion = (request: string): boolean => /^POST .*uploadId/.test(request)
+
+describe('a backup store in a bucket', () => {
+  it('lists and keeps the backups of a replica, which gets no deletions', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    bucket.intercept = (request, response) => request.startsWith('DELETE') && response.writeHead(204).end().writableEnded
+    const first = await store.add(sampleBackup({ index: 1 }))
+    expect(await store.list()).toMatchObject([first])
+
+    bucket.intercept = () => false
+    for (const object of bucket.objects.values()) object.at -= 2 * 86_400_000
+    const second = await store.add(sampleBackup({ index: 2 }))
+    await store.prune(NS, A, 5)
+    expect([...bucket.objects.keys()]).toEqual([first.path, second.path])
+  })
+
+  it('keeps an upload whose completion has lost its response', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    let completions = 0
+    bucket.intercept = (request, response) => {
+      if (isCompletion(request) && ++completions === 1) response.destroy()
+      return false
+    }
+    const backup = await store.add(sampleBackup({ chunks: TWO_PARTS }))
+    expect([completions, await store.list()]).toMatchObject([2, [backup]])
+  })
+
+  it('repeats a completion that fails after the status 200, and shows activity while one takes long', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    let held: ServerResponse | undefined
+    let spaces = 0
+    bucket.intercept = (request, response) => {
+      if (!isCompletion(request) || held !== undefined) return false
+      held = response
+      response.write(' ')
+      return true
+    }
+    // The server goes on only when its last space was noticed.
+    const onActivity = (): void => {
+      if (held?.writableEnded !== false) return
+      if (++spaces < 5) held.write(' ')
+      else held.end('<Error><Code>InternalError</Code></Error>')
+    }
+    const backup = await store.add(sampleBackup({ chunks: TWO_PARTS }), { onActivity, signal: AbortSignal.timeout(20_000) })
+    expect([spaces, await store.list()]).toMatchObject([5, [backup]])
+  })
+
+  it('waits while the server asks for fewer requests', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    let requests = 0
+    bucket.intercept = (_request, response) => ++requests <= 4 && refuse(response, 503, 'SlowDown')
+    expect(await store.list()).toEqual([])
+  })
+
+  it('no longer has a backup whose bucket was deleted, but does not know while access is denied', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    const backup = await store.add(sampleBackup())
+    const file = { path: store.locate(backup), bytes: backup.bytes }
+    expect(await store.has(NS, file)).toBe(true)
+    bucket.intercept = (_request, response) => refuse(response, 403, 'AccessDenied')
+    await expect(store.has(NS, file)).rejects.toThrow(/AccessDenied/)
+    bucket.intercept = (_request, response) => refuse(response, 404, 'NoSuchBucket')
+    expect(await store.has(NS, file)).toBe(false)
+  })
+
+  it('says what to do about another region and an archived object', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    const backup = await store.add(sampleBackup())
+    bucket.intercept = (_request, response) => refuse(response.setHeader('x-amz-bucket-region', 'eu-west-1'), 301, 'PermanentRedirect')
+    await expect(store.list()).rejects.toThrow('set ?region=eu-west-1')
+    bucket.intercept = (_request, response) => refuse(response, 403, 'InvalidObjectState')
+    await expect(store.verify(backup)).rejects.toThrow(/is archived: restore it/)
+  })
+
+  it('refuses a certificate that it does not trust, and says what to do', async () => {
+    const [cert, key] = ['node.crt', 'node.key'].map(name => readFileSync(`test/fixtures/certificates/${name}`))
+    const store = await new Bucket().open(createTlsServer({ cert, key }), 'https')
+    await expect(store.list()).rejects.toThrow(/certificate that is not trusted .* NODE_EXTRA_CA_CERTS/)
+  })
+})
