@@ -159,6 +159,12 @@ describe('scheduled backups of a namespace', { timeout: 120_000 }, () => {
   })
 })
 
+it('a backup by hand has the settings of a tenant, also in a pool without scheduled backups', { timeout: 180_000 }, async () => {
+  await using pools = await PoolNodes.start(['a', 'b', 'c'], {})
+  const tenant = await pools.get('a').pool.open('anna', { preset: 'local' })
+  expect(await store.verify(await store.add(tenant.backup()))).toMatchObject({ poolSettings: { preset: 'local' } })
+})
+
 describe('scheduled backups of a pool', { timeout: 180_000 }, () => {
   it('cover all names on request, carry their settings, mark deletions, and report a broken target', async () => {
     await using pools = await PoolNodes.start(['a', 'b', 'c', 'd'], { backups: { to, every: '1h' } })

@@ -2,7 +2,6 @@ import { checkDuration, checkOptions, describe } from '../base/arguments.js'
 import { openBackupStore, resolveKeep } from '../backup/store/index.js'
 import { InvalidArgumentError } from '../errors.js'
 import type { BackupOptions, BackupStats } from './backup.js'
-import type { PoolNamespaceSettings } from './pool.js'
 import type { Retention } from '../backup/store/index.js'
 
 const EVERY = { min: 1_000, max: 365 * 24 * 60 * 60_000 }
@@ -11,13 +10,13 @@ const DEFAULT_KEEP = 24
 
 /** Key of an internal field of the option `backups`. Its value is an {@link InPool}. */
 export const IN_POOL = Symbol('in pool')
+/** Key of an internal option of `join` for a namespace of a pool. Its value returns the settings for the header of a backup. */
+export const POOL_SETTINGS = Symbol('pool settings')
 /** Key of an internal property of a member's handle. Its value is a {@link ScheduledBackups}, or undefined. */
 export const SCHEDULED_BACKUPS = Symbol('scheduled backups')
 
 /** The facts that a pool gives to the backups of one of its namespaces. */
 export interface InPool {
-  /** Returns the settings for the header of a backup. */
-  readonly settings: () => PoolNamespaceSettings | undefined
   /** Returns whether the directory names this group. The backups of any other would compete with those of the right one. */
   readonly isNamed: (clusterId: string) => boolean
 }

@@ -7,7 +7,7 @@ import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, che
 import { KeyRing } from '../crypto/index.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, MAX_REQUEST_MS, presets } from './presets.js'
-import { resolveBackupOptions } from './backup-options.js'
+import { POOL_SETTINGS, resolveBackupOptions } from './backup-options.js'
 import { checkAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
 import { FOR_POOL, POOL_RIGHTS } from './pool-rights.js'
@@ -70,6 +70,8 @@ export interface ResolvedJoinOptions {
   readonly keepsVotes?: boolean
   /** See {@link POOL_RIGHTS}. */
   readonly poolRights?: PoolRights
+  /** See {@link POOL_SETTINGS}. */
+  readonly poolSettings?: () => object
   /** See {@link BOOKKEEPING}. */
   readonly isBookkeeping?: BookkeepingTest
   /** Whether the program has set `bootstrap.timeout`. */
@@ -180,6 +182,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     ...(KEEP_OTHER_GROUP in options ? { keepsOtherGroup: true } : {}),
     ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
     ...(POOL_RIGHTS in options ? { poolRights: options[POOL_RIGHTS] as PoolRights } : {}),
+    ...(POOL_SETTINGS in options ? { poolSettings: options[POOL_SETTINGS] as () => object } : {}),
     ...(BOOKKEEPING in options ? { isBookkeeping: options[BOOKKEEPING] as BookkeepingTest } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),

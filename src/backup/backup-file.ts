@@ -27,7 +27,7 @@ export interface BackupHeader {
   readonly revision?: number | undefined
   /** ISO 8601. */
   readonly createdAt: string
-  /** The settings that a pool's directory has for the namespace. Only in the scheduled backups of a pool. */
+  /** The settings that a pool's directory has for the namespace. Absent outside a pool, and if an older member has served the backup. */
   readonly poolSettings?: object | undefined
   /** Id of the encryption key, and the salt for the key of this file, in hex. Absent if the namespace has no key. */
   readonly key?: { readonly id: string, readonly salt: string } | undefined

@@ -10,23 +10,35 @@ export interface SnapshotReader {
   /** Cluster id, in hex. */
   readonly clusterId: string
   readonly manifest: BackupManifest
+  readonly poolSettings?: BackupHeader['poolSettings']
   readonly chunk: (position: number) => Promise<Uint8Array>
   /** Round trip to the member in ms. Absent or 0 if it is near. */
   readonly roundTripMs?: number
   readonly close?: () => void
 }
 
+/** The facts about a snapshot that a member sends before its chunks. */
+type SnapshotFacts = Pick<SnapshotReader, 'clusterId' | 'manifest' | 'poolSettings'>
+
+export function encodeSnapshotFacts ({ clusterId, manifest, poolSettings }: SnapshotFacts): string {
+  return JSON.stringify({ ...manifest, clusterId, poolSettings })
+}
+
+export function decodeSnapshotFacts (text: string): SnapshotFacts {
+  const { clusterId, poolSettings, ...manifest } = JSON.parse(text) as BackupManifest & Omit<SnapshotFacts, 'manifest'>
+  return { clusterId, manifest, poolSettings }
+}
+
 export interface BackupInit {
   readonly namespace: string
   readonly keys: KeyRing | undefined
-  readonly poolSettings?: BackupHeader['poolSettings']
   /** Takes a snapshot that contains everything that was committed before the call. */
   readonly takeSnapshot: () => Promise<SnapshotReader>
 }
 
 /** Takes a backup of a namespace. Returns the file as a stream. */
-export async function * backupStream ({ namespace, keys, poolSettings, takeSnapshot }: BackupInit): AsyncGenerator<Uint8Array> {
-  const { clusterId, manifest, chunk, roundTripMs = 0, close } = await takeSnapshot()
+export async function * backupStream ({ namespace, keys, takeSnapshot }: BackupInit): AsyncGenerator<Uint8Array> {
+  const { clusterId, manifest, poolSettings, chunk, roundTripMs = 0, close } = await takeSnapshot()
   try {
     const first = manifest.chunks === 0 ? undefined : await chunk(0)
     const revision = first === undefined ? undefined : await revisionIn(first)

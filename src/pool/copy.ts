@@ -7,6 +7,7 @@ import { backupsOfCopy } from './host-backups.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
 import { KEEP_OTHER_GROUP, KEEP_VOTES } from '../api/options.js'
+import { POOL_SETTINGS } from '../api/backup-options.js'
 import { POOL_RIGHTS } from '../api/pool-rights.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import type { CopyCondition } from './copy-health.js'
@@ -188,7 +189,7 @@ export class Copy {
       ...state === 'ready' && !arriving.includes(this.init.ports.self) ? { [KEEP_OTHER_GROUP]: true } : {},
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
-      ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights },
+      ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights, [POOL_SETTINGS]: () => this.#assigned?.value.settings ?? {} },
       backups: backupsOfCopy(options.backups, () => this.#assigned?.value),
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,

@@ -31,7 +31,7 @@ export function backupsOfCopy (
   options: ResolvedBackupOptions | undefined, placement: () => Placement | undefined
 ): BackupOptions | undefined {
   if (options === undefined) return undefined
-  const pool: InPool = { settings: () => placement()?.settings, isNamed: clusterId => placement()?.id === clusterId }
+  const pool: InPool = { isNamed: clusterId => placement()?.id === clusterId }
   return { to: options.to, every: options.everyMs, keep: options.keep, ...{ [IN_POOL]: pool } }
 }
 

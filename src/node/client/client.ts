@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
-import { backupStream } from '../../backup/backup.js'
+import { backupStream, decodeSnapshotFacts } from '../../backup/backup.js'
 import { parseAddresses, peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
 import { ClientRequests } from './client-requests.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
@@ -39,7 +39,6 @@ import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { SessionInit } from '../handle/session.js'
 import type { Action, ClientInit, ClientRequestOptions, Read } from './client-requests.js'
-import type { BackupManifest } from '../../backup/backup-file.js'
 import type { SnapshotReader } from '../../backup/backup.js'
 import type { Readiness } from '../../formation/index.js'
 import type { PeerInfo, Response, SnapshotPart } from '../../wire/index.js'
@@ -254,9 +253,9 @@ export class Client extends KvHandle implements ClientApi {
         { signal: options?.signal, at, waitMs: id === undefined ? SNAPSHOT_MS : 0 })
     }
     const { part: { manifest: text }, peer } = await read(0)
-    const { clusterId, ...manifest } = readable('a snapshot', () => JSON.parse(text) as BackupManifest & { clusterId: string })
+    const facts = readable('a snapshot', () => decodeSnapshotFacts(text))
     const roundTripMs = this.init.port.roundTripMs?.(peer) ?? 0
-    return { clusterId, manifest, roundTripMs, chunk: async position => (await read(position, manifest.id, peer)).part.data }
+    return { ...facts, roundTripMs, chunk: async position => (await read(position, facts.manifest.id, peer)).part.data }
   }
 
   /** Returns the changes of members. `at`: the only member that is asked. */

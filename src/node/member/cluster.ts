@@ -208,11 +208,11 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
     warnOfIgnored(options, 'backup')
-    const { namespace, host: { snapshots, options: { keys } } } = this
+    const { namespace, host: { snapshots, options: { keys, poolSettings } } } = this
     const takeSnapshot = async (): Promise<SnapshotReader> => {
       if (this.#isStarting && !this.#member.isDirectoryLost) await this.#whenStarted(options)
       const limits = this.#member.isDirectoryLost ? { signal: options?.signal } : this.#requestOptions(options)
-      return await snapshots.take({ ...limits, timeoutMs: SNAPSHOT_MS })
+      return { ...await snapshots.take({ ...limits, timeoutMs: SNAPSHOT_MS }), poolSettings: poolSettings?.() }
     }
     return backupStream({ namespace, keys, takeSnapshot })
   }

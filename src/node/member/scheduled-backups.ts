@@ -74,8 +74,8 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
     const settings = versionOf(open).settings === before ? before : ''
     try {
       onProgress()
-      const poolSettings = pool === undefined ? undefined : pool.settings() ?? {}
-      const stream = backupStream({ namespace, keys, poolSettings, takeSnapshot: async () => ({ ...snapshot, close: () => {} }) })
+      const poolSettings = parts.options.poolSettings?.()
+      const stream = backupStream({ namespace, keys, takeSnapshot: async () => ({ ...snapshot, poolSettings, close: () => {} }) })
       const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress })
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
@@ -91,7 +91,9 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
     prune: async caller => {
       await use(async (signal, onActivity) => await store.prune(namespace, clusterId, keep, { keys, signal, onActivity }), caller)
     },
-    exists: async (file, caller) => await use(async (signal, onActivity) => await store.has(namespace, file, { signal, onActivity }), caller),
+    exists: async (file, caller) => {
+      return await use(async (signal, onActivity) => await store.has(namespace, file, { signal, onActivity }), caller)
+    },
     load: async () => {
       const stored = await open.storage.getStable(RECORD)
       if (stored === undefined) return undefined

@@ -1,6 +1,7 @@
 import {
   InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
+import { encodeSnapshotFacts } from '../../../backup/backup.js'
 import { equalBytes } from '../../../base/bytes.js'
 import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
 import { guestError } from '../member-state.js'
@@ -411,11 +412,12 @@ const changePolicy: Handler<NonNullable<Request['changePolicy']>> = async (host,
 }
 
 /** For a backup. It contains everything, also the secrets of sessions, so it needs the right to everything. */
-const readSnapshot: Handler<NonNullable<Request['readSnapshot']>> = async ({ snapshots, membership }, { id, chunk }, options, { by }) => {
+const readSnapshot: Handler<NonNullable<Request['readSnapshot']>> = async (host, { id, chunk }, options, { by }) => {
+  const { snapshots, membership } = host
   membership.access.checkAdmin(by, 'take a backup')
   if (id !== undefined) return { snapshotPart: { manifest: '', data: await snapshots.chunk(id, chunk) as Uint8Array<ArrayBuffer> } }
-  const { clusterId, manifest } = await snapshots.take(options)
-  return { snapshotPart: { manifest: JSON.stringify({ ...manifest, clusterId }), data: new Uint8Array(0) } }
+  const manifest = encodeSnapshotFacts({ ...await snapshots.take(options), poolSettings: host.options.poolSettings?.() })
+  return { snapshotPart: { manifest, data: new Uint8Array(0) } }
 }
 
 const readPolicy: Handler<unknown> = async ({ member, membership }, _body, options, { by }) => {

@@ -1,3 +1,4 @@
+import { decodeSnapshotFacts } from '../../../backup/backup.js'
 import { hex } from '../../../base/bytes.js'
 import { messageOf, UnavailableError } from '../../../errors.js'
 import { peerIdOf, peerOf } from '../../../wire/index.js'
@@ -7,7 +8,6 @@ import { describeSnapshot } from './describe-snapshot.js'
 import type { MemberParts } from './member-parts.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
-import type { BackupManifest } from '../../../backup/backup-file.js'
 import type { Log } from '../../../base/log.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { MemorySnapshot } from '../../../storage/group/memory-snapshot.js'
@@ -73,7 +73,7 @@ export class Salvage {
     }
     try {
       const { manifest: text } = await read({ chunk: 0 }, timeoutMs)
-      const { clusterId, ...manifest } = JSON.parse(text) as BackupManifest & { clusterId: string }
+      const { clusterId, manifest } = decodeSnapshotFacts(text)
       return { clusterId, manifest, chunk: async chunk => (await read({ chunk, id: manifest.id }, CHUNK_MS)).data }
     } catch (error) {
       signal?.throwIfAborted()
