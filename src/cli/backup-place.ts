@@ -4,7 +4,7 @@ import { systemClock } from '../base/async/clock.js'
 import { BackupError, InvalidArgumentError } from '../errors.js'
 import { toJson } from './output.js'
 import { UsageError } from './usage-error.js'
-import type { BackupFilter, BackupProgress, BackupStore, StoredBackup } from '../backup/store/index.js'
+import type { BackupFilter, BackupProgress, BackupStore } from '../backup/store/index.js'
 import type { OptionSpec, Parsed, RunContext } from './command.js'
 import type { Output } from './output.js'
 
@@ -53,9 +53,6 @@ export async function readBackupFile (file: string, parsed: Parsed, { signal, ou
   }
   return pieces()
 }
-
-/** Returns the name that `--backup` takes. */
-export const nameOf = ({ path }: StoredBackup): string => path.slice(path.lastIndexOf('/') + 1)
 
 /** Returns the choice of `--cluster` and `--backup`. */
 export function backupFilter (parsed: Parsed): BackupFilter {

@@ -74,7 +74,7 @@ export class BackupRequest {
     }
     const number = await this.#ask(makers, signal)
     if (this.#open === undefined) {
-      this.#open = new Set([...placements].flatMap(([name, { value }]) => value.state === 'ready' ? name : []))
+      this.#open = new Set([...placements].flatMap(([name, { value }]) => value.state === 'ready' || value.state === 'restoring' ? name : []))
       this.#total = this.#open.size
     }
     const failures: Array<[string, string]> = []
@@ -85,6 +85,7 @@ export class BackupRequest {
       const isGone = state === 'deleted' || state === 'deleting'
       if (isGone) this.#total--
       if (isGone || fresh.some(({ failure }) => failure === undefined)) this.#open.delete(name)
+      else if (state === 'restoring') failures.push([name, 'it is being restored'])
       else if (fresh.length === answers.length) failures.push([name, fresh.at(0)?.failure ?? 'none of its nodes that are up makes backups'])
     }
     return failures

@@ -1,6 +1,6 @@
 import { mkdtemp, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { openBackupStore } from '../../src/backup/store/index.js'
 import { PoolAdmin } from '../../src/pool/admin.js'
@@ -101,6 +101,14 @@ describe('the restore of a name with one backup', () => {
     path = join(from, (await openBackupStore(from).add(sampleBackup({ namespace, clusterId: A, index: 100 }))).path)
   })
   afterEach(async () => { await rm(from, { recursive: true }) })
+
+  it('names a damaged backup, and the one before it', async () => {
+    const newer = await openBackupStore(from).add(sampleBackup({ namespace, clusterId: A, index: 200 }))
+    await truncate(join(from, newer.path), 10)
+    const [{ error }] = await restorerOf(directoryWith(undefined)).restoreAll({ from }) as Array<{ error: Error }>
+    expect(error.message).toContain(newer.path)
+    expect(error.message).toContain(`--backup ${basename(path)}`)
+  })
 
   it.each(['damaged', 'one of two rivals'])('leaves markers if the name is only reserved and is deleted: the backup is %s', async how => {
     if (how === 'damaged') await truncate(path, 10)

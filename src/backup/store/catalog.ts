@@ -1,3 +1,4 @@
+import { BackupError } from '../../errors.js'
 import { parsePath } from './layout.js'
 import type { BackupName } from './layout.js'
 import type { TargetFile } from './target.js'
@@ -94,3 +95,15 @@ function replaces (successor: Group, old: Group): boolean {
 
 /** A recovered group goes on with the log of the old one, so only its revision jumps. */
 const positionOf = ({ index, revision = 0 }: StoredBackup): number => Math.max(index, revision)
+
+/** Returns the name by which a person chooses a backup. */
+export const nameOf = ({ path }: Pick<StoredBackup, 'path'>): string => path.slice(path.lastIndexOf('/') + 1)
+
+/** Adds to the error of a damaged backup where that is, and which of `all` came before it. Returns other errors as they are. */
+export function withEarlierBackup (error: unknown, where: string, backup: StoredBackup, all: readonly StoredBackup[]): unknown {
+  if (!(error instanceof BackupError)) return error
+  const own = all.filter(({ clusterId }) => clusterId === backup.clusterId)
+  const older = own.at(own.findIndex(({ path }) => path === backup.path) + 1)
+  const advice = older === undefined ? '' : `. To restore the backup before it, of ${older.createdAt}, pass --backup ${nameOf(older)}`
+  return new BackupError(`Cannot restore ${where}. ${error.message}${advice}`, { cause: error })
+}

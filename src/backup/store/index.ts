@@ -6,6 +6,7 @@ import { parseBucketUrl } from './s3-address.js'
 import { S3Target } from './s3-target.js'
 
 export { BackupStore, chooseBackup, chooseGroup, matchingBackups } from './backup-store.js'
+export { withEarlierBackup } from './catalog.js'
 export { resolveKeep } from './retention.js'
 export type { BackupChoice, BackupFilter, BackupProgress, BackupProgressOptions, BackupSelection } from './backup-store.js'
 export type { BackupStanding, ListedBackup, NamespaceBackups, StoredBackup } from './catalog.js'

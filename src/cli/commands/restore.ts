@@ -1,8 +1,5 @@
-import { BackupError } from '../../errors.js'
 import { checkNamespace } from '../../api/validate.js'
-import {
-  backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, nameOf, noBackup, readBackupFile
-} from '../backup-place.js'
+import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, noBackup, readBackupFile } from '../backup-place.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson, warningLine } from '../output.js'
@@ -38,7 +35,7 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
 
 /** A damaged backup is not replaced by an older one, because only the operator can accept the loss of the writes between them. */
 async function restoreStored (source: string, restore: Restore, parsed: Parsed, { signal, output }: RunContext): Promise<Restored> {
-  const { chooseBackup } = await import('../../backup/store/index.js')
+  const { chooseBackup, withEarlierBackup } = await import('../../backup/store/index.js')
   const json = parsed.flag('json')
   const store = await backupStoreOf(parsed, 'from')
   const all = await store.list({ namespace: source, signal })
@@ -51,10 +48,7 @@ async function restoreStored (source: string, restore: Restore, parsed: Parsed, 
   try {
     return await restore(store.read(backup, { signal, onProgress: backupProgress(output, json, source) }))
   } catch (error) {
-    if (!(error instanceof BackupError)) throw error
-    const older = own.at(own.findIndex(({ path }) => path === backup.path) + 1)
-    const advice = older === undefined ? '' : `. To restore the backup before it, of ${older.createdAt}, pass --backup ${nameOf(older)}`
-    throw new BackupError(`Cannot restore ${store.locate(backup)}. ${error.message}${advice}`, { cause: error })
+    throw withEarlierBackup(error, store.locate(backup), backup, all)
   }
 }
 

@@ -1,7 +1,6 @@
 import { BackupError, EncryptionKeyError } from '../../errors.js'
-import {
-  backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, nameOf, noBackup, readBackupFile
-} from '../backup-place.js'
+import { nameOf } from '../../backup/store/catalog.js'
+import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, noBackup, readBackupFile } from '../backup-place.js'
 import { keyRing } from '../key-file.js'
 import { errorText, printLines, table, toJson, warningLine } from '../output.js'
 import { keyFile, reach } from '../shared-options.js'

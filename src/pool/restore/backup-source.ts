@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/backup-file.js'
-import { chooseBackup, openBackupStore } from '../../backup/store/index.js'
+import { chooseBackup, openBackupStore, withEarlierBackup } from '../../backup/store/index.js'
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import type { Placement } from '../directory.js'
@@ -20,10 +20,13 @@ export interface BackupSource {
   readonly listed?: ListedBackup
   readonly bytes?: number
   readonly read: () => AsyncIterable<Uint8Array>
+  /** Adds to the error of a damaged backup which one it is, and which one came before it. */
+  readonly explain?: (error: unknown) => unknown
 }
 
-export function storedSource (store: BackupStore, listed: ListedBackup, signal: AbortSignal | undefined): BackupSource {
-  return { listed, bytes: listed.bytes, read: () => store.read(listed, { signal }) }
+export function storedSource (store: BackupStore, listed: ListedBackup, all: readonly ListedBackup[], signal?: AbortSignal): BackupSource {
+  const explain = (error: unknown): unknown => withEarlierBackup(error, store.locate(listed), listed, all)
+  return { listed, bytes: listed.bytes, read: () => store.read(listed, { signal }), explain }
 }
 
 /**
@@ -49,7 +52,7 @@ export async function findSource (namespace: string, { from, backup, clusterId, 
     const store = openBackupStore(from)
     const all = await store.list({ namespace, signal })
     const listed = chooseBackup(all, { clusterId, name: backup })
-    if (listed !== undefined) return storedSource(store, listed, signal)
+    if (listed !== undefined) return storedSource(store, listed, all, signal)
     const which = backup ?? clusterId
     throw new NotFoundError(`${store.location} has no backup ${which === undefined ? '' : `"${which}" `}of ${namespace}: ` +
       'check the path. "raftmesh backup ls" lists the backups')
@@ -92,7 +95,7 @@ export async function openSource (source: BackupSource, keys: KeyRing | undefine
     return { header, pieces: inPieces(header.key === undefined && keys !== undefined ? sealed() : whole()), [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()
-    throw error
+    throw source.explain?.(error) ?? error
   }
 }
 

@@ -139,7 +139,7 @@ export class PoolRestorer {
     const backups = hasRivals ? withoutNewcomer(stored.backups, (await adopter.placement(name))?.value) : stored.backups
     let source: BackupSource
     try {
-      source = storedSource(store, chooseGroup(backups)[0], options.signal)
+      source = storedSource(store, chooseGroup(backups)[0], backups, options.signal)
     } catch (error) {
       if (!isNamed && (await adopter.placement(name))?.value.adopted?.origin !== undefined) return skip
       await adopter.reserve(name, [...new Set(backups.map(({ clusterId }) => clusterId))])
@@ -186,7 +186,7 @@ export class PoolRestorer {
     }
     await this.#orAbandon(adopter, begun, options, async () => {
       const settings = header.poolSettings === undefined ? undefined : checkSettings(header.poolSettings)
-      await adopter.send(begun, counted(), { origin, settings })
+      await adopter.send(begun, counted(), { origin, settings }).catch((error: unknown) => { throw source.explain?.(error) ?? error })
     })
     await this.#finish(adopter, begun, bytes, options)
     return { name, clusterId: id, backup: origin }
