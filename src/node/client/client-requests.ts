@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { fromString } from 'uint8arrays/from-string'
 import {
   asError, BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, NotLeaderError, RaftMeshError,
-  UnavailableError, UnknownNamespaceError
+  StoreCorruptError, StoreIOError, UnavailableError, UnknownNamespaceError
 } from '../../errors.js'
 import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
@@ -406,6 +406,6 @@ export class ClientRequests {
 
 /** Whether the error means that the peer itself cannot serve requests now. */
 function isFailure (error: RaftMeshError): boolean {
-  const kinds = [RequestLostError, NoLeaderError, UnavailableError, EncryptionKeyError]
+  const kinds = [RequestLostError, NoLeaderError, UnavailableError, EncryptionKeyError, StoreCorruptError, StoreIOError]
   return kinds.some(kind => error instanceof kind) || error.name === 'ClosedError' || error.outcome === 'unknown'
 }

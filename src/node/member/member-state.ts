@@ -87,6 +87,7 @@ export class MemberState {
   }
 
   get clusterId (): string | undefined { return this.groupId === undefined ? undefined : hex(this.groupId) }
+  get failure (): Error | undefined { return this.#failure }
   get isForming (): boolean { return this.#state === 'forming' }
 
   /** Whether this node is not a member yet, or not any more, and follows no leader. The members then serve its callers. */

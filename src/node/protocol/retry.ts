@@ -123,6 +123,9 @@ export class NoPeerError extends UnavailableError { static override readonly nam
 /** This member hears no leader. Another member must serve the request, so it must not be repeated here. */
 export class CutOffError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
 
+/** This member has failed before the request came. `cause` is its failure, whose own outcome may be unknown. */
+export class FailedMemberError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
+
 /** This node is not a member now. The other members must serve the request. */
 export class NotMemberError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
 

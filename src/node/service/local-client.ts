@@ -1,5 +1,6 @@
 import { NotAuthorizedError } from '../../errors.js'
 import { Client } from '../client/client.js'
+import { FailedMemberError } from '../protocol/retry.js'
 import { resolveClientOptions } from '../../api/options.js'
 import { copyResponseBytes } from '../../wire/index.js'
 import type { ClientInit, PeerFinder } from '../client/client-requests.js'
@@ -30,7 +31,14 @@ export function makeLocalClient ({ node, principal, serve, namespace, clusterId,
     onClose,
     options: resolveClientOptions({ timeouts: { request: REQUEST_MS, attempt: REQUEST_MS } }),
     port: {
-      request: async (_peer, body, { signal }) => copyResponseBytes({ id: 0, ...await serve(body, { peer: principal, signal }) })
+      request: async (_peer, body, { signal }) => {
+        try {
+          return copyResponseBytes({ id: 0, ...await serve(body, { peer: principal, signal }) })
+        } catch (error) {
+          // There is no other member to ask.
+          throw error instanceof FailedMemberError ? error.cause : error
+        }
+      }
     },
     self: node.self.toString(),
     isLocal: true,

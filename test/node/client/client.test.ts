@@ -1,7 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
-import { BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
+import { BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, StoreCorruptError, StoreIOError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
 import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
@@ -70,6 +70,15 @@ async function run<T> (clock: ManualClock, promise: Promise<T>): Promise<T> {
   if (!done) throw new Error('nothing after 40 s')
   return await promise
 }
+
+describe('a client whose member cannot read its data', () => {
+  it.each([new StoreCorruptError('damaged'), new StoreIOError('unreadable')])('goes to another member after %o', async error => {
+    const { clock, client, asked } = setup(new Map<PeerId, Answer[]>([[a, [written(6), error]], [b, [written(7)]]]))
+    await run(clock, client.set('k', 'v'))
+    await run(clock, client.set('k', 'v'))
+    expect(asked.map(({ peer }) => peer)).toEqual([a, a, b])
+  })
+})
 
 describe('a client with an access token', () => {
   const state = (commandSet: number): Response => ({ id: 1, stats: { json: JSON.stringify({ commandSet }) } })

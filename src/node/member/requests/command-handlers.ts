@@ -1,5 +1,5 @@
 import {
-  InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
+  InvalidArgumentError, NamespaceDeletedError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
 import { encodeSnapshotFacts } from '../../../backup/backup.js'
 import { equalBytes } from '../../../base/bytes.js'
@@ -18,6 +18,7 @@ import { mayRelay } from '../../protocol/leader-call.js'
 import { decodeQuery, encodeResponse } from '../../protocol/query-codec.js'
 import { bothRefused, partitionInTurns } from '../../protocol/refused-items.js'
 import { MAX_TIMEOUT_MS } from '../../protocol/requests.js'
+import { FailedMemberError } from '../../protocol/retry.js'
 import { encodeBundle } from '../../../machine/index.js'
 import { memberId } from '../../../wire/index.js'
 import { checkWrite, fitResults } from './write-checks.js'
@@ -178,6 +179,10 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
   }
   if (request.groupHealth !== undefined) return groupHealth(host, request.groupHealth, sender)
   if (request.readSnapshot !== undefined && member.isDirectoryLost) return await readSnapshot(host, request.readSnapshot, options, sender)
+  const { failure } = member
+  if (failure !== undefined && !(failure instanceof NamespaceDeletedError)) {
+    throw new FailedMemberError(`${member.namespace} has failed on this node (${failure.message}): ask another member`, { cause: failure })
+  }
   member.checkOpen()
   if (request.leave !== undefined) return await leave(host, request.leave, options, sender)
   if (request.ready?.group === false) return await ready(host, request.ready, options, sender)

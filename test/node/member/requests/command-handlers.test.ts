@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { BusyError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotAuthorizedError, TooLargeError, UnavailableError, UnknownNamespaceError } from '../../../../src/errors.js'
+import { BusyError, ForeignClusterError, GroupFailedError, InvalidArgumentError, NoLeaderError, NotAuthorizedError, StorePoisonedError, TooLargeError, UnavailableError, UnknownNamespaceError } from '../../../../src/errors.js'
 import { Access } from '../../../../src/node/access/access.js'
 import { emptyPolicy, encodePolicy, EVERYBODY, setRole } from '../../../../src/node/access/policy.js'
 import { handleRequest } from '../../../../src/node/member/requests/command-handlers.js'
@@ -86,6 +86,12 @@ describe('handleRequest', () => {
     await expect(handleRequest(undefined, request({ barrier: {} }), asker)).rejects.toThrow(UnknownNamespaceError)
     await expect(handleRequest(fake({ membership: { isReady: false } }).host, request({ barrier: {} }), asker)).rejects.toThrow(UnavailableError)
     await expect(handleRequest(fake().host, request({}), asker)).rejects.toThrow(InvalidArgumentError)
+  })
+
+  it.each([new StorePoisonedError('no disk'), new GroupFailedError('no disk')])('refuses a write with a known outcome after %o', async failure => {
+    const member = { failure, checkOpen: () => { throw failure } }
+    const refusal = handleRequest(fake({ member }).host, request({ propose: { command: encode(toSet('k', 'v')), kv: true } }), asker)
+    await expect(refusal).rejects.toMatchObject({ name: 'UnavailableError', outcome: 'refused', message: expect.stringContaining('no disk') })
   })
 
   it("ends a long poll with the signal of its sender, which a peer's request has as a getter", async () => {
