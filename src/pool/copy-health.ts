@@ -4,6 +4,8 @@ import type { Clock } from '../base/async/clock.js'
 
 /** A copy that has failed counts again once it has worked for this long, in ms. One that fails at each join would come and go otherwise. */
 const RECOVERED_MS = 3_000
+/** Longest pause between two looks that counts, in ms. In a longer one, the node was suspended or did not reach the directory. */
+const MAX_STEP_MS = 1_000
 
 export interface CopyCondition {
   /** Why the copy does not work. Undefined if it does, or is still arriving. */
@@ -23,8 +25,9 @@ export type WatchedMember = Pick<Cluster, 'state'> & {
 export class CopyHealth {
   #failure: string | undefined
   #failedAt = -Infinity
+  #lookedAt = 0
   /** The highest values since the copy began to wait. A transfer that starts again and again makes no progress. */
-  #progress: { readonly index: number, readonly snapshot: number, readonly at: number } | undefined
+  #progress: { readonly index: number, readonly snapshot: number, readonly waitedMs: number } | undefined
 
   constructor (private readonly clock: Pick<Clock, 'now'>, private readonly self: string) {}
 
@@ -43,6 +46,8 @@ export class CopyHealth {
     // A member with damaged data is `joining` while it repairs itself.
     const stats = isArriving || this.#failure !== undefined || state === 'joining' ? member?.stats() : undefined
     const now = this.clock.now()
+    const stepMs = Math.min(now - this.#lookedAt, MAX_STEP_MS)
+    this.#lookedAt = now
     if (stats?.damage !== undefined) this.failed(stats.damage)
     const votes = state !== 'failed' && state !== 'closed' && stats?.configuration.voters.some(voter => voter.startsWith(`${this.self}.`))
     const isCalm = now - this.#failedAt >= RECOVERED_MS
@@ -56,8 +61,8 @@ export class CopyHealth {
     const snapshot = stats?.snapshotProgress ?? 0
     const before = this.#progress
     const progress = this.#progress = before === undefined || index > before.index
-      ? { index, snapshot, at: now }
-      : snapshot > before.snapshot ? { ...before, snapshot, at: now } : before
-    return { failure: this.#failure, isStuck: now - progress.at >= patienceMs }
+      ? { index, snapshot, waitedMs: 0 }
+      : snapshot > before.snapshot ? { ...before, snapshot, waitedMs: 0 } : { ...before, waitedMs: before.waitedMs + stepMs }
+    return { failure: this.#failure, isStuck: progress.waitedMs >= patienceMs }
   }
 }

@@ -25,6 +25,8 @@ export const HOSTED = 'hosted/'
 const WAIT_MS = 1_000
 /** Pause until a change of members is committed, in ms. No event says so on every member. */
 const COMMIT_MS = 20
+/** Pause until a node that is no member yet connects to the others again, in ms. */
+const REACH_MS = 5_000
 /** How long a new group waits for the votes of all its nodes before a majority makes it ready, in ms. */
 const ALL_VOTES_MS = 3_000
 /** A copy without progress is given up after this time, in ms. A node that is only busy must not lose its moves. */
@@ -55,6 +57,7 @@ export class Copy {
   #remembered: string | undefined
   #cluster: Cluster | undefined
   #joinedAt = 0
+  #reachedAt = -Infinity
 
   constructor (private readonly init: CopyInit, readonly name: string) {
     this.#namespace = init.directory.namespaceOf(name)
@@ -131,7 +134,10 @@ export class Copy {
       if (placement.id === undefined) return placement.nodes[0] === self ? await this.#found(assigned, signal) : Infinity
       await this.#remember(placement)
       const cluster = await this.#join(placement, signal)
-      return Math.min(await this.#lead(assigned, cluster, signal), await this.adoption.reportBackup(cluster, signal))
+      const isOutside = assigned.revision !== 0 && ['forming', 'joining'].includes(cluster.state())
+      if (isOutside) this.#reach(placement.nodes, signal)
+      const leadMs = await this.#lead(assigned, cluster, signal)
+      return Math.min(leadMs, await this.adoption.reportBackup(cluster, signal), isOutside ? REACH_MS : Infinity)
     } catch (error) {
       if (error instanceof ForeignClusterError && this.#cluster === undefined) {
         await this.adoption.reportStray(assigned, error, signal)
@@ -209,7 +215,9 @@ export class Copy {
 
   /** Connects to the other nodes, because the namespaces of a pool are not in the DHT. */
   #reach (peers: readonly string[], signal: AbortSignal): void {
-    const { ports: { self, reach, log }, directory } = this.init
+    const { ports: { self, reach, log, clock }, directory } = this.init
+    if (clock.now() - this.#reachedAt < REACH_MS / 2) return
+    this.#reachedAt = clock.now()
     for (const peer of without(peers, [self])) {
       directory.read<NodeRecord>(NODES + peer, { signal })
         .then(async record => await reach(peer, record?.value.addresses ?? [], { signal }))
@@ -237,8 +245,8 @@ export class Copy {
     }
     const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
     const removed = (cluster.policy().removed ?? []).filter(peer => !rights.isBanned(peer))
-    const learners = peers(false)
-    const members = { leader: self, voters: peers(true), learners, removed, short: learners.filter(this.init.ports.isShortOfSpace) }
+    const [voters, learners] = [peers(true), peers(false)]
+    const members = { leader: self, voters, learners, removed, short: [...voters, ...learners].filter(this.init.ports.isShortOfSpace) }
     const step = nextStep(assigned.value, members, this.init.replicas(), this.init.ports.clock.now() - this.#joinedAt >= ALL_VOTES_MS)
     if (step.type === 'done') return Infinity
     if (step.type === 'wait') return WAIT_MS

@@ -1,11 +1,12 @@
-import { ConflictError, UnavailableError } from '../errors.js'
+import { ConflictError, DiskFullError, UnavailableError } from '../errors.js'
 import { pause, LinkedSignal } from '../base/async/signals.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { logFailure } from '../base/log.js'
 import { revokeSoon } from '../recipes/lock/ticket.js'
+import { isTransient } from '../recipes/shared/waiting.js'
 import { FOUNDING, unexpectedPiece } from './copy-adoption.js'
 import { Copy, HOSTED } from './copy.js'
-import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS } from './directory.js'
+import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS, unchanged } from './directory.js'
 import { follow } from './follow.js'
 import { Guard } from './guard.js'
 import { HostBackups } from './host-backups.js'
@@ -117,20 +118,35 @@ export class Host {
     })
     const present = (value: string): TxnOperation => ({ type: 'set', key: PRESENCE + self, value, lease: lease.id })
     try {
-      let reported = look()
+      let reported: string | undefined = look()
       await directory.changeNode(self, before => this.#record(before), { signal, also: [present(reported)] })
       for (;;) {
         await pause(clock, REPORT_MS, signal)
         if (!this.#report.mayPlan()) this.#resign()
         if (this.#report.failure() !== undefined) return 0
         const value = look()
-        if (value !== reported) await client.txn({ then: [present(reported = value)] }, { signal })
+        if (value !== reported) reported = await this.#update(present(value), signal) ? value : undefined
       }
     } catch (error) {
       if (!lease.signal.aborted) throw error
       return 0
     } finally {
       await revokeSoon(this.init.ports, lease)
+    }
+  }
+
+  /** Resolves with false if the presence may have another value. It stays then, because a node without one counts as down. */
+  async #update (presence: TxnOperation, signal: AbortSignal): Promise<boolean> {
+    const { ports: { self, log }, client, directory } = this.init
+    const key = PRESENCE + self
+    try {
+      // An earlier update whose response was lost must not overwrite this one.
+      const compare = [unchanged(key, await directory.read(key, { signal }))]
+      return (await client.txn({ compare, then: [presence] }, { signal })).succeeded
+    } catch (error) {
+      if (signal.aborted || !(isTransient(error) || error instanceof DiskFullError)) throw error
+      log('the presence in %s is updated later: %s', directory.pool, error.message)
+      return false
     }
   }
 

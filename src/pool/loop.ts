@@ -1,4 +1,4 @@
-import { MembershipError, NamespaceDeletedError } from '../errors.js'
+import { MembershipError, messageOf, NamespaceDeletedError, StorePoisonedError } from '../errors.js'
 import { Backoff } from '../base/async/backoff.js'
 import { Repeater } from '../base/async/repeater.js'
 import { logFailure } from '../base/log.js'
@@ -23,8 +23,10 @@ export function loop (
     } catch (error) {
       if (stopping.aborted) throw error
       // Elections and changes of members that get in each other's way are normal. A destroyed directory is about to end the pool.
-      const isExpected = isTransient(error) || error instanceof MembershipError || error instanceof NamespaceDeletedError
-      if (isExpected) log('%s is tried again: %s', what, error.message)
+      // The node itself reports the failure of its store, once.
+      const isExpected = isTransient(error) ||
+        [MembershipError, NamespaceDeletedError, StorePoisonedError].some(kind => error instanceof kind)
+      if (isExpected) log('%s is tried again: %s', what, messageOf(error))
       else logFailure(log, { kind: 'group', source: what, message: 'a task of the pool has failed, and is tried again', error })
       return backoff.next()
     }

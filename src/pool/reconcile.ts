@@ -9,7 +9,7 @@ export interface GroupMembers {
   readonly learners: readonly string[]
   /** Peers that were removed, and cannot join until they are invited. */
   readonly removed: readonly string[]
-  /** Learners that are short of disk space. */
+  /** Members that are short of disk space. */
   readonly short?: readonly string[]
 }
 
@@ -43,15 +43,17 @@ export function nextStep (
   const unfit = state === 'ready' ? awaited.filter(peer => short.includes(peer)) : []
   const learner = without(awaited.length > 0 ? awaited : waiting, unfit).find(peer => learners.includes(peer))
   const old = others.find(peer => voters.includes(peer))
+  // An heir that is short of space may hand the group back before it has made the change.
+  const mayHandOver = voting.length > 0 && (short.includes(leader) || !voting.some(peer => short.includes(peer)))
   if (learner !== undefined && old !== undefined) {
-    return old === leader && voting.length > 0 ? { type: 'hand-over' } : { type: 'replace', old, peer: learner }
+    return old === leader && mayHandOver ? { type: 'hand-over' } : { type: 'replace', old, peer: learner }
   }
   // The steward would give this vote too, but only after some seconds.
   if (learner !== undefined) return { type: 'promote', peer: learner }
   const excluded = waiting.find(peer => removed.includes(peer))
   if (excluded !== undefined) return { type: 'invite', peer: excluded }
   if (waiting.length > 0 || state !== 'ready') return { type: 'wait' }
-  if (others.includes(leader)) return { type: 'hand-over' }
+  if (others.includes(leader) && mayHandOver) return { type: 'hand-over' }
   if (others.length > 0) return { type: 'remove', peer: others[0] }
   return arriving.length > 0 ? { type: 'confirm', placement: { ...placement, arriving: [] } } : { type: 'done' }
 }

@@ -98,16 +98,23 @@ describe('the planner and the status', () => {
     expect(nextStep(on('abd', 'd', 'c'), members, 3).type).toBe('replace')
     expect(nextStep(on('abd', 'd', 'c'), { ...members, short: ['d'] }, 3).type).toBe('wait')
   })
+
+  it('let a leader give up its own vote if the next leader may be short of space, and would hand the group back', () => {
+    const members = { leader: 'c', voters: [...'abc'], learners: ['d'], removed: [], short: ['a'] }
+    expect(nextStep(on('abd', 'd', 'c'), members, 3)).toEqual({ type: 'replace', old: 'c', peer: 'd' })
+    expect(nextStep(on('abd', 'd', 'c'), { ...members, voters: [...'abcd'], learners: [] }, 3)).toEqual({ type: 'remove', peer: 'c' })
+    expect(nextStep(on('abd', 'd', 'c'), { ...members, short: ['c'] }, 3).type).toBe('hand-over')
+  })
 })
 
 describe('an arriving copy', () => {
   /** Returns after how many seconds it is stuck, or undefined if it never is within ten minutes. */
-  function stuckAfter (statsAt: (second: number) => { storedIndex?: number, snapshotProgress?: number }): number | undefined {
+  function stuckAfter (statsAt: (second: number) => { storedIndex?: number, snapshotProgress?: number }, isLooking = (_second: number) => true): number | undefined {
     let second = 0
     const health = new CopyHealth({ now: () => 1_000 * second }, 'self')
     const configuration = { voters: ['other.1'], outgoing: [], learners: ['self.1'], learnersNext: [] }
     const member: WatchedMember = { state: () => 'follower', stats: () => ({ appliedIndex: 0, storedIndex: 0, configuration, ...statsAt(second) }) }
-    for (; second < 600; second++) if (health.look(member, true, 10_000).isStuck) return second
+    for (; second < 600; second++) if (isLooking(second) && health.look(member, true, 10_000).isStuck) return second
     return undefined
   }
 
@@ -119,6 +126,10 @@ describe('an arriving copy', () => {
   it('is stuck if nothing comes, or if its snapshot starts again and again', () => {
     expect(stuckAfter(() => ({}))).toBe(10)
     expect(stuckAfter(second => ({ snapshotProgress: second % 5 }))).toBe(14)
+  })
+
+  it('does not count the time in which its node was suspended, or did not reach the directory', () => {
+    expect(stuckAfter(() => ({}), second => second < 5 || second >= 100)).toBe(105)
   })
 })
 

@@ -1,5 +1,5 @@
 import { execFile, spawn } from 'node:child_process'
-import { mkdir, open, statfs } from 'node:fs/promises'
+import { mkdir, open, rm, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
@@ -12,14 +12,14 @@ import type { PoolNode, PoolStatus } from '../../../src/index.js'
 
 const MIB = 1 << 20
 const RESERVE = 64 * MIB
-const TIMEOUT = 240_000
+const TIMEOUT = 480_000
 const run = promisify(execFile)
 const UNSHARE = ['--user', '--map-root-user', '--mount', '--']
 const canMount = await run('unshare', [...UNSHARE, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).then(() => true, () => false)
 
 useGatewayProcesses()
 
-interface SmallNode { readonly disk: string, readonly address: string }
+interface SmallNode { readonly pid: number, readonly disk: string, readonly address: string }
 
 /** Starts a node in a process with a file system of its own. `disk` is the path at which this process sees it. */
 async function startSmall (name: string, bootstrap: readonly string[]): Promise<SmallNode> {
@@ -29,7 +29,7 @@ async function startSmall (name: string, bootstrap: readonly string[]): Promise<
   const script = 'mount -t tmpfs -o size=128m tmpfs "$0" && exec "$@"'
   const child = spawn('unshare', [...UNSHARE, 'sh', '-c', script, mount, ...program], { stdio: ['ignore', 'pipe', 'inherit'] })
   onTestFinished(() => { child.kill('SIGKILL') })
-  for await (const address of createInterface({ input: child.stdout })) return { disk: `/proc/${child.pid}/root${mount}`, address }
+  for await (const address of createInterface({ input: child.stdout })) return { pid: child.pid as number, disk: `/proc/${child.pid}/root${mount}`, address }
   throw new Error(`node ${name} has ended before it had an address`)
 }
 
@@ -42,7 +42,7 @@ async function fill ({ disk }: SmallNode, freeBytes: number): Promise<void> {
 
 const named = ({ nodes }: PoolStatus, name: string): PoolNode | undefined => nodes.find(node => node.name === name)
 
-it.skipIf(!canMount)('deletes, drains and takes in a node while the small disks of a pool are short', async () => {
+it.skipIf(!canMount)('mends a pool whose small disks fill up and fail', async () => {
   const a = await startSmall('a', [])
   const small = [a, ...await Promise.all(['b', 'c'].map(async name => await startSmall(name, [a.address])))]
   await using nodes = await PoolNodes.join(small.map(({ address }) => address), { repairAfter: '2s' })
@@ -61,5 +61,23 @@ it.skipIf(!canMount)('deletes, drains and takes in a node while the small disks 
   await pool.drain('a')
   await nodes.add('d')
   await nodes.until(status => named(status, 'a')?.copies === 0)
-  for (const name of ['anna', 'berta']) expect(await (await pool.open(name)).getText('name')).toBe(name)
+
+  // A node with room relieves b, after c has got its space back.
+  await rm(join(small[2].disk, 'ballast'))
+  await nodes.until(status => named(status, 'c')?.disk?.state === 'ok')
+  await nodes.add('e')
+  await nodes.until(status => named(status, 'b')?.copies === 0 && status.lackingCount === 0)
+
+  await nodes.add('f')
+  // From now on, each write of c to a file fails.
+  await run('prlimit', ['--pid', String(small[2].pid), '--fsize=0:'])
+  await (await pool.open('anna')).set('plan', 'pro')
+  const failed = await nodes.until(status => named(status, 'c')?.failure !== undefined)
+  expect(failed.alarms).toContainEqual(expect.stringContaining('The store of node c has failed'))
+  await nodes.until(status => named(status, 'c')?.copies === 0 && status.lackingCount + status.moveCount === 0)
+  for (const name of ['anna', 'berta']) {
+    expect((await pool.find(name))?.nodes.toSorted()).toEqual(['d', 'e', 'f'].map(node => nodes.get(node).peer).sort())
+    expect(await (await pool.open(name)).getText('name')).toBe(name)
+  }
+  await (await pool.open('new')).set('name', 'new')
 }, TIMEOUT)

@@ -1,17 +1,27 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 // This import comes before all sources, because it replaces zlib.
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
 import { DiskWorld } from '../../../test/simulation/nodes/pool/disk-world.js'
+import { FREE } from '../../../test/simulation/nodes/sim-space.js'
 import { DiskFullError } from '../../../src/errors.js'
+import { PRESENCE } from '../../../src/pool/directory.js'
+import { RequestLostError } from '../../../src/wire/index.js'
+import type { Cluster } from '../../../src/api/api.js'
 import type { SimNode } from '../../../test/simulation/nodes/sim-node.js'
+import type { RunOptions } from '../../../test/simulation/nodes/world.js'
 
 /** Starts the first nodes of a pool, and writes to the names. */
-function poolWith (nodes: number, started: number, names: readonly string[]): DiskWorld {
-  const world = new DiskWorld(1, { nodes })
+function poolWith (nodes: number, started: number, names: readonly string[], options?: RunOptions): DiskWorld {
+  const world = new DiskWorld(1, { nodes }, options)
   world.begin(world.nodes.slice(0, started))
   for (const name of names) world.await('a name is created', 60_000, async () => await world.write(world.nodes[0], name))
   world.whenWhole()
   return world
+}
+
+/** Returns the revision since which a node has been up without a break, as the node itself reads it. */
+function upSince (world: DiskWorld, node: SimNode): number | undefined {
+  return world.await('a presence is read', 60_000, async () => (await node.hosts.get('/raft/pool')?.cluster.read(PRESENCE + node.peer))?.row?.createRevision)
 }
 
 describe('a pool with faulty disks', () => {
@@ -63,6 +73,61 @@ describe('a pool with faulty disks', () => {
       world.whenStatus('the alarm ends', ({ alarms }) => alarms.length === 0)
       world.pass(20_000)
       expect([...short.hosts.keys()]).toEqual(['/raft/pool'])
+    })
+  })
+
+  it('drains a leader whose heirs may be short of space, on a slow network', async () => {
+    await inMacrotask(() => {
+      const world = poolWith(4, 3, ['a'])
+      const cluster = (node: SimNode): Cluster => node.hosts.get('/raft/pool/a')?.cluster as Cluster
+      const [drained, short, sound] = world.votersOf('a').sort((a, b) => Number(cluster(b).isLeader()) - Number(cluster(a).isLeader()))
+      world.break(short, 'short')
+      world.whenStatus('the shortage is seen', ({ alarms }) => alarms.length > 0)
+      world.outcome(sound, async pool => { await pool.drain(drained.peer) })
+      // The other voters are behind, so each of these two chooses the other as the next leader.
+      for (const other of world.nodes) world.mesh.slowWay(sound, other, 150)
+      world.mesh.slowWay(world.nodes[3], short, 1_000)
+      const { term } = cluster(sound).stats()
+      world.start(world.nodes[3])
+      world.whenStatus('the drain ends', ({ nodes }) => nodes.some(({ draining, copies }) => draining && copies === 0))
+      expect(cluster(sound).stats().term - term).toBeLessThanOrEqual(2)
+    })
+  })
+
+  it('keeps a node up whose report gets no response, and sends the report again', async () => {
+    await inMacrotask(() => {
+      const world = poolWith(3, 3, [])
+      const [node] = world.nodes
+      const since = upSince(world, node)
+      const { port } = node.shared
+      const request = port.request.bind(port)
+      let lost = 0
+      vi.spyOn(port, 'request').mockImplementation(async (peer, body, options) => {
+        const isReport = Buffer.from(body.propose?.command ?? []).includes(PRESENCE)
+        if (isReport && lost++ === 0) throw new RequestLostError('the connection was reset', true)
+        return await request(peer, body, options)
+      })
+      node.freeBytes = 2 * FREE.ok
+      world.whenStatus('the report arrives', ({ nodes }) => nodes.some(({ disk }) => disk?.freeBytes === node.freeBytes))
+      expect(lost).toBeGreaterThan(1)
+      expect(upSince(world, node)).toBe(since)
+    })
+  })
+
+  it.each([0, 1, 2])('keeps the others up and its own log quiet when the store of node %i has failed', async index => {
+    await inMacrotask(() => {
+      const failures: string[] = []
+      const world = poolWith(4, 3, ['a'], { trace: line => { if (line.includes('a task of the pool has failed')) failures.push(line) } })
+      const broken = world.nodes[index]
+      const others = world.fit.filter(node => node !== broken)
+      const since = others.map(node => upSince(world, node))
+      world.break(broken, 'failed')
+      for (const node of others) node.freeBytes = 2 * FREE.ok
+      world.start(world.nodes[3])
+      world.whenRepaired(['a'])
+      world.pass(20_000)
+      expect(others.map(node => upSince(world, node))).toEqual(since)
+      expect(failures).toEqual([])
     })
   })
 

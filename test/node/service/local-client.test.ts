@@ -22,8 +22,11 @@ function localClient (clock: ManualClock, serve: LocalClientInit['serve']): Clie
 
 it('a local client reports the failure of its member at once', async () => {
   const cause = new StorePoisonedError('The disk has failed')
-  await using client = localClient(new ManualClock(), async () => { throw new FailedMemberError('Ask another member', { cause }) })
-  await expect(client.set('key', 'value')).rejects.toThrow(StorePoisonedError)
+  const clock = new ManualClock()
+  await using client = localClient(clock, async () => { throw new FailedMemberError('Ask another member', { cause }) })
+  const write = client.set('key', 'value').catch((error: unknown) => error)
+  await clock.advance(100)
+  expect(await write).toBe(cause)
 })
 
 it('a local client serves the next request at once, however many have failed before', async () => {

@@ -4,6 +4,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { TypedEventEmitter } from 'main-event'
 import { signRecord } from '../../../src/node/peers/peer-record.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../../../src/wire/index.js'
+import type { Failure } from '../../../src/base/log.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { RaftComponents } from '../../../src/node/peers/raft-components.js'
@@ -110,7 +111,7 @@ export class SimComponents {
     const { node, world } = this
     // Log only the first line. The stack trace depends on which code V8 has compiled, so it differs between runs.
     const tell = (...args: unknown[]): void => { if (world.tracing) world.trace(`${node.name} ${component}: ${args.map(arg => String(arg).split('\n', 1)[0]).join(' ')}`) }
-    return Object.assign((..._args: unknown[]) => {}, { error: tell, trace: () => {}, enabled: false, newScope: (name: string) => this.log(name) }) as unknown as Logger
+    return Object.assign((..._args: unknown[]) => {}, { error: tell, failure: ({ message, error }: Failure) => { tell(message, error) }, trace: () => {}, enabled: false, newScope: (name: string) => this.log(name) }) as unknown as Logger
   }
 }
 
