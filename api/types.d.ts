@@ -1261,7 +1261,7 @@ declare module 'raftmesh' {
   }
   export interface PoolAdoptProgress {
     readonly name: string;
-    readonly step: 'sending' | 'closing' | 'leases' | 'copying' | 'done';
+    readonly step: 'sending' | 'closing' | 'leases' | 'copying' | 'backup' | 'done';
     readonly bytes?: number | undefined;
     readonly total?: number | undefined;
     readonly waitMs?: number | undefined;
@@ -1273,6 +1273,7 @@ declare module 'raftmesh' {
     readonly name: string;
     readonly clusterId: string;
     readonly backup?: PoolBackupOrigin | undefined;
+    readonly backedUp?: boolean | undefined;
   }
   export interface PoolBackupOptions extends AbortOptions {
     onProgress?: ((progress: PoolBackupProgress) => void) | undefined;

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { SPACE_OVERRIDES } from '../../src/api/options.js'
 import { openBackupStore } from '../../src/backup/store/index.js'
 import { BackupError, createNode } from '../../src/index.js'
@@ -223,4 +223,13 @@ describe('scheduled backups of a pool', { timeout: 180_000 }, () => {
     await expect(pools.get('a').pool.backup()).rejects.toThrow(/No node of \/raft\/tenants that is up makes backups/)
     expect((await pools.get('a').pool.status()).backups).toBeUndefined()
   })
+})
+
+it('refuses a place for backups within the data directory', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-backups-'))
+  onTestFinished(async () => { await rm(dataDir, { recursive: true }) })
+  await using node = await createNode({ dataDir })
+  const backups = { to: join(dataDir, 'backups') }
+  await expect(node.join('/raft/orders', { backups })).rejects.toThrow(/within the data directory/)
+  await expect(node.pool('/raft/tenants', { backups })).rejects.toThrow(/within the data directory/)
 })

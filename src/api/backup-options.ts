@@ -1,3 +1,4 @@
+import { resolve, sep } from 'node:path'
 import { checkDuration, checkOptions, describe } from '../base/arguments.js'
 import { openBackupStore, resolveKeep } from '../backup/store/index.js'
 import { InvalidArgumentError } from '../errors.js'
@@ -58,4 +59,10 @@ export function resolveBackupOptions (options: BackupOptions & { [IN_POOL]?: InP
     keep: resolveKeep(keep, 'backups.keep'),
     pool: options[IN_POOL]
   }
+}
+
+/** @throws InvalidArgumentError if the backups would be lost together with the data that they are for */
+export function checkBackupPlace ({ to }: Pick<ResolvedBackupOptions, 'to'>, dataDir: string): void {
+  if (!`${to}${sep}`.startsWith(`${resolve(dataDir)}${sep}`)) return
+  throw new InvalidArgumentError(`backups.to is ${to}, within the data directory, and would be lost with it: choose another place`)
 }

@@ -248,6 +248,8 @@ export class PeerDialer implements Dialer {
     const connection = isQueued
       ? await connectionManager.openConnection(target, { signal, onProgress })
       : await transportManager.dial(target, { signal, onProgress })
+    // A handshake may outlast its dial. libp2p has closed its connections by then, and this one would keep the process alive.
+    if (this.#isStopped) connection.abort(stopped())
     if (connection.limits === undefined) return
     await connection.close()
     throw new Error('the relay limits the time or the bytes of a connection')

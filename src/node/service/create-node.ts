@@ -7,6 +7,7 @@ import { raceSignal } from 'race-signal'
 import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError, MembershipError, UnavailableError } from '../../errors.js'
 import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { checkBackupPlace, resolveBackupOptions } from '../../api/backup-options.js'
 import { checkReady } from '../../api/ready-options.js'
 import { checkAddresses } from '../../api/address.js'
 import { loadNodeKey, openNodeStore } from '../../storage/index.js'
@@ -268,6 +269,9 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     if (this.#pools.has(name) && this.#pools.get(name)?.isClosed !== true) {
       throw new InvalidArgumentError(`The pool ${name} is open on this node already: use the first one, or close it`)
     }
+    // A pool joins its first namespace with this option much later.
+    const { backups } = options ?? {}
+    if (backups !== undefined && this.store !== undefined) checkBackupPlace(resolveBackupOptions(backups), this.store.dataDir)
     const closed = this.#pools.get(name)
     this.#pools.set(name, undefined)
     try {

@@ -57,6 +57,7 @@ import { NodeHealth } from '../health/node-health.js'
 import { carryingRelay, relaysOf } from '../health/relays.js'
 import { NodeSpace } from '../space/node-space.js'
 import { hasMetPeers } from '../peers/unknown-node.js'
+import { checkBackupPlace } from '../../api/backup-options.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../access/policy.js'
@@ -459,11 +460,12 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     checkNamespace(namespace)
     const resolved = resolveJoinOptions(options)
     options?.signal?.throwIfAborted()
-    const { node, advertised } = this.#open()
-    if (node.store === undefined) {
+    const { node, advertised, store } = this.#open()
+    if (store === undefined) {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
         `give raft() or createNode() one, or use client('${namespace}')`)
     }
+    if (resolved.backups !== undefined) checkBackupPlace(resolved.backups, store.dataDir)
     if (this.#hosts.has(namespace)) {
       throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
         'use the Cluster of the first join, or close it before joining again')

@@ -145,6 +145,19 @@ it('a connection from the peer ends the dial, but not a handshake that the peer 
   expect(world.dials.map(({ signal }) => signal.aborted)).toEqual([true, false])
 })
 
+it('a handshake that ends after the stop leaves no open connection', async () => {
+  world.store(peer, [PUBLIC])
+  const opening = open()
+  await world.pass()
+  world.dials[0].answer()
+  world.connect(peer, PRIVATE)
+  await opening
+  dialer.stop()
+  const late = world.dials[0].connect()
+  await world.pass()
+  expect(late.status).toBe('closed')
+})
+
 it('a dial of another service gets a head start', async () => {
   world.queued.push(peer)
   world.store(peer, [PUBLIC])
