@@ -7,7 +7,7 @@ import { openAt, sealAt, SealError } from '../crypto/index.js'
 import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
 import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
-import { u32 } from '../storage/codec.js'
+import { u32 } from '../base/codec.js'
 import type { KeyRing } from '../crypto/index.js'
 
 /**

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { InvalidArgumentError } from '../errors.js'
-import { CodecError, copyOf, Reader, Writer } from '../storage/index.js'
+import { copyOf } from '../base/bytes.js'
+import { CodecError, Reader, Writer } from '../base/codec.js'
 import { startReading } from './start-reading.js'
 import { StreamReader } from './stream-reader.js'
 import type { Command, StateMachine } from './types.js'

@@ -74,7 +74,7 @@ export class BackupRequest {
     }
     const number = await this.#ask(makers, signal)
     if (this.#open === undefined) {
-      this.#open = new Set([...placements].flatMap(([name, { value }]) => value.state === 'ready' || value.state === 'restoring' ? name : []))
+      this.#open = new Set([...placements].flatMap(([name, { value }]) => ['ready', 'restoring'].includes(value.state) ? name : []))
       this.#total = this.#open.size
     }
     const failures: Array<[string, string]> = []

@@ -1,6 +1,3 @@
-export { byteString, concat, copyOf, equalBytes, isWithin, prefixEnd, prefixRange, utf8Bytes } from '../base/bytes.js'
-export type { ByteRange } from '../base/bytes.js'
-export { CodecError, Reader, readU32, readU64, withChecksum, u64, verifyChecksum, Writer, writeU32, writeU64 } from './codec.js'
 export { copyDataDirectory } from './directory/copy-directory.js'
 export { assertLevelUnlocked, inUseError, lockDirectory } from './directory/directory-lock.js'
 export type { DirectoryLock } from './directory/directory-lock.js'

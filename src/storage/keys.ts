@@ -1,5 +1,5 @@
 import { concat, prefixEnd, prefixRange } from '../base/bytes.js'
-import { u32, u64 } from './codec.js'
+import { u32, u64 } from '../base/codec.js'
 import type { ByteRange } from '../base/bytes.js'
 
 /**

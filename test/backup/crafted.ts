@@ -1,7 +1,7 @@
 import { encodeBackup } from '../../src/backup/backup-file.js'
 import { hex } from '../../src/base/bytes.js'
 import { ChunkTally, compressChunks, rechunk } from '../../src/storage/group/chunks.js'
-import { Writer } from '../../src/storage/index.js'
+import { Writer } from '../../src/base/codec.js'
 import type { CompressedChunk } from '../../src/storage/group/chunks.js'
 
 /** Pieces of a snapshot. A number stands for that many zero bytes. */

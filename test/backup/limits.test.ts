@@ -9,7 +9,7 @@ import { decodeKvSnapshot, encodeKvSnapshot, MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS
 import { MAX_LEASES } from '../../src/machine/kv/commands/kv-types.js'
 import { restoreGroup } from '../../src/offline/restore.js'
 import { CHUNK_BYTES } from '../../src/storage/group/chunks.js'
-import { u64 } from '../../src/storage/index.js'
+import { u64 } from '../../src/base/codec.js'
 import { collect, stream } from '../storage/support.js'
 import { backupOf, changeHeader, putHeader, rowHeader, snapshotOf } from './crafted.js'
 import type { KvItem } from '../../src/machine/kv/store/kv-snapshot.js'

@@ -5,7 +5,7 @@ import { ForeignClusterError, MalformedFrameError, NotAuthorizedError } from '..
 import { signJoin, verifyJoin } from '../../src/formation/join-request.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from '../../src/machine/kv/store/kv-snapshot.js'
 import { CHUNK_BYTES, compress, decompress } from '../../src/storage/group/chunks.js'
-import { CodecError } from '../../src/storage/codec.js'
+import { CodecError } from '../../src/base/codec.js'
 import { collect, stream } from '../storage/support.js'
 import { count } from './arbitraries.js'
 import { joined, mutated } from './mutations.js'

@@ -7,7 +7,7 @@ import { decodeChanges, encodeChanges } from '../../src/machine/kv/history/kv-ch
 import { decodeMeta, decodeRow, encodeMeta, encodeRow } from '../../src/machine/kv/rows/kv-rows.js'
 import { ConfigurationError } from '../../src/raft/configuration.js'
 import { decodeChunk, encodeChunk, sha256 } from '../../src/storage/group/chunks.js'
-import { CodecError, withChecksum } from '../../src/storage/codec.js'
+import { CodecError, withChecksum } from '../../src/base/codec.js'
 import {
   decodeHardState, decodeIdentity, decodeLogStart, decodeManifest, decodeNamed, encodeHardState, encodeIdentity, encodeLogStart, encodeManifest, encodeNamed, isId
 } from '../../src/storage/group/records.js'

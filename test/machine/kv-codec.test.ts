@@ -5,7 +5,7 @@ import { decodeKvCommand, encodeKvCommand, KvCommandError, Refused } from '../..
 import { decodeKvResult, encodeKvOk, encodeKvRefused, encodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
 import { decodeMeta, decodeRow, encodeMeta, encodeRow } from '../../src/machine/kv/rows/kv-rows.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from '../../src/machine/kv/store/kv-snapshot.js'
-import { CodecError } from '../../src/storage/index.js'
+import { CodecError } from '../../src/base/codec.js'
 import { kvCommand, kvResult } from '../fuzz/kv-arbitraries.js'
 import { bytes, collect, random, stream } from '../storage/support.js'
 import { kvDelete, kvPut } from './support.js'

@@ -1,5 +1,5 @@
 import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/line.js'
-import { byteString } from '../../src/storage/index.js'
+import { byteString } from '../../src/base/bytes.js'
 import type { Compare, KvCommand, KvResult, KvRow, LineCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
 
 interface State {

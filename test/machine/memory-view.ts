@@ -4,7 +4,7 @@ import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
 import { runEncoded } from '../../src/machine/kv/rules/run-command.js'
-import { byteString } from '../../src/storage/index.js'
+import { byteString } from '../../src/base/bytes.js'
 import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
 
 interface Range { readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number }

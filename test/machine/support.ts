@@ -1,6 +1,6 @@
 import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
 import { KvKeys } from '../../src/machine/kv/rows/kv-rows.js'
-import { prefixRange } from '../../src/storage/index.js'
+import { prefixRange } from '../../src/base/bytes.js'
 import { bytes, collect, random } from '../storage/support.js'
 import type { KvCommand, KvOp } from '../../src/machine/kv/commands/kv-command.js'
 import type { Clock, Timer } from '../../src/base/async/clock.js'

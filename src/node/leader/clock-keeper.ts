@@ -1,4 +1,4 @@
-import { equalBytes } from '../../storage/index.js'
+import { equalBytes } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { messageOf, NotLeaderError } from '../../errors.js'
 import { encodeKvCommand, MAX_TIME } from '../../machine/index.js'

@@ -1,4 +1,4 @@
-import { prefixRange } from '../../storage/index.js'
+import { prefixRange } from '../../base/bytes.js'
 import type { ChangeFeed, Wait } from './change-feed.js'
 import type { KvState } from '../../machine/index.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'

@@ -1,7 +1,7 @@
 import { lowerBound } from '../../base/binary-search.js'
 import { inSpan } from '../../machine/kv/history/history.js'
 import { keyOf } from '../../machine/kv/history/kv-change.js'
-import { byteString } from '../../storage/index.js'
+import { byteString } from '../../base/bytes.js'
 import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { KvChange } from '../../machine/kv/commands/kv-types.js'

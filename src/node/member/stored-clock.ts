@@ -1,4 +1,5 @@
-import { decodeStored, Reader, Writer } from '../../storage/index.js'
+import { Reader, Writer } from '../../base/codec.js'
+import { decodeStored } from '../../storage/index.js'
 import type { ClockReading } from '../leader/member-clock.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 

@@ -1,4 +1,4 @@
-import { byteString, equalBytes } from '../../storage/index.js'
+import { byteString, equalBytes } from '../../base/bytes.js'
 import { decodeClock, NOW_KEY } from '../../machine/kv/rules/clock.js'
 import { decodeExpiry, EXPIRY_ROWS, expiryKey, ttlAt } from '../../machine/kv/rules/expiry.js'
 import type { KvRow } from '../../machine/index.js'

@@ -1,4 +1,4 @@
-import { concat, equalBytes, prefixEnd } from '../../storage/index.js'
+import { concat, equalBytes, prefixEnd } from '../../base/bytes.js'
 import { QUEUE_ROWS, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import type { KvRow, QueueId } from '../../machine/kv/commands/kv-types.js'
 import type { ReadRows } from './other-expiries.js'

@@ -1,4 +1,4 @@
-import { byteString, equalBytes } from '../../storage/index.js'
+import { byteString, equalBytes } from '../../base/bytes.js'
 import { MAX_TIME } from '../../machine/index.js'
 import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
 import { dateOf, decodeNotes } from '../../machine/kv/rules/queue-extras.js'

@@ -1,5 +1,6 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { nodeKey, prefixRange } from '../../storage/index.js'
+import { prefixRange } from '../../base/bytes.js'
+import { nodeKey } from '../../storage/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { readRecord } from './peer-record.js'
 import type { AddressNotes } from './address-notes.js'

@@ -1,6 +1,6 @@
 import { UnavailableError } from '../../errors.js'
 import { inSpan } from '../../machine/kv/history/history.js'
-import { isWithin } from '../../storage/index.js'
+import { isWithin } from '../../base/bytes.js'
 import type { Query, WatchPosition } from './queries.js'
 import type { KvChange, KvRow } from '../../machine/kv/commands/kv-types.js'
 

@@ -1,4 +1,5 @@
-import { nodeKey, prefixRange } from '../../storage/index.js'
+import { prefixRange } from '../../base/bytes.js'
+import { nodeKey } from '../../storage/index.js'
 import { storedNamespaces } from '../../node/successor/stored-groups.js'
 import type { OrderedStore } from '../../storage/index.js'
 

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../base/codec.js'
 import { equalBytes, hex } from '../../base/bytes.js'
 import { Sealer } from '../../crypto/index.js'
 import type { EncryptionKey } from '../../crypto/index.js'

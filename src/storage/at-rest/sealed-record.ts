@@ -1,5 +1,5 @@
 import { counterNonce } from '../../crypto/index.js'
-import { CodecError, Reader, readU32, writeU32 } from '../codec.js'
+import { CodecError, Reader, readU32, writeU32 } from '../../base/codec.js'
 import type { SealedBox } from '../../crypto/index.js'
 
 /**

@@ -1,7 +1,7 @@
 import { ClosedError, EncryptionKeyError } from '../../errors.js'
 import { openSealed, SealError } from '../../crypto/index.js'
 import { equalBytes, hex } from '../../base/bytes.js'
-import { CodecError } from '../codec.js'
+import { CodecError } from '../../base/codec.js'
 import { corruptError, decodeStored } from '../damage.js'
 import { firstKey } from '../delete-range.js'
 import { decodeEpochs, Epoch, isTagged, SALT_BYTES, taggedEpochs } from './epochs.js'

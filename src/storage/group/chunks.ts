@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
 import { MalformedFrameError } from '../../errors.js'
-import { CodecError } from '../codec.js'
+import { CodecError } from '../../base/codec.js'
 import { equalBytes } from '../../base/bytes.js'
 import type { SnapshotChunk, SnapshotManifest } from '../types.js'
 

@@ -1,5 +1,5 @@
 import { decodeConfiguration, encodeConfiguration } from '../../raft/configuration.js'
-import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../base/codec.js'
 import type { GroupIdentity, SnapshotManifest } from '../types.js'
 import type { HardState, SnapshotMeta } from '../../raft/types.js'
 

@@ -1,6 +1,6 @@
 import { concat, prefixRange } from '../../base/bytes.js'
 import { StoreIdentityError } from '../../errors.js'
-import { CodecError, Reader, readU32, withChecksum, u32, verifyChecksum, Writer } from '../codec.js'
+import { CodecError, Reader, readU32, withChecksum, u32, verifyChecksum, Writer } from '../../base/codec.js'
 import { decodeStored } from '../damage.js'
 import { nodeKey } from '../keys.js'
 import type { OrderedStore, SetAside, StoreOp } from '../types.js'

@@ -5,7 +5,7 @@ import {
   atLeast, authorize, bestRole, checkPolicy, closesLog, deauthorize, decodePolicy, emptyPolicy, encodePolicy, leastRoleWithin, roleAt, ROLES, setRole
 } from '../../../src/node/access/policy.js'
 import { applyEdit, allowListOf, authorizeEdit, checkEdit, deauthorizeEdit, policyOf, roleEdit } from '../../../src/node/access/policy-edits.js'
-import { prefixEnd } from '../../../src/storage/index.js'
+import { prefixEnd } from '../../../src/base/bytes.js'
 import { PolicyOp } from '../../../src/wire/index.js'
 import type { KeySpan } from '../../../src/machine/types.js'
 import type { Policy, Role } from '../../../src/node/access/policy.js'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClosedError, CompactedError, InvalidArgumentError, NotAuthorizedError } from '../../../src/errors.js'
 import { eventLogKeys } from '../../../src/recipes/event-log/event-log-rows.js'
-import { prefixEnd } from '../../../src/storage/index.js'
+import { prefixEnd } from '../../../src/base/bytes.js'
 import { World } from '../support/world.js'
 import type { LogEvent } from '../../../src/recipes/event-log/event-log-listening.js'
 

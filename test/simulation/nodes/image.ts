@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { decodeBlock } from '../../../src/raft/block.js'
 import { byteString } from '../../../src/base/bytes.js'
-import { readU64 } from '../../../src/storage/codec.js'
+import { readU64 } from '../../../src/base/codec.js'
 import { KeyLayout } from '../../../src/storage/index.js'
 import { nodeKey } from '../../../src/storage/keys.js'
 import { decodeCurrent } from '../../../src/storage/group/slots.js'

@@ -6,7 +6,8 @@ import type { Life } from './life.js'
 import type { Loss } from './lost-block.js'
 import type { DiskPlan } from './plan.js'
 import type { Random } from '../random.js'
-import type { ByteRange, MemoryStoreOptions, OrderedStore, RecordedBatch, StoreOp } from '../../../src/storage/index.js'
+import type { ByteRange } from '../../../src/base/bytes.js'
+import type { MemoryStoreOptions, OrderedStore, RecordedBatch, StoreOp } from '../../../src/storage/index.js'
 
 export type StoredRow = [key: Uint8Array, value: Uint8Array]
 

@@ -1,4 +1,4 @@
-import { CodecError, Reader, writeU64 } from '../../../storage/index.js'
+import { CodecError, Reader, writeU64 } from '../../../base/codec.js'
 import { Input, Output } from './kv-bytes.js'
 import type { KvResult, KvRow, QueueItem, QuotaExcess, RefusalReason, TxnOpResult } from './kv-types.js'
 

@@ -1,4 +1,4 @@
-import { readU32, writeU32 } from '../../../storage/index.js'
+import { readU32, writeU32 } from '../../../base/codec.js'
 import { Arena } from '../../../base/memory/arena.js'
 import { COUNT_BYTES } from './kv-change.js'
 import type { ChangeList } from './change-list.js'

@@ -1,6 +1,6 @@
 import { binarySearch } from '../../../base/binary-search.js'
 import { CompactedError } from '../../../errors.js'
-import { isWithin } from '../../../storage/index.js'
+import { isWithin } from '../../../base/bytes.js'
 import { changesFrom } from './change-list.js'
 import { changeBytes, keyOf } from './kv-change.js'
 import type { ChangeList } from './change-list.js'

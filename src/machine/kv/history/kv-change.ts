@@ -1,5 +1,5 @@
 import { allocateShared } from '../../../base/bytes.js'
-import { CodecError, Reader, readU32, writeU32, writeU64 } from '../../../storage/index.js'
+import { CodecError, Reader, readU32, writeU32, writeU64 } from '../../../base/codec.js'
 import type { KvChange, KvEvent } from '../commands/kv-types.js'
 import type { Entry } from '../../../raft/types.js'
 

@@ -1,9 +1,8 @@
 import { crc32 } from 'node:zlib'
-import {
-  CodecError, concat, decodeStored, machinePrefix, prefixEnd, Reader, readU32, withChecksum, verifyChecksum, Writer, writeU32, writeU64
-} from '../../../storage/index.js'
-import { allocateShared } from '../../../base/bytes.js'
-import type { ByteRange } from '../../../storage/index.js'
+import { allocateShared, concat, prefixEnd } from '../../../base/bytes.js'
+import { CodecError, Reader, readU32, withChecksum, verifyChecksum, Writer, writeU32, writeU64 } from '../../../base/codec.js'
+import { decodeStored, machinePrefix } from '../../../storage/index.js'
+import type { ByteRange } from '../../../base/bytes.js'
 import type { KvRow, RecordTable } from '../commands/kv-types.js'
 import type { TallyValue } from './tally.js'
 

@@ -1,6 +1,5 @@
-import { fromByteString } from '../../../base/bytes.js'
+import { fromByteString, prefixEnd } from '../../../base/bytes.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
-import { prefixEnd } from '../../../storage/index.js'
 import { cellName } from './overlay.js'
 import { SortedNames } from './sorted-names.js'
 import type { TableSpan } from './overlay.js'

@@ -1,5 +1,5 @@
 /** The layout of a row in an {@link Arena}. The key is left out, because the caller finds the row by it. */
-import { readU32, readU64, writeU32, writeU64 } from '../../../storage/index.js'
+import { readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
 import type { Arena } from '../../../base/memory/arena.js'
 import type { KvRow } from '../commands/kv-types.js'
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import { u64, writeU32, writeU64 } from '../../../storage/index.js'
+import { u64, writeU32, writeU64 } from '../../../base/codec.js'
 import { CELL_TABLES } from './kv-rows.js'
 import type { NamedCell } from './overlay.js'
 import type { ExpectedState } from './state-check.js'

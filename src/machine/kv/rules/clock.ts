@@ -1,5 +1,5 @@
-import { prefixEnd } from '../../../base/bytes.js'
-import { concat, equalBytes, readU64, u64 } from '../../../storage/index.js'
+import { concat, equalBytes, prefixEnd } from '../../../base/bytes.js'
+import { readU64, u64 } from '../../../base/codec.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { CommandContext, Stamp, View } from '../commands/kv-types.js'

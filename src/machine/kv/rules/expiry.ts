@@ -1,4 +1,5 @@
-import { concat, u64 } from '../../../storage/index.js'
+import { concat } from '../../../base/bytes.js'
+import { u64 } from '../../../base/codec.js'
 import { MAX_KEY_TTL } from '../commands/kv-types.js'
 import { clockRow, dueIn, DueKind, readTime, schedule, unschedule } from './clock.js'
 import { deleteKey, putKey } from './write-row.js'

@@ -1,5 +1,5 @@
 import { binarySearch } from '../../../base/binary-search.js'
-import { CodecError, readU32, readU64, writeU32, writeU64 } from '../../../storage/index.js'
+import { CodecError, readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
 
 /** Bytes of an item: sequence (8) and size (4) of a result. */
 const ITEM = 12

@@ -1,5 +1,5 @@
-import { copyOf } from '../../../base/bytes.js'
-import { concat, Reader, readU32, u64, Writer, writeU32 } from '../../../storage/index.js'
+import { concat, copyOf } from '../../../base/bytes.js'
+import { Reader, readU32, u64, Writer, writeU32 } from '../../../base/codec.js'
 import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, OWNER_SHARE, RESERVED_LEASES } from '../commands/kv-types.js'
 import { forgetSession } from './sessions.js'
 import type { CommandContext, RefusalReason, View } from '../commands/kv-types.js'

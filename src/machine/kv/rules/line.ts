@@ -1,5 +1,5 @@
-import { hex } from '../../../base/bytes.js'
-import { concat, prefixEnd, u64 } from '../../../storage/index.js'
+import { concat, hex, prefixEnd } from '../../../base/bytes.js'
+import { u64 } from '../../../base/codec.js'
 import { grant } from './leases.js'
 import { revoke } from './revoke.js'
 import { putKey } from './write-row.js'

@@ -1,4 +1,4 @@
-import { CodecError } from '../../../storage/index.js'
+import { CodecError } from '../../../base/codec.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY, MAX_WORKER_NAME } from '../commands/queue-codec.js'
 

@@ -1,5 +1,5 @@
-import { CodecError, concat, equalBytes, Reader, u64, Writer, writeU32, writeU64 } from '../../../storage/index.js'
-import { allocateShared, utf8Bytes } from '../../../base/bytes.js'
+import { allocateShared, concat, equalBytes, utf8Bytes } from '../../../base/bytes.js'
+import { CodecError, Reader, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import type { ItemTable } from '../commands/kv-types.js'
 
 /**

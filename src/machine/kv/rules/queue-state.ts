@@ -1,6 +1,6 @@
-import { keyAfter } from '../../../base/bytes.js'
+import { equalBytes, keyAfter } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
-import { equalBytes, u64 } from '../../../storage/index.js'
+import { u64 } from '../../../base/codec.js'
 import { DATES, DueKind, schedule, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
 import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'

@@ -1,6 +1,5 @@
-import { utf8Bytes } from '../../../base/bytes.js'
+import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
-import { equalBytes } from '../../../storage/index.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { dueIn } from './clock.js'

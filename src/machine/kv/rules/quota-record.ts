@@ -1,4 +1,5 @@
-import { CodecError, concat, u64 } from '../../../storage/index.js'
+import { concat } from '../../../base/bytes.js'
+import { CodecError, u64 } from '../../../base/codec.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { readLimits, writeLimits } from '../commands/quota-codec.js'
 import type { QuotaRecord, View } from '../commands/kv-types.js'

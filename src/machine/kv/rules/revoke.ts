@@ -1,4 +1,4 @@
-import { prefixEnd } from '../../../storage/index.js'
+import { prefixEnd } from '../../../base/bytes.js'
 import { MAX_LEASE_KEYS } from '../commands/kv-types.js'
 import { deleteLease, keyOfAttached, leaseAt, leaseKey } from './leases.js'
 import { queueLeaseEnded, workerOfLease } from './queue.js'

@@ -1,4 +1,5 @@
-import { CodecError, concat, Reader, u64, Writer } from '../../../storage/index.js'
+import { concat } from '../../../base/bytes.js'
+import { CodecError, Reader, u64, Writer } from '../../../base/codec.js'
 import { KeptResults } from './kept-results.js'
 import { countResults, hasTooManyResults } from './quota-record.js'
 import { MAX_SESSION_ANSWERS, MAX_SESSION_BYTES } from '../commands/kv-types.js'

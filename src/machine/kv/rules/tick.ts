@@ -1,4 +1,4 @@
-import { u64 } from '../../../storage/index.js'
+import { u64 } from '../../../base/codec.js'
 import { DATES, DueKind, dueOf, dueSpan, readTime, TIMES } from './clock.js'
 import { expireKey } from './expiry.js'
 import { queueDated, queueDue } from './queue.js'

@@ -1,5 +1,6 @@
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
-import { concat, equalBytes, u64 } from '../../../storage/index.js'
+import { concat, equalBytes } from '../../../base/bytes.js'
+import { u64 } from '../../../base/codec.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'

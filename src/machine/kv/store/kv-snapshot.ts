@@ -1,6 +1,7 @@
 import { MalformedFrameError } from '../../../errors.js'
 import { MAX_BATCH_OPERATIONS } from '../../../base/size-limits.js'
-import { byteString, CodecError, Reader, readU32, Writer, writeU32, writeU64 } from '../../../storage/index.js'
+import { byteString } from '../../../base/bytes.js'
+import { CodecError, Reader, readU32, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { changeSize, readChange, readEvent, storedEventSize, writeChange } from '../history/kv-change.js'
 import { RECORD_TABLES } from '../rows/kv-rows.js'
 import { MAX_LEASES } from '../commands/kv-types.js'

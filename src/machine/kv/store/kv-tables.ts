@@ -1,6 +1,7 @@
-import { allocateShared, equalBytes } from '../../../base/bytes.js'
+import { allocateShared, concat, equalBytes, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
-import { concat, firstKey, KEYS_PER_BATCH, plainVault, prefixEnd, Reader, u64, Writer } from '../../../storage/index.js'
+import { Reader, u64, Writer } from '../../../base/codec.js'
+import { firstKey, KEYS_PER_BATCH, plainVault } from '../../../storage/index.js'
 import { changeSize, decodeChanges } from '../history/kv-change.js'
 import {
   CELL_TABLES, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys

@@ -1,5 +1,6 @@
 import { StoreCorruptError } from '../../../errors.js'
-import { decodeStored, Reader, Writer } from '../../../storage/index.js'
+import { Reader, Writer } from '../../../base/codec.js'
+import { decodeStored } from '../../../storage/index.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
 
 /** The note that a member keeps of its damage. Without it, a restart would serve and vote until the damage is found again. */

@@ -1,5 +1,5 @@
 import { byteString } from '../../../base/bytes.js'
-import { readU32, writeU64 } from '../../codec.js'
+import { readU32, writeU64 } from '../../../base/codec.js'
 import { SortedLocations } from './sorted-locations.js'
 
 /** The keys of a group begin with its name and a zero byte. */

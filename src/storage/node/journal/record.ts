@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { allocateShared } from '../../../base/bytes.js'
 import { CRC_32, differInOneBit, hasFlippedBit } from '../../flipped-bit.js'
 import { ALIGNMENT } from './location.js'
-import { readU32, readU64, u64, writeU32, writeU64 } from '../../codec.js'
+import { readU32, readU64, u64, writeU32, writeU64 } from '../../../base/codec.js'
 import type { StoreOp } from '../../types.js'
 
 /**

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isBefore } from '../../../base/bytes.js'
-import { CodecError } from '../../codec.js'
+import { CodecError } from '../../../base/codec.js'
 import { damagedDirectory } from '../../directory/disk-errors.js'
 import { GROUPS } from '../../keys.js'
 import { readLogFile } from './log-file.js'

@@ -1,5 +1,5 @@
 import { MAX_VARINT_BYTES, readVarint, varintEnd } from '../../../base/varint.js'
-import { CodecError, Reader } from '../../codec.js'
+import { CodecError, Reader } from '../../../base/codec.js'
 
 /** Bytes that LevelDB adds to each key in its files: a sequence number, and whether the key is deleted. */
 const KEY_SUFFIX = 8

@@ -1,5 +1,5 @@
 import { concat } from '../../../base/bytes.js'
-import { CodecError } from '../../codec.js'
+import { CodecError } from '../../../base/codec.js'
 import { CRC_32C, differInOneBit, hasBlankSector, hasFlippedBit } from '../../flipped-bit.js'
 import { levelChecksum, unmask } from './checksum.js'
 

@@ -1,4 +1,4 @@
-import { CodecError } from '../../codec.js'
+import { CodecError } from '../../../base/codec.js'
 import { LevelReader, userKey } from './level-reader.js'
 
 /** A table file that belongs to the database. */

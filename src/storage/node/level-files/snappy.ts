@@ -1,4 +1,4 @@
-import { CodecError } from '../../codec.js'
+import { CodecError } from '../../../base/codec.js'
 import { LevelReader } from './level-reader.js'
 
 const LITERAL = 0

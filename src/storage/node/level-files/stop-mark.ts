@@ -1,7 +1,7 @@
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../../base/bytes.js'
-import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../codec.js'
+import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../../base/codec.js'
 import { replaceFile } from '../../directory/replace-file.js'
 import { readLogFile } from './log-file.js'
 

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 import { concat, isBefore, keyAfter } from '../../../base/bytes.js'
-import { CodecError } from '../../codec.js'
+import { CodecError } from '../../../base/codec.js'
 import { levelChecksum } from './checksum.js'
 import { LevelReader, userKey } from './level-reader.js'
 import { uncompress } from './snappy.js'

@@ -1,7 +1,6 @@
-import { byteString } from '../../../../src/base/bytes.js'
+import { byteString, prefixEnd } from '../../../../src/base/bytes.js'
 import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'
 import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
-import { prefixEnd } from '../../../../src/storage/index.js'
 import { NodeOracle } from '../oracle.js'
 import type { OracleWorld } from '../oracle.js'
 import type { LogReplay, Step } from '../replay.js'

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { allocateShared, utf8Bytes } from '../base/bytes.js'
+import { allocateShared, utf8Bytes } from './bytes.js'
 
 /** Bytes cannot be decoded. Callers turn this into an error that names what they were reading. */
 export class CodecError extends Error {
