@@ -7,7 +7,7 @@ import { MAX_CONTACTS } from './pure/core.js'
 import { MAX_ATTEMPT, MAX_FOUNDERS } from './pure/proposal.js'
 import type { Proposal as ProposalPb } from './pb/formation.js'
 import type { FormationRecord, Proposal, Vote } from './pure/proposal.js'
-import type { View } from './pure/view.js'
+import type { PeerView } from './pure/view.js'
 
 /**
  * Version of the messages. Nodes with different versions never found a group together, because they would write different first entries.
@@ -24,7 +24,7 @@ const REPAIR = 'delete this namespace\'s data on this node and restart it; it th
 
 const VOTES: Readonly<Record<Vote, VotePb>> = { found: VotePb.FOUND, abandon: VotePb.ABANDON }
 
-export function encodeView (view: View): Uint8Array {
+export function encodeView (view: PeerView): Uint8Array {
   return ViewPb.encode({
     version: VIEW_VERSION,
     incarnation: view.record.incarnation,
@@ -41,7 +41,7 @@ export function encodeView (view: View): Uint8Array {
 }
 
 /** Throws MalformedFrameError, or ProtocolVersionError for a version that this node may misread. */
-export function decodeView (bytes: Uint8Array): View {
+export function decodeView (bytes: Uint8Array): PeerView {
   if (bytes.length > MAX_VIEW_BYTES) {
     throw new MalformedFrameError(
       `a formation message has ${bytes.length} bytes, over the limit of ${MAX_VIEW_BYTES}: the peer sent an invalid message`

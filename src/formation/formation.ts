@@ -16,7 +16,7 @@ import type { CoreOutcome, Effects } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
 import type { FormationTimings } from './pure/timings.js'
 import type { FormationOptions, FormationOutcome, FormationPorts } from './types.js'
-import type { View } from './pure/view.js'
+import type { PeerView } from './pure/view.js'
 import type { Timer } from '../base/async/clock.js'
 
 /** Maximum number of steps that wait for the disk. Further requests are rejected with BusyError, and peers retry. */
@@ -78,7 +78,7 @@ export class Formation implements AsyncDisposable {
     }
   }
 
-  async #handle (from: string, view: View): Promise<Uint8Array> {
+  async #handle (from: string, view: PeerView): Promise<Uint8Array> {
     const core = await this.#load()
     const own = policyOf(this.options).policy
     // Once a group exists, different policies no longer matter.

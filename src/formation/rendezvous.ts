@@ -90,7 +90,7 @@ export interface Seeker {
  * of its own.
  */
 export class Rendezvous {
-  readonly #places = new Set<Place>()
+  readonly #places = new Set<RendezvousPlace>()
   /** Tasks that wait for their turn, the next one first. */
   readonly #urgent = new Set<Task>()
   readonly #eager = new Set<Task>()
@@ -143,8 +143,8 @@ export class Rendezvous {
   }
 
   /** Announces this node for a namespace, and starts to search. */
-  enter (seeker: Seeker): Place {
-    const place = new Place(seeker, this.#surroundings)
+  enter (seeker: Seeker): RendezvousPlace {
+    const place = new RendezvousPlace(seeker, this.#surroundings)
     this.#places.add(place)
     return place
   }
@@ -235,13 +235,13 @@ interface Surroundings extends RendezvousInit {
   readonly hurry: (task: Task) => void
   readonly relax: (task: Task) => void
   readonly isUrgent: (task: Task) => boolean
-  readonly left: (place: Place) => void
+  readonly left: (place: RendezvousPlace) => void
   /** Returns the number of peers that this node has met. */
   readonly peers: () => number
 }
 
 /** One namespace in the {@link Rendezvous}. */
-export class Place {
+export class RendezvousPlace {
   readonly #announcing: Task
   readonly #searching: Task
   #isSettled = false
@@ -372,7 +372,8 @@ class Task {
 
   /** `query` never rejects. It resolves with the pause before the next run, in ms. */
   constructor (
-    readonly place: Place, private readonly around: Surroundings, private readonly query: (signal: AbortSignal) => Promise<number>
+    readonly place: RendezvousPlace, private readonly around: Surroundings,
+    private readonly query: (signal: AbortSignal) => Promise<number>
   ) {}
 
   /** Runs the query as soon as the limits allow. If it is running, it runs once more afterwards. */

@@ -101,7 +101,7 @@ export class Steward implements AsyncDisposable {
     if (leading === (this.#term !== undefined) || this.#closed) return
     if (leading) {
       const repeater = new Repeater(this.ports.clock, async stopping => {
-        const view = this.#look()
+        const view = this.#observe()
         const due = planStewardship(view)
         if (due !== undefined) await this.#change(due, stopping)
         const pause = Math.min(this.#untilNextCheck(due === undefined ? view : undefined), view.health.untilNoticeEnds())
@@ -129,7 +129,7 @@ export class Steward implements AsyncDisposable {
   /** Call it when a member may have died or returned, or when the group has ended its quiet. */
   changed (): void {
     // A change that cannot commit holds up the next check, and the members must still learn how many voters may fail.
-    if (this.#term !== undefined && this.ports.group.status().configurationPending) this.#look()
+    if (this.#term !== undefined && this.ports.group.status().configurationPending) this.#observe()
     this.#term?.repeater.kick()
   }
 
@@ -260,7 +260,7 @@ export class Steward implements AsyncDisposable {
   }
 
   /** Returns the current view, and reports what has changed in it. */
-  #look (): StewardView {
+  #observe (): StewardView {
     const view = this.view()
     // That pause is over. If this process is suspended from now on, the time must not count as silence of others.
     this.#checkLeading().plannedMs = 0

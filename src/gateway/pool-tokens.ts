@@ -4,7 +4,7 @@ import type { Client } from '../api/api.js'
 import type { Pooled } from './served-pools.js'
 import type { SharedClient } from './shared-clients.js'
 
-interface Entry {
+interface TokenClient {
   readonly client: Promise<Client>
   /** The newest check of the token. It rejects if the token has no role. */
   check: Promise<void>
@@ -28,9 +28,9 @@ const UNUSED_MS = 30_000
  */
 export class PoolTokens {
   /** By pool, name and token. */
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = new Map<string, TokenClient>()
   /** The namespace of each token that gets its first check. */
-  readonly #new = new Map<Entry, string>()
+  readonly #new = new Map<TokenClient, string>()
   #isClosed = false
 
   constructor (private readonly clock: Clock) {}
@@ -67,25 +67,25 @@ export class PoolTokens {
     for (const [key, entry] of this.#entries) this.#retire(key, entry)
   }
 
-  #add (key: string, accessToken: string, { pool, name }: Pooled): Entry {
+  #add (key: string, accessToken: string, { pool, name }: Pooled): TokenClient {
     const namespace = JSON.stringify([pool.name, name])
     if (this.#new.size >= MAX_NEW || [...this.#new.values()].filter(other => other === namespace).length >= MAX_NEW_OF_ONE) {
       throw new BusyError('This gateway checks too many new access tokens already: try again in a moment')
     }
-    const entry: Entry = { client: pool.client(name, { accessToken }), check: Promise.resolve(), checkedAt: Infinity, users: 0 }
+    const entry: TokenClient = { client: pool.client(name, { accessToken }), check: Promise.resolve(), checkedAt: Infinity, users: 0 }
     this.#new.set(entry, namespace)
     entry.check = this.#check(entry).finally(() => { this.#new.delete(entry) })
     this.#entries.set(key, entry)
     return entry
   }
 
-  async #check (entry: Entry): Promise<void> {
+  async #check (entry: TokenClient): Promise<void> {
     entry.checkedAt = Infinity
     await (await entry.client).stats()
     entry.checkedAt = this.clock.now()
   }
 
-  #retire (key: string, entry: Entry): void {
+  #retire (key: string, entry: TokenClient): void {
     if (this.#entries.get(key) === entry) this.#entries.delete(key)
     if (entry.users === 0) void entry.client.then(async client => { await client.close() }, () => { /* there is none to close */ })
   }

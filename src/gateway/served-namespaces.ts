@@ -67,7 +67,7 @@ export class ServedNamespaces {
 
   find (namespace: string): Cluster | undefined {
     this.refresh()
-    if (!this.#served.has(namespace) && this.raft.joined(namespace) !== undefined) this.#look()
+    if (!this.#served.has(namespace) && this.raft.joined(namespace) !== undefined) this.#reconcile()
     return this.#served.get(namespace)?.cluster
   }
 
@@ -110,14 +110,14 @@ export class ServedNamespaces {
   }
 
   /** Notices which namespaces the node has joined or closed, unless that was done a moment ago. */
-  refresh (): void { if (this.clock.now() - this.#refreshedAt >= REFRESH_MS) this.#look() }
+  refresh (): void { if (this.clock.now() - this.#refreshedAt >= REFRESH_MS) this.#reconcile() }
 
   close (): void {
     for (const { stop } of this.#served.values()) stop()
     this.#served.clear()
   }
 
-  #look (): void {
+  #reconcile (): void {
     this.#refreshedAt = this.clock.now()
     const { raft, wanted, pools } = this
     for (const [namespace, { cluster }] of this.#served) {

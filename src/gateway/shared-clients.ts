@@ -7,7 +7,7 @@ export interface SharedClient {
   release: () => void
 }
 
-class Entry implements SharedClient {
+class CountedClient implements SharedClient {
   users = 0
   /** Whether a request has taken the client since the last sweep. */
   isRecent = true
@@ -32,7 +32,7 @@ class Entry implements SharedClient {
  */
 export class SharedClients {
   /** By namespace, then by principal. */
-  readonly #entries = new Map<string, Map<string, Entry>>()
+  readonly #entries = new Map<string, Map<string, CountedClient>>()
   #isClosed = false
 
   constructor (private readonly raft: Pick<Raft, 'clientFor'>) {}
@@ -69,10 +69,10 @@ export class SharedClients {
     this.#entries.clear()
   }
 
-  #add (principal: string, cluster: Cluster): Entry {
+  #add (principal: string, cluster: Cluster): CountedClient {
     const { namespace, clusterId } = cluster
-    const entry = new Entry(this.raft.clientFor(principal, namespace), cluster, clusterId)
-    const entries = this.#entries.get(namespace) ?? new Map<string, Entry>()
+    const entry = new CountedClient(this.raft.clientFor(principal, namespace), cluster, clusterId)
+    const entries = this.#entries.get(namespace) ?? new Map<string, CountedClient>()
     entries.get(principal)?.retire()
     this.#entries.set(namespace, entries.set(principal, entry))
     return entry

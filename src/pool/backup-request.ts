@@ -53,7 +53,7 @@ export class BackupRequest {
   async #lookPatiently (signal: AbortSignal | undefined): Promise<Array<[name: string, failure: string]>> {
     for (const endsAt = this.clock.now() + OUTAGE_MS; ; await pause(this.clock, POLL_MS, signal)) {
       try {
-        return await this.#look(signal)
+        return await this.#readFailures(signal)
       } catch (error) {
         if (!isTransient(error) || this.clock.now() >= endsAt) throw error
       }
@@ -61,7 +61,7 @@ export class BackupRequest {
   }
 
   /** Returns the open names on which all nodes have given up. */
-  async #look (signal: AbortSignal | undefined): Promise<Array<[name: string, failure: string]>> {
+  async #readFailures (signal: AbortSignal | undefined): Promise<Array<[name: string, failure: string]>> {
     const { directory } = this
     const [presence, placements, results] = await Promise.all([
       directory.readAll<Presence>(PRESENCE, { signal }),

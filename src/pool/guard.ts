@@ -59,9 +59,9 @@ export class Guard implements PoolRights {
   async start (): Promise<void> {
     const { memory, wantsAllowList } = this.init
     const remembered = await memory.get(REMEMBERED)
-    if (remembered !== undefined) this.#use(JSON.parse(remembered) as Rules)
+    if (remembered !== undefined) this.#adopt(JSON.parse(remembered) as Rules)
     // Earlier versions stored no rules. After an upgrade, the copies of an open pool must go on without the directory.
-    else if (!wantsAllowList && (await memory.list(HOSTED)).size > 0) this.#use(OPEN_RULES)
+    else if (!wantsAllowList && (await memory.list(HOSTED)).size > 0) this.#adopt(OPEN_RULES)
     this.#steps.kick()
   }
 
@@ -133,12 +133,12 @@ export class Guard implements PoolRights {
   #take (rules: Rules): void {
     if (JSON.stringify(rules) === this.#text) return
     const hasNewBan = Object.entries(rules.roles).some(([peer, role]) => role === 'none' && !this.isBanned(peer))
-    this.#use(rules)
+    this.#adopt(rules)
     this.#saving.kick()
     if (hasNewBan) this.init.onBan()
   }
 
-  #use (rules: Rules): void {
+  #adopt (rules: Rules): void {
     this.#roles = new Map(Object.entries(rules.roles))
     this.#others = rules.others
     this.#text = JSON.stringify(rules)

@@ -48,7 +48,7 @@ export class HostBackups {
   readonly #deleted = new Map<string, string>()
   /** `answered`: the result that the directory has for each name. */
   #request: { readonly number: number, readonly answered: Map<string, BackupOutcome> } | undefined
-  #look: { readonly at: number, readonly presence: BackupPresence } | undefined
+  #lastProbe: { readonly at: number, readonly presence: BackupPresence } | undefined
 
   constructor (private readonly init: HostBackupsInit) {
     const { ports, directory: { pool } } = init
@@ -64,14 +64,14 @@ export class HostBackups {
   presence (): BackupPresence {
     const { ports: { clock }, options: { everyMs }, copies } = this.init
     const pauseMs = Math.max(LOOK.minMs, Math.min(LOOK.maxMs, everyMs / 2))
-    if (this.#look !== undefined && clock.now() - this.#look.at < pauseMs) return this.#look.presence
+    if (this.#lastProbe !== undefined && clock.now() - this.#lastProbe.at < pauseMs) return this.#lastProbe.presence
     const troubled = copies().flatMap(({ name, cluster }) => {
       const stats = scheduleOf(cluster)?.stats()
       return stats?.state === 'overdue' || stats?.state === 'failing' ? [{ name, failure: stats.lastFailure?.message }] : []
     })
     const names = troubled.slice(0, MAX_NAMES).map(({ name }) => name)
     const presence = { names, count: troubled.length, failure: troubled.find(({ failure }) => failure !== undefined)?.failure }
-    this.#look = { at: clock.now(), presence }
+    this.#lastProbe = { at: clock.now(), presence }
     return presence
   }
 

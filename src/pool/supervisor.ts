@@ -59,7 +59,7 @@ class Supervisor implements Contents {
 
   async run (signal: AbortSignal): Promise<void> {
     const { ports, client } = this.init
-    const rounds = loop(ports, `the planner of ${client.namespace}`, async stopping => await this.#round(stopping))
+    const rounds = loop(ports, `the planner of ${client.namespace}`, async stopping => await this.#supervise(stopping))
     try {
       await follow(client, PLANNED, {
         loaded: rows => {
@@ -89,7 +89,7 @@ class Supervisor implements Contents {
     this.#overdue.changed()
   }
 
-  async #round (signal: AbortSignal): Promise<number> {
+  async #supervise (signal: AbortSignal): Promise<number> {
     const { clock } = this.init.ports
     await this.#markLost(signal)
     let planMs = 0

@@ -5,7 +5,7 @@ import { timingsOf } from '../../src/formation/pure/timings.js'
 import type { CoreOptions, Effects } from '../../src/formation/pure/core-types.js'
 import type { EntryPoint } from '../../src/formation/pure/entries.js'
 import type { FormationRecord, Proposal } from '../../src/formation/pure/proposal.js'
-import type { View } from '../../src/formation/pure/view.js'
+import type { PeerView } from '../../src/formation/pure/view.js'
 
 const NAMESPACE = '/raft/test'
 const EXPECT = 'expect:3'
@@ -23,7 +23,7 @@ function core (options: Partial<CoreOptions> = {}): FormationCore {
 }
 function auto (record: FormationRecord = { incarnation: 'b', floor: 0 }): FormationCore { return core({ policy: 'auto', expect: undefined, record }) }
 
-function view (incarnation: string, record: Partial<FormationRecord> = {}, more: Partial<View> = {}): View {
+function view (incarnation: string, record: Partial<FormationRecord> = {}, more: Partial<PeerView> = {}): PeerView {
   return { record: { incarnation, floor: record.promise?.attempt ?? 0, ...record }, policy: EXPECT, contacts: [], readyMs: 0, ...more }
 }
 /** Ticks as often as the driver does. Longer gaps would look like a suspended process. */
@@ -111,7 +111,7 @@ describe('promises', () => {
 })
 
 describe('founding a group', () => {
-  const contact = (node: FormationCore, peer: string, v: View): void => { node.receive(now, peer, v) }
+  const contact = (node: FormationCore, peer: string, v: PeerView): void => { node.receive(now, peer, v) }
 
   it('needs the promises of all founders and the votes of a majority', () => {
     const node = core()
@@ -255,7 +255,7 @@ describe('the founders with mode expect', () => {
 
   it('are the peers with the lowest ids that all see each other', () => {
     const node = core({ self: 'A', record: { incarnation: 'a', floor: 0 } })
-    const seen = (...peers: string[]): View['contacts'] => peers.map(peer => ({ peer, incarnation: peer.toLowerCase(), ageMs: 0 }))
+    const seen = (...peers: string[]): PeerView['contacts'] => peers.map(peer => ({ peer, incarnation: peer.toLowerCase(), ageMs: 0 }))
     // B and C do not see each other, so A and B continue with D.
     const all = (): void => {
       node.receive(now, 'B', view('b', {}, { contacts: seen('A', 'D') }), node.question)

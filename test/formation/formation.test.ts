@@ -8,7 +8,7 @@ import { decodeConfiguration } from '../../src/raft/configuration.js'
 import { ManualClock, quiet } from './clock.js'
 import { generator } from './world.js'
 import type { FormationOptions, FormationOutcome } from '../../src/formation/types.js'
-import type { View } from '../../src/formation/pure/view.js'
+import type { PeerView } from '../../src/formation/pure/view.js'
 
 const auto: FormationOptions = { mode: 'auto', timeout: 10_000, threshold: 0.8 }
 
@@ -306,13 +306,13 @@ describe('Formation', () => {
 })
 
 describe('formation messages', () => {
-  const view: View = { record: { incarnation: 'i1', floor: 3, promise: { attempt: 2, policy: 'auto', founders: ['A.x', 'B.y'] }, vote: 'found' }, policy: 'auto', contacts: [{ peer: 'B', incarnation: 'y', ageMs: 12 }], readyMs: 5, clusterId: new Uint8Array(32) }
+  const view: PeerView = { record: { incarnation: 'i1', floor: 3, promise: { attempt: 2, policy: 'auto', founders: ['A.x', 'B.y'] }, vote: 'found' }, policy: 'auto', contacts: [{ peer: 'B', incarnation: 'y', ageMs: 12 }], readyMs: 5, clusterId: new Uint8Array(32) }
   const raw = (): FormationView => FormationView.decode(encodeView(view))
 
   it('are decoded as they were encoded', () => {
     mesh = new Mesh()
     expect(decodeView(encodeView(view))).toEqual(view)
-    const bare: View = { record: { incarnation: 'i1', floor: 0 }, policy: 'expect:3', contacts: [] }
+    const bare: PeerView = { record: { incarnation: 'i1', floor: 0 }, policy: 'expect:3', contacts: [] }
     expect(decodeView(encodeView(bare))).toEqual(bare)
   })
 

@@ -7,7 +7,7 @@ import { Rendezvous, rendezvousCids } from '../../src/formation/rendezvous.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { ManualClock, quiet } from './clock.js'
 import { generator } from './world.js'
-import type { Place, RendezvousInit } from '../../src/formation/rendezvous.js'
+import type { RendezvousPlace, RendezvousInit } from '../../src/formation/rendezvous.js'
 import type { AbortOptions, Libp2pEvents, Logger, PeerId } from '@libp2p/interface'
 
 async function peerId (): Promise<PeerId> { return peerIdFromPrivateKey(await generateKeyPair('Ed25519')) }
@@ -79,7 +79,7 @@ afterEach(() => {
 })
 
 /** Adds a namespace, and waits until it may use the DHT. */
-const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<Place> => {
+const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<RendezvousPlace> => {
   const place = rendezvous.enter({ namespace, keys, headStartMs: 1_000, onFound: peer => { found.push(peer) } })
   await clock.advance(1_000)
   return place

@@ -4,7 +4,7 @@ import { bytesUpTo } from './support.js'
 import type { Configuration } from '../../src/raft/types.js'
 import type { CommandFrame, Request, Response } from '../../src/wire/command/pb/command.js'
 import type { SealedBox } from '../../src/wire/link/pb/transport.js'
-import type { View } from '../../src/formation/pure/view.js'
+import type { PeerView } from '../../src/formation/pure/view.js'
 import type { FormationRecord } from '../../src/formation/pure/proposal.js'
 
 export const text = fc.string({ unit: 'grapheme', maxLength: 24 })
@@ -126,7 +126,7 @@ const promised: fc.Arbitrary<Omit<FormationRecord, 'incarnation'>> = fc.oneof(
 
 export const formationRecord: fc.Arbitrary<FormationRecord> = fc.tuple(incarnation, promised).map(([incarnation, rest]) => ({ incarnation, ...rest }))
 
-export const view: fc.Arbitrary<View> = fc.record({
+export const view: fc.Arbitrary<PeerView> = fc.record({
   record: formationRecord, policy,
   contacts: fc.array(fc.record({ peer, incarnation, ageMs: small }), { maxLength: 5 }),
   readyMs: fc.option(small, { nil: undefined }), clusterId: fc.option(hash, { nil: undefined })

@@ -61,7 +61,7 @@ export function noRoomError (namespace: string): DiskFullError {
   return new DiskFullError(`The disk of this node has no room for a snapshot of ${namespace}: delete data, or enlarge the disk`)
 }
 
-interface View { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uint8Array>, readonly close: () => Promise<void> }
+interface OpenSnapshot { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uint8Array>, readonly close: () => Promise<void> }
 
 /**
  * Builds the snapshots of one group, compacts the log afterwards, and provides snapshots for members that are too
@@ -335,7 +335,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   /** Gets a view of the state. Undefined if nothing was applied after the entry `after`. */
-  async #capture (after: number): Promise<View | undefined> {
+  async #capture (after: number): Promise<OpenSnapshot | undefined> {
     const { applies, init: { machine } } = this.#parts
     const meta = this.#appliedAfter(after)
     if (meta === undefined) return undefined

@@ -1,7 +1,7 @@
 import { backoffMs } from '../../base/async/backoff.js'
 import { memberId } from '../../wire/link/member-id.js'
 import type { MemberId } from '../../raft/types.js'
-import type { View } from './view.js'
+import type { PeerView } from './view.js'
 
 /** A peer whose view this node has received directly, over an authenticated connection. */
 export interface Contact {
@@ -9,10 +9,10 @@ export interface Contact {
   readonly member: MemberId
   readonly firstHeard: number
   readonly heardAt: number
-  readonly view: View
+  readonly view: PeerView
 }
 
-export function newContact (now: number, peer: string, view: View): Contact {
+export function newContact (now: number, peer: string, view: PeerView): Contact {
   return { peer, member: memberId(peer, view.record.incarnation), firstHeard: now, heardAt: now, view }
 }
 
@@ -91,7 +91,7 @@ export class Contacts {
   }
 
   /** Records a peer's view, from its response to a question or from its own request. */
-  heard (now: number, peer: string, view: View, question?: number): Contact {
+  heard (now: number, peer: string, view: PeerView, question?: number): Contact {
     const known = this.#signOfLife(now, peer, question)
     const fresh = newContact(now, peer, view)
     const { member } = fresh
@@ -286,7 +286,7 @@ export class Contacts {
   }
 }
 
-function isNews (before: View | undefined, view: View): boolean {
+function isNews (before: PeerView | undefined, view: PeerView): boolean {
   return before === undefined || before.policy !== view.policy || before.contacts.length !== view.contacts.length ||
     before.record.floor !== view.record.floor || before.record.vote !== view.record.vote ||
     (before.readyMs === undefined) !== (view.readyMs === undefined) ||

@@ -18,7 +18,7 @@ import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase, Gap } 
 import type { EntryQuorum } from './entries.js'
 import type { FounderSet } from './founder-sets.js'
 import type { FormationRecord, Proposal } from './proposal.js'
-import type { View } from './view.js'
+import type { PeerView } from './view.js'
 import type { WitnessedPeer } from './witnesses.js'
 import type { MemberId } from '../../raft/types.js'
 
@@ -98,7 +98,7 @@ export class FormationCore {
   }
 
   /** Returns this node's view, to be sent to peers. Call it only after the record of the last step is on disk. */
-  view (now: number): View {
+  view (now: number): PeerView {
     const at = this.#clock.advance(now)
     const alive = this.#contacts.alive(at)
     const listed = alive.length <= MAX_CONTACTS ? alive : [...alive].sort((a, b) => b.heardAt - a.heardAt).slice(0, MAX_CONTACTS)
@@ -180,7 +180,7 @@ export class FormationCore {
   /**
    * Handles a peer's view. It is either a request, to be answered with `view()` after the effects are done, or the response to `question`.
    */
-  receive (now: number, from: string, view: View, question?: number): Effects {
+  receive (now: number, from: string, view: PeerView, question?: number): Effects {
     const at = this.#clock.advance(now)
     const contact = this.#formed === undefined ? this.#contacts.heard(at, from, view, question) : newContact(at, from, view)
     if (this.#formed === undefined) for (const seen of view.contacts) this.#contacts.mentioned(at, seen.peer)

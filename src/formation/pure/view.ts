@@ -11,7 +11,7 @@ export interface SeenPeer {
  * The knowledge and the promise of a node. This is the only message of the formation protocol. Its record must be on disk before the view
  * is sent.
  */
-export interface View {
+export interface PeerView {
   readonly record: FormationRecord
   /** How the node forms a group. Only nodes with equal policies found a group together, except that `auto` nodes also found with others. */
   readonly policy: string

@@ -133,7 +133,7 @@ export class BackupSchedule implements ScheduledBackups {
   stats (): BackupStats {
     const record = this.#record
     const now = this.init.clock.wall()
-    const isCurrent = this.#look()
+    const isCurrent = this.#checkCurrent()
     const lagMs = isCurrent ? 0 : this.#lagMs()
     const stats = { state: this.#stateOf(isCurrent, lagMs), lagMs, lastFailure: this.#lastFailure }
     if (record === undefined || record.isWithdrawn) return stats
@@ -166,7 +166,7 @@ export class BackupSchedule implements ScheduledBackups {
   get #isRequested (): boolean { return this.#request > (this.#validRecord?.request ?? 0) }
 
   /** Returns whether the last backup has this member's state. */
-  #look (): boolean {
+  #checkCurrent (): boolean {
     const record = this.#record
     if (record === undefined || record.isWithdrawn || !contains(record, this.init.version())) return false
     const isValid = this.#validRecord !== undefined
@@ -186,7 +186,7 @@ export class BackupSchedule implements ScheduledBackups {
 
   /** Returns 0 if the group needs a backup now, or else the time until the next look. */
   #idleMs (): number {
-    const isCurrent = this.#look()
+    const isCurrent = this.#checkCurrent()
     return this.#dueInMs() || (isCurrent && !this.#isAsked && !this.#isRequested ? this.#everyMs : 0)
   }
 
@@ -234,7 +234,7 @@ export class BackupSchedule implements ScheduledBackups {
 
   /** The turn of a member without the option. It asks only if it may have missed a report. */
   async #observe (signal: AbortSignal): Promise<number> {
-    if (!this.#look() && this.#dueInMs() === 0) await this.#exchange(false, signal)
+    if (!this.#checkCurrent() && this.#dueInMs() === 0) await this.#exchange(false, signal)
     return this.#everyMs
   }
 
@@ -249,7 +249,7 @@ export class BackupSchedule implements ScheduledBackups {
     this.#auditAt = clock.now() + AUDIT_MS
     const newest = this.#record ?? record
     if (!exists && newest.path === record.path) this.#record = { ...newest, serial: newest.serial + 1, isWithdrawn: true }
-    else if (this.#look()) this.#failure = undefined
+    else if (this.#checkCurrent()) this.#failure = undefined
   }
 
   async #backUp (maker: BackupMaker, signal: AbortSignal): Promise<void> {

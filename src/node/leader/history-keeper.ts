@@ -91,7 +91,7 @@ export class HistoryKeeper {
     this.#isIdle = ms > LOOK_MS
     if (ms === Infinity) return
     this.#timer = this.init.clock.setTimer(ms, () => {
-      this.#look()
+      this.#compactIfDue()
       this.#plan(this.#untilNextLook())
     })
   }
@@ -105,7 +105,7 @@ export class HistoryKeeper {
     return next === undefined ? Infinity : Math.max(LOOK_MS, next.at + age - clock.now())
   }
 
-  #look (): void {
+  #compactIfDue (): void {
     const { state, clock, compact, log } = this.init
     const now = clock.now()
     const revision = Math.max(this.#byRevisions(), this.#byAge(now), this.#byBytes())

@@ -192,14 +192,14 @@ export class LeaseKeeper {
     const { clock } = this.init
     this.#timer?.cancel()
     this.#planned = at
-    this.#timer = clock.setTimer(Math.max(0, at - clock.now()), () => { this.#look(leadership) })
+    this.#timer = clock.setTimer(Math.max(0, at - clock.now()), () => { this.#endOverdue(leadership) })
   }
 
   /**
    * Ends the leases whose deadline has passed by the grace period. If the process was paused, all deadlines move by the length of the
    * pause, because keep-alives that waited in its sockets must be read first.
    */
-  #look (leadership: Leadership): void {
+  #endOverdue (leadership: Leadership): void {
     const { clock, heartbeatMs } = this.init
     const now = clock.now()
     const late = now - this.#planned

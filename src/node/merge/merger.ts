@@ -66,7 +66,7 @@ export class Merger {
       log('merging with another group of %s failed, and is tried again: %s', namespace, (error as Error).message)
     }
     this.#reader = new OtherGroupReader(init)
-    this.#repeater = new Repeater(clock, async ({ signal }) => await this.#look(signal), onError, LOOK_MS)
+    this.#repeater = new Repeater(clock, async ({ signal }) => await this.#examineOthers(signal), onError, LOOK_MS)
   }
 
   /** Another group has come into sight, or has gone. */
@@ -138,7 +138,7 @@ export class Merger {
     }
   }
 
-  async #look (signal: AbortSignal): Promise<number> {
+  async #examineOthers (signal: AbortSignal): Promise<number> {
     const group = this.init.group()
     if (group !== undefined && this.#absorbed !== undefined) {
       for (const { clusterId, peers } of this.init.otherGroups()) {

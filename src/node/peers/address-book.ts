@@ -30,7 +30,7 @@ export interface AddressBookInit {
   readonly log: Log
 }
 
-interface Entry {
+interface SignedAddresses {
   /** The addresses as the peer signed them. */
   readonly record: Uint8Array
   readonly addresses: readonly Multiaddr[]
@@ -63,7 +63,7 @@ export class BookedMembers {
  * must find each other after all of them were down for a night, even if no bootstrap address works.
  */
 export class AddressBook {
-  readonly #known = new Map<string, Entry>()
+  readonly #known = new Map<string, SignedAddresses>()
   readonly #names = new Map<string, string>()
   /** Number of groups on this node that each peer is a member of. */
   readonly #uses = new Map<string, number>()
@@ -76,7 +76,7 @@ export class AddressBook {
   }
 
   readonly #replace = (before: readonly string[], after: readonly string[]): void => {
-    for (const peer of after) this.#use(peer)
+    for (const peer of after) this.#retain(peer)
     for (const peer of before) this.#release(peer)
   }
 
@@ -114,7 +114,7 @@ export class AddressBook {
     this.#save([{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
   }
 
-  #use (peer: string): void {
+  #retain (peer: string): void {
     const uses = this.#uses.get(peer) ?? 0
     this.#uses.set(peer, uses + 1)
     if (uses > 0 || this.#known.has(peer) || peer === this.init.self.toString()) return

@@ -73,7 +73,7 @@ export class Reclaimer {
     this.#repeater = new Repeater(init.clock, async ({ signal }) => {
       if (init.store.failure !== undefined) return Infinity
       // A node that starts has other work.
-      if (!this.#isFirst) await this.#turn.run(async () => { await this.#round({ urgent: init.isShort(), now: false, signal }) }, signal)
+      if (!this.#isFirst) await this.#turn.run(async () => { await this.#reclaim({ urgent: init.isShort(), now: false, signal }) }, signal)
       this.#isFirst = false
       this.#directoryBytes = await init.directoryBytes()
       return this.#roundMs / (init.isShort() ? URGENT_PACE : 1)
@@ -100,7 +100,7 @@ export class Reclaimer {
     this.#waiting++
     try {
       const bytesBefore = await directoryBytes()
-      await this.#turn.run(async () => { await this.#round({ urgent: true, now: true, signal, onProgress }) }, signal)
+      await this.#turn.run(async () => { await this.#reclaim({ urgent: true, now: true, signal, onProgress }) }, signal)
       return { bytesBefore, bytesAfter: this.#directoryBytes = await directoryBytes() }
     } finally {
       this.#waiting--
@@ -110,7 +110,7 @@ export class Reclaimer {
   /** Aborts when this stops. */
   get signal (): AbortSignal { return this.#repeater.signal }
 
-  async #round (round: Round): Promise<void> {
+  async #reclaim (round: Round): Promise<void> {
     await this.#shrinkLogs(round)
     await this.#shrinkJournal(round)
     for (let pass = 0; pass < (round.now ? PASSES : 1); pass++) if (!await this.#compactTables(round)) break

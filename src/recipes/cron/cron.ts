@@ -6,7 +6,7 @@ import { checkExtraRun, extraTick } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
 import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun } from './rows.js'
 import { Worker } from './worker.js'
-import type { Definition, Progress } from './job.js'
+import type { Definition, JobProgress } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, RemovableOptions, Run, RunHandler, RunOptions, Subscription,
@@ -21,7 +21,7 @@ const TRIES = 20
 /** Maximum number of runs to read in one request. */
 const PAGE = 1_000
 
-interface Known { readonly job: Seen<Definition>, readonly progress: Seen<Progress> }
+interface Known { readonly job: Seen<Definition>, readonly progress: Seen<JobProgress> }
 
 /**
  * Reads and changes the rows of jobs, and starts workers. See {@link CronApi}. The scheduler on the leader's node decides what is run when.
@@ -91,7 +91,7 @@ export class Cron implements CronApi {
           `${NEEDED_SETS.cronRewind}. Upgrade them, or remove the job and add it again`)
       }
       const { job, progress } = found
-      const record: Progress = { ...progress.record, rewind: true }
+      const record: JobProgress = { ...progress.record, rewind: true }
       const { succeeded } = await this.context.kv.txn({
         compare: [{ key, modRevision: progress.revision }], then: [{ type: 'set', key, value: encodeRecord(record) }]
       }, { signal })
@@ -123,7 +123,7 @@ export class Cron implements CronApi {
   async list (options: AbortOptions = {}): Promise<Job[]> {
     warnOfIgnored(options, 'cron.list')
     const { signal } = options
-    const progress = new Map<string, Seen<Progress>>()
+    const progress = new Map<string, Seen<JobProgress>>()
     const jobs: Job[] = []
     // Reads the progress first. A job that is added in between then lacks its progress and is left out.
     for await (const row of this.context.kv.rows({ prefix: progressPrefix, signal })) {
@@ -207,7 +207,7 @@ export class Cron implements CronApi {
       const definition = to(job.record, now)
       // Many processes may declare the same job at once. Nothing is written, so they do not get in each other's way.
       if (encodeRecord(definition) === encodeRecord(job.record)) return this.#view(name, found)
-      const moved: Progress = { ...progress.record, restart: restartAfter(job.record, definition, progress.record) }
+      const moved: JobProgress = { ...progress.record, restart: restartAfter(job.record, definition, progress.record) }
       const { succeeded } = await this.context.kv.txn({
         compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
         then: [
@@ -244,7 +244,7 @@ export class Cron implements CronApi {
 }
 
 /** With a new schedule or after a pause, ticks count from now on. Otherwise they continue from where they were. */
-function restartAfter (was: Definition, is: Definition, { restart }: Progress): Progress['restart'] {
+function restartAfter (was: Definition, is: Definition, { restart }: JobProgress): JobProgress['restart'] {
   if (!sameSchedule(was.schedule, is.schedule)) return 'schedule'
   return restart ?? (was.paused && !is.paused ? 'pause' : undefined)
 }

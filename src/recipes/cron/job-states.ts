@@ -1,7 +1,7 @@
 import { parseKey, seen } from './rows.js'
 import { ticksOutside } from './rewind.js'
 import { ticksOf } from './schedule.js'
-import type { Definition, Progress } from './job.js'
+import type { Definition, JobProgress } from './job.js'
 import type { JobView, SeenRun } from './plan.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
 import type { Ticks } from './schedule.js'
@@ -10,7 +10,7 @@ import type { Row } from '../key-value.js'
 /** The state of one job, as the scheduler knows it. */
 export class JobState {
   job: Seen<Definition> | undefined
-  progress: Seen<Progress> | undefined
+  progress: Seen<JobProgress> | undefined
   readonly runs = new Map<number, SeenRun>()
   readonly workers = new Map<number, Seen<WorkerRecord>>()
   /** Revision of the latest change that was reported. `changeCount` is the number of changes. */

@@ -26,7 +26,7 @@ export interface Definition {
 }
 
 /** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */
-export interface Progress {
+export interface JobProgress {
   /** All ticks up to this time are decided. */
   readonly cursor: number
   readonly skipped: number
@@ -54,7 +54,7 @@ export type Span = readonly [start: number, end: number]
 export interface StoredSkip { readonly reason: SkipReason, readonly from: number, readonly to: number, readonly count?: number }
 
 /** Progress of a new job. */
-export const BEGINNING: Progress = { cursor: 0, skipped: 0, restart: 'schedule' }
+export const BEGINNING: JobProgress = { cursor: 0, skipped: 0, restart: 'schedule' }
 
 const OPTIONS = ['schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'data', 'history', 'paused', 'timeout']
 export const MAX_DATA = 65_536
@@ -112,7 +112,7 @@ export function sameSchedule (a: StoredSchedule, b: StoredSchedule): boolean {
 }
 
 /** Converts a stored job to what users see. */
-export function viewJob (name: string, definition: Definition, version: number, progress: Progress, now: number): Job {
+export function viewJob (name: string, definition: Definition, version: number, progress: JobProgress, now: number): Job {
   const { schedule, data, ...rest } = definition
   const present = settled(definition, progress, now)
   const { cursor, skipped, skips = [], from, spent } = present
@@ -150,8 +150,8 @@ export function readDefinition (found: object): Definition | undefined {
   return isWhole ? definition : undefined
 }
 
-export function isProgress (found: object): found is Progress {
-  const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [] } = found as Partial<Progress>
+export function isProgress (found: object): found is JobProgress {
+  const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [] } = found as Partial<JobProgress>
   return isTime(cursor) && Number.isFinite(skipped) && isTime(from) && [undefined, 'schedule', 'pause'].includes(restart) &&
     Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan))
 }
@@ -166,11 +166,11 @@ function isSkip (found: unknown): boolean {
 }
 
 /** Returns the progress after a pending rewind and a pending restart, so that ticks count from now on. */
-export function settled (definition: Definition, progress: Progress, now: number): Progress {
+export function settled (definition: Definition, progress: JobProgress, now: number): JobProgress {
   return restarted(definition, rewound(definition, progress, now), now)
 }
 
-function restarted ({ schedule }: Definition, progress: Progress, now: number): Progress {
+function restarted ({ schedule }: Definition, progress: JobProgress, now: number): JobProgress {
   const { from, restart, ...rest } = progress
   if (restart === undefined) return progress
   const { cursor, skipped, skips } = rest

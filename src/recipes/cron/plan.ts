@@ -4,7 +4,7 @@ import { advanced } from './rewind.js'
 import { attemptsOf, isOver } from './rows.js'
 import { lastTicks } from './schedule.js'
 import { MAX_CATCH_UP, MAX_SKIPS, MAX_WAITING } from './types.js'
-import type { Definition, Progress } from './job.js'
+import type { Definition, JobProgress } from './job.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
 import type { Ticks } from './schedule.js'
 import type { SkipReason } from './types.js'
@@ -21,7 +21,7 @@ export interface SeenRun extends Seen<RunRecord> {
 export interface JobView {
   readonly job: Seen<Definition>
   readonly ticks: Ticks
-  readonly progress: Seen<Progress>
+  readonly progress: Seen<JobProgress>
   readonly runs: ReadonlyMap<number, SeenRun>
   readonly workers: ReadonlyMap<number, Seen<WorkerRecord>>
 }
@@ -37,7 +37,7 @@ export interface Moment {
 
 /** The changes that a scheduler makes in one transaction. It fails if any of the rows that the plan is based on has changed. */
 export interface Plan {
-  readonly progress: Progress
+  readonly progress: JobProgress
   /** The runs to write, by tick. Undefined deletes the run. */
   readonly runs: ReadonlyMap<number, RunRecord | undefined>
   /** Leases of the workers that get a run. `gone` has those of the workers that were lost with a run. */
@@ -67,7 +67,7 @@ class Draft {
   readonly #changed = new Map<number, RunRecord | undefined>()
   readonly #chosen = new Set<number>()
   readonly #gone = new Set<number>()
-  #progress: Progress
+  #progress: JobProgress
   #delay: number | undefined
 
   constructor (private readonly view: JobView, private readonly moment: Moment) {

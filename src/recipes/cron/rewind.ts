@@ -5,7 +5,7 @@
  * cursor has passed ticks without a run. A rewind reopens only those. The rest of the way back is spent, and the job passes over it.
  */
 import { lastTicks, ticksOf } from './schedule.js'
-import type { Definition, Progress, Span, StoredSkip } from './job.js'
+import type { Definition, JobProgress, Span, StoredSkip } from './job.js'
 import type { Ticks } from './schedule.js'
 
 /** A cursor counts as ahead from this many ms on. The clocks of two leaders may well differ by less. */
@@ -13,7 +13,7 @@ const AHEAD_MS = 10_000
 const MAX_GAPS = 5
 
 /** Returns by how many ms the decided ticks of a job are ahead of `now`, or undefined if they are not. */
-export function aheadBy ({ cursor }: Progress, now: number): number | undefined {
+export function aheadBy ({ cursor }: JobProgress, now: number): number | undefined {
   return cursor - now > AHEAD_MS ? cursor - now : undefined
 }
 
@@ -29,7 +29,7 @@ export function ticksOutside (ticks: Ticks, spans: readonly Span[] = []): Ticks 
 }
 
 /** Moves the cursor forward. No tick between the old cursor and `gapEnd` has got a run. Pass undefined if there is no such tick. */
-export function advanced (progress: Progress, cursor: number, gapEnd: number | undefined): Progress {
+export function advanced (progress: JobProgress, cursor: number, gapEnd: number | undefined): JobProgress {
   const { spent } = progress
   const gaps = [...progress.gaps ?? []]
   for (const [start, end] of gapEnd === undefined ? [] : without([progress.cursor, gapEnd], spent ?? [])) {
@@ -49,7 +49,7 @@ export function advanced (progress: Progress, cursor: number, gapEnd: number | u
 }
 
 /** Returns the progress after a pending rewind. The cursor goes back to `now`, or to the first gap after it. Without one, it stays. */
-export function rewound (definition: Definition, pending: Progress, now: number): Progress {
+export function rewound (definition: Definition, pending: JobProgress, now: number): JobProgress {
   const { rewind, ...progress } = pending
   if (rewind === undefined) return pending
   const open = gapsAfter(definition, progress, now)
@@ -70,7 +70,7 @@ export function rewound (definition: Definition, pending: Progress, now: number)
   }
 }
 
-function gapsAfter ({ history }: Definition, { cursor, gaps = [], skips = [], spent }: Progress, now: number): Span[] {
+function gapsAfter ({ history }: Definition, { cursor, gaps = [], skips = [], spent }: JobProgress, now: number): Span[] {
   const isOpen = ([, end]: Span): boolean => end > now && end <= cursor
   // Earlier versions record no gaps, but they do record missed ticks. Such an entry can include a tick that was run only if the job keeps
   // no history, or after a rewind.

@@ -9,7 +9,7 @@
  * Numbers have 16 digits, so that keys sort by number.
  */
 import { isProgress, isTime, readDefinition } from './job.js'
-import type { Definition, Progress } from './job.js'
+import type { Definition, JobProgress } from './job.js'
 import type { Run, RunState } from './types.js'
 import type { Row } from '../key-value.js'
 
@@ -59,7 +59,7 @@ export function parseKey (key: Uint8Array): CronKey | undefined {
   return type === 'run' ? { type, job, tick: Number(number) } : type === 'worker' ? { type, job, lease: Number(number) } : undefined
 }
 
-export type CronRecord<T extends CronKey['type']> = { job: Definition, progress: Progress, run: RunRecord, worker: WorkerRecord }[T]
+export type CronRecord<T extends CronKey['type']> = { job: Definition, progress: JobProgress, run: RunRecord, worker: WorkerRecord }[T]
 
 export function encodeRecord (record: CronRecord<CronKey['type']>): string { return JSON.stringify(record) }
 

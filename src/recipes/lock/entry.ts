@@ -22,7 +22,7 @@ const lineJoin = new NewerCommand()
 export interface EntryRequest { readonly prefix: Uint8Array, readonly value: Uint8Array, readonly withValues: boolean }
 
 /** A new ticket. */
-export interface Entry {
+export interface NewTicket {
   readonly lease: Lease
   readonly own: Row
   /** The tickets ahead of it. Undefined if there were too many for the response. */
@@ -35,7 +35,7 @@ export interface Entry {
  * All attempts carry the same random claim, by which the group recognizes a repetition for as long as the lease lives. If a response was
  * lost, a copy may still be on its way when the ticket ends. So such a ticket ends with a cancellation, which keeps the claim for a while.
  */
-export async function enterLine (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<Entry | undefined> {
+export async function enterLine (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<NewTicket | undefined> {
   const { kv } = context
   const ttl = resolveTtl(options.ttl)
   if (lineJoin.isRefused(context)) return undefined
@@ -65,7 +65,7 @@ class Join {
 
   get mayHaveTicket (): boolean { return this.#firstSentAt !== undefined }
 
-  async run (signal: AbortSignal | undefined): Promise<Entry> {
+  async run (signal: AbortSignal | undefined): Promise<NewTicket> {
     const { answer, sentAt } = await this.#send(signal)
     const [own, ...others] = answer.type === 'txn' ? answer.results.flatMap(one => one.type === 'get' ? one.row ?? [] : []) : []
     if (answer.type !== 'txn' || own === undefined) {

@@ -11,7 +11,7 @@ import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** A new ticket, and those ahead of it if they are known without a read. */
-export interface Place { readonly ticket: Ticket, readonly ahead: LineView | undefined }
+export interface PlaceInLine { readonly ticket: Ticket, readonly ahead: LineView | undefined }
 
 /** How many participants may hold at a time, and an optional check of other tickets, which throws if they do not match this one. */
 export interface TurnRule { readonly permits: number, readonly check?: (others: readonly Row[]) => void }
@@ -43,7 +43,7 @@ export class Line {
   constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array) {}
 
   /** Takes a ticket at the end of the line, with one log entry if the group can. `withValues`: those ahead are needed with their values. */
-  async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<Place> {
+  async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<PlaceInLine> {
     if (this.context.work?.isClosed === true) await this.#waitForStop(options.signal)
     const entry = await enterLine(this.context, { prefix: this.prefix, value, withValues }, options)
     if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
@@ -140,7 +140,7 @@ export class Line {
   }
 
   /** Returns the tickets ahead of a place, the nearest one last. In a long line these are only the nearest, but more than `permits`. */
-  async ahead ({ ticket, ahead: known }: Place, { permits, check }: TurnRule, caller: AbortSignal | undefined): Promise<LineView> {
+  async ahead ({ ticket, ahead: known }: PlaceInLine, { permits, check }: TurnRule, caller: AbortSignal | undefined): Promise<LineView> {
     const count = windowOf(permits)
     const { tickets, revision } = known ?? await this.#readWindow(ticket, count, caller)
     check?.(tickets)

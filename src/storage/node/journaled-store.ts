@@ -12,7 +12,7 @@ import type { Journal, JournalUsage } from './journal/journal.js'
 import type { LevelOrderedStore } from './level-store.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
 
-type Entry = [Uint8Array, Uint8Array]
+type StoreRow = [Uint8Array, Uint8Array]
 type Change = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined
 
 interface Caller { readonly resolve: () => void, readonly reject: (error: unknown) => void }
@@ -128,7 +128,7 @@ export class JournaledStore implements OrderedStore {
   }
 
   /** Later writes to logs may be in a range that is being read, while other keys are as they were at its start. */
-  async * range (options: RangeOptions): AsyncGenerator<Entry[]> {
+  async * range (options: RangeOptions): AsyncGenerator<StoreRow[]> {
     this.#assertOpen()
     const { limit } = options
     const whole: RangeOptions = { ...options, reverse: false }
@@ -203,13 +203,13 @@ export class JournaledStore implements OrderedStore {
   }
 
   /** Returns pages of a range that has only keys of logs. */
-  async * #logs ({ gte, lt, keysOnly, signal }: RangeOptions): AsyncGenerator<Entry[]> {
+  async * #logs ({ gte, lt, keysOnly, signal }: RangeOptions): AsyncGenerator<StoreRow[]> {
     for (let from = gte; ;) {
       signal?.throwIfAborted()
       this.#assertOpen()
       const keys = this.journal.keys(from, lt, PAGE_ENTRIES)
       if (keys.length === 0) return
-      const page: Entry[] = []
+      const page: StoreRow[] = []
       let bytes = 0
       for (const key of keys) {
         if (bytes > PAGE_BYTES) break
@@ -223,7 +223,7 @@ export class JournaledStore implements OrderedStore {
   }
 
   /** Returns pages of a range that has keys of logs and others. */
-  async * #merged (options: RangeOptions): AsyncGenerator<Entry[]> {
+  async * #merged (options: RangeOptions): AsyncGenerator<StoreRow[]> {
     const nextLog = (from: Uint8Array): Uint8Array | undefined => this.journal.keys(from, options.lt, 1).at(0)
     let log = nextLog(options.gte)
     for await (const page of this.level.range(options)) {
@@ -375,14 +375,14 @@ function * withoutLogs (ops: Iterable<StoreOp>): Generator<StoreOp> {
   }
 }
 
-async function collect (pages: AsyncIterable<Entry[]>): Promise<Entry[]> {
-  const all: Entry[] = []
+async function collect (pages: AsyncIterable<StoreRow[]>): Promise<StoreRow[]> {
+  const all: StoreRow[] = []
   for await (const page of pages) all.push(...page)
   return all
 }
 
 /** Returns the pages without empty ones, and at most `limit` entries. */
-async function * limited (pages: AsyncIterable<Entry[]>, limit = Infinity): AsyncGenerator<Entry[]> {
+async function * limited (pages: AsyncIterable<StoreRow[]>, limit = Infinity): AsyncGenerator<StoreRow[]> {
   let left = limit
   if (left <= 0) return
   for await (const page of pages) {

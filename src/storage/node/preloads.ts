@@ -1,10 +1,10 @@
 import type { ByteRange } from '../../base/bytes.js'
 import type { RangeOptions, StoreOp } from '../types.js'
 
-type Entry = [Uint8Array, Uint8Array]
+type StoreRow = [Uint8Array, Uint8Array]
 
 /** A range whose entries are in memory. Undefined: they are being read. */
-interface Preload extends ByteRange { entries: readonly Entry[] | undefined }
+interface Preload extends ByteRange { entries: readonly StoreRow[] | undefined }
 
 /**
  * Small ranges of a store that are in memory for a moment. To open a group takes six scans, of which most find nothing, and each costs
@@ -16,14 +16,14 @@ export class Preloads {
   readonly #all = new Set<Preload>()
 
   /** Call this before the range is read. Returns a function that takes its entries, and one that forgets them. */
-  begin ({ gte, lt }: ByteRange): { loaded: (entries: readonly Entry[]) => void, forget: () => void } {
+  begin ({ gte, lt }: ByteRange): { loaded: (entries: readonly StoreRow[]) => void, forget: () => void } {
     const preload: Preload = { gte, lt, entries: undefined }
     this.#all.add(preload)
     return { loaded: entries => { preload.entries = entries }, forget: () => { this.#all.delete(preload) } }
   }
 
   /** Returns the entries of a range as the store would, or undefined if they are not in memory. */
-  find ({ gte, lt, reverse, limit, snapshot }: RangeOptions): Entry[] | undefined {
+  find ({ gte, lt, reverse, limit, snapshot }: RangeOptions): StoreRow[] | undefined {
     // The snapshot may be older.
     if (this.#all.size === 0 || snapshot !== undefined) return undefined
     for (const { entries, gte: first, lt: end } of this.#all) {

@@ -5,7 +5,7 @@ import { addJob, jobHistory, listJobs, rewindJob, triggerJob, updateJob } from '
 import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import { encodeRecord, progressKey, runKey } from '../../../src/recipes/cron/rows.js'
-import type { Progress } from '../../../src/recipes/cron/job.js'
+import type { JobProgress } from '../../../src/recipes/cron/job.js'
 import type { SimClient } from '../../recipes/support/client.js'
 
 let world: World
@@ -52,7 +52,7 @@ it('cron ls and cron history show skipped ticks with their reason', async () => 
   const [at, later] = [Date.UTC(2030, 0, 1), Date.UTC(2030, 0, 1, 0, 0, 10)]
   const skips = [{ reason: 'missed', from: at, to: at }, { reason: 'busy', from: later, to: later + 4_000, count: 3 }]
   await world.run(client.cron.add({ name: 'j', schedule: { every: 2_000 }, delivery: 'at-most-once' }))
-  await world.run(client.set(progressKey('j'), encodeRecord({ cursor: later + 4_000, skipped: 3, skips } as Progress)))
+  await world.run(client.set(progressKey('j'), encodeRecord({ cursor: later + 4_000, skipped: 3, skips } as JobProgress)))
   await world.run(client.set(runKey('j', later - 2_000), encodeRecord({ state: 'done', failures: 0, losses: 0 })))
   const context = (json: boolean): Parameters<typeof listJobs>[2] => ({ signal: new AbortController().signal, json, output: { out: line => { said.push(line) }, err: () => {} } })
   const parsed = parseCommand(['cron', 'history', '/raft/simulated', 'j'])

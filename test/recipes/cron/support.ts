@@ -3,7 +3,7 @@ import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { World } from '../support/world.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Log } from '../../../src/base/log.js'
-import type { Progress } from '../../../src/recipes/cron/job.js'
+import type { JobProgress } from '../../../src/recipes/cron/job.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
 import type { NodePresence } from '../../../src/recipes/cron/scheduler.js'
 import type { RecipeContext } from '../../../src/recipes/shared/context.js'
@@ -75,7 +75,7 @@ export class CronWorld extends World {
 
   /** Waits until a scheduler has set the start of the job's ticks, and returns it. */
   async start (job: string): Promise<number> {
-    const progress = (): Progress => JSON.parse(Buffer.from(this.group.kv.row(Buffer.from(progressKey(job)))?.value ?? []).toString()) as Progress
+    const progress = (): JobProgress => JSON.parse(Buffer.from(this.group.kv.row(Buffer.from(progressKey(job)))?.value ?? []).toString()) as JobProgress
     await this.until(() => progress().restart === undefined)
     return progress().cursor
   }

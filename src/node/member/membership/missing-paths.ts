@@ -77,7 +77,7 @@ export class MissingPaths {
     const pauseMs = this.#suspects.length > this.unreached.length ? CONFIRM_MS : backoffMs(this.#looks++, LOOKS)
     this.#nextLook = deadlines.add(pauseMs, () => {
       this.#nextLook = deadlines.add(exchange.witnessTurns.take(), () => {
-        void this.#look().finally(() => {
+        void this.#askWitnesses().finally(() => {
           this.#nextLook = undefined
           this.watch()
         })
@@ -90,7 +90,7 @@ export class MissingPaths {
     this.#nextLook?.cancel()
   }
 
-  async #look (): Promise<void> {
+  async #askWitnesses (): Promise<void> {
     const { node, peers, log } = this.init
     const isApart = (peer: string): boolean => node.components.connectionManager.getConnections(peerIdOf(peer)).length === 0
     const witnesses = [...peers.members(), ...peers.candidates.candidates()].some(isApart)

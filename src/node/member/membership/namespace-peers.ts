@@ -17,7 +17,7 @@ import type { Presence } from '../../peers/peer-exchange.js'
 import type { RequestAction } from '../../protocol/leader-call.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { KeyRing } from '../../../crypto/index.js'
-import type { MembersReport, Place } from '../../../formation/index.js'
+import type { MembersReport, RendezvousPlace } from '../../../formation/index.js'
 import type { PeerInfo, Response } from '../../../wire/index.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -41,7 +41,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly candidates: Candidates
   readonly otherGroups: OtherGroups
   readonly #booked: BookedMembers | undefined
-  #place: Place | undefined
+  #place: RendezvousPlace | undefined
   #stopWatching: (() => void) | undefined
   #isSettled = false
 

@@ -61,7 +61,7 @@ export class OtherGroups {
       if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value as string)
     }
     if (this.clock.now() - this.#announcedAt >= LOOK_MS) this.#announce()
-    this.#timer ??= this.clock.setTimer(LOOK_MS, () => { this.#look() })
+    this.#timer ??= this.clock.setTimer(LOOK_MS, () => { this.#refreshPeers() })
   }
 
   close (): void {
@@ -69,7 +69,7 @@ export class OtherGroups {
     this.#timer?.cancel()
   }
 
-  #look (): void {
+  #refreshPeers (): void {
     this.#timer = undefined
     const now = this.clock.now()
     for (const [peer, { at }] of this.#peers) if (now - at > FORGET_MS) this.#peers.delete(peer)
@@ -78,7 +78,7 @@ export class OtherGroups {
     for (const { peers } of this.#list) for (const peer of peers.slice(0, MAX_ASKED)) this.ports.ask(peer)
     for (const [peer, { clusterId }] of this.#peers) if (clusterId === undefined) this.ports.ask(peer)
     this.#contactMembers()
-    this.#timer = this.clock.setTimer(LOOK_MS, () => { this.#look() })
+    this.#timer = this.clock.setTimer(LOOK_MS, () => { this.#refreshPeers() })
   }
 
   #announce (): void {

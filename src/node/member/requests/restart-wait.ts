@@ -29,7 +29,7 @@ export class RestartWait {
    */
   async wait (signal: AbortSignal | undefined): Promise<void> {
     const { member, route } = this.init
-    if (this.#calls++ === 0) this.#look()
+    if (this.#calls++ === 0) this.#keepSearching()
     try {
       const isServed = (): true | undefined => !member.isResuming || route.peer !== undefined ? true : undefined
       await member.until(isServed, RESTART_WAIT_MS, signal, () => member.leaderless())
@@ -43,14 +43,14 @@ export class RestartWait {
   }
 
   /** Keeps up the search for a member that reaches a leader. All calls share one timer, so that they stay in their order. */
-  #look (): void {
+  #keepSearching (): void {
     const { member, route, node: { deadlines, formingNotice }, options } = this.init
     // An ordinary election is not worth a warning.
     if (route.isCutOff) {
       this.#notice ??= formingNotice?.begin(() => `Calls wait for up to two minutes after this restart. ${member.leaderless().message}`)
     }
     this.#nextLook = deadlines.add(options.timings.electionMs / 2, () => {
-      this.#look()
+      this.#keepSearching()
       member.wake()
     })
   }

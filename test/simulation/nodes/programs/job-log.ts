@@ -1,6 +1,6 @@
 import { isOver, jobKey, parseKey, progressKey, workerKey } from '../../../../src/recipes/cron/rows.js'
 import { MAX_CATCH_UP, MAX_WAITING } from '../../../../src/recipes/cron/types.js'
-import type { Definition, Progress } from '../../../../src/recipes/cron/job.js'
+import type { Definition, JobProgress } from '../../../../src/recipes/cron/job.js'
 import type { RunRecord } from '../../../../src/recipes/cron/rows.js'
 import type { KvChange } from '../../../../src/machine/kv/commands/kv-types.js'
 import type { RunState } from '../../../../src/recipes/cron/types.js'
@@ -86,7 +86,7 @@ export class JobLog {
     const was = replay.rowAt(progressKey(job), revision - 1)
     const is = replay.rowAt(progressKey(job), revision)
     if (changed || was === undefined || is === undefined || !('cron' in schedule)) return
-    const [before, after] = [parsed<Progress>(was.value), parsed<Progress>(is.value)]
+    const [before, after] = [parsed<JobProgress>(was.value), parsed<JobProgress>(is.value)]
     if (before.restart !== undefined) {
       if (fresh.length > 0) this.fail(`at revision ${revision}, ${fresh.join(' and ')} are to be run, though it was to count from then on`)
       return
