@@ -10,7 +10,8 @@ import { MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS, MAX_ROW_BYTES } from '../../src/ma
 import { MAX_EXPIRING_BATCH } from '../../src/api/kv-limits.js'
 import { MAX_KEY_TTL, MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv/commands/kv-types.js'
 import { MAX_QUEUE_ID, MAX_QUEUE_NAME } from '../../src/machine/kv/rules/queue-rows.js'
-import { MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY, MAX_TXN_QUEUES, MAX_WORKER_NAME } from '../../src/machine/kv/commands/queue-codec.js'
+import { MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY, MAX_TXN_QUEUES, MAX_WORKER_NAME } from '../../src/machine/kv/commands/queue-codec.js'
+import { QUEUE_LIMITS } from '../../src/machine/kv/commands/queue-options.js'
 import { MAX_KEPT_FAILURES } from '../../src/machine/kv/rules/queue-extras.js'
 import { MAX_TXN_OPS } from '../../src/machine/kv/commands/txn-codec.js'
 import { MAX_POLICY_LENGTH } from '../../src/raft/configuration.js'
@@ -59,7 +60,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['name of a lock', MAX_NAME_BYTES],
   ['name of a queue', MAX_QUEUE_NAME, MAX_QUEUE_ID],
   ['priority of an item', MAX_QUEUE_PRIORITY],
-  ['delay of an item', MAX_QUEUE_DELAY / 86_400_000, MAX_QUEUE_PERIOD / 86_400_000],
+  ['delay of an item', MAX_QUEUE_DELAY / 86_400_000, QUEUE_LIMITS.options.period.max / 86_400_000],
   ['failures that an item keeps', MAX_KEPT_FAILURES, MAX_FAILURE_MESSAGE],
   ['name of a queue\'s worker', MAX_WORKER_NAME],
   ['queues that one transaction', MAX_TXN_QUEUES],

@@ -4,7 +4,7 @@ import { resolveRelay } from '../../src/api/relay.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
 import { presets } from '../../src/api/presets.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/kv/rules/queue-rows.js'
+import { QUEUE_SETTINGS } from '../../src/machine/kv/commands/queue-options.js'
 import { newDefinition } from '../../src/recipes/cron/job.js'
 import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js'
 import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
@@ -112,7 +112,7 @@ describe('the numbers in the manual are those of the code', () => {
   })
 
   it('for the settings of a queue', () => {
-    const expected = Object.entries(DEFAULT_QUEUE_SETTINGS).map(([name, value]) => [name, [value]])
+    const expected = Object.entries(QUEUE_SETTINGS.defaults).map(([name, value]) => [name, [value]])
     expect(defaultsIn(page('guide/queues.md'), 'setting')).toEqual(Object.fromEntries(expected))
   })
 })

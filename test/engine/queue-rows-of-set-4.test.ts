@@ -1,8 +1,9 @@
 import { describe, expect, it, vi } from 'vitest'
 import { NEEDED_SETS } from '../../src/base/command-set.js'
 import { decodeKvResult, encodeKvCommand, KvMachine } from '../../src/machine/index.js'
-import { encodeExtras, encodeLimits, encodeNotes, NO_LIMITS, NO_NOTES } from '../../src/machine/kv/rules/queue-extras.js'
-import { DEFAULT_QUEUE_SETTINGS, queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
+import { encodeExtras, encodeLimits, encodeNotes, NO_NOTES } from '../../src/machine/kv/rules/queue-extras.js'
+import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../../src/machine/kv/commands/queue-options.js'
+import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { stateOf } from '../machine/support.js'
 import { command, World } from './support/world.js'
@@ -16,8 +17,8 @@ const snapshots = { intervalMs: 1_000, threshold: 1, trailing: 0, retain: 2 }
 const keys = queueKeys('q')
 /** Rows that say that the queue is paused and full, and that its first item has a priority. */
 const rows = [
-  { key: keys.limits, value: encodeLimits({ ...NO_LIMITS, paused: true }) },
-  { key: keys.extras, value: encodeExtras({ delayed: DEFAULT_QUEUE_SETTINGS.maxLength, notes: 1, levels: [], takes: [] }) as Uint8Array },
+  { key: keys.limits, value: encodeLimits({ ...QUEUE_LIMITS.defaults, paused: 1 }) },
+  { key: keys.extras, value: encodeExtras({ delayed: QUEUE_SETTINGS.defaults.maxLength, notes: 1, levels: [], takes: [] }) as Uint8Array },
   { key: keys.notes(1), value: encodeNotes({ ...NO_NOTES, priority: 9 }) as Uint8Array }
 ]
 const writeRows: KvCommand = { type: 'batch', ops: rows.map(row => ({ type: 'put', ...row })) }

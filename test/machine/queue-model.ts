@@ -1,4 +1,4 @@
-import { DEFAULT_QUEUE_SETTINGS } from '../../src/machine/kv/rules/queue-rows.js'
+import { QUEUE_SETTINGS } from '../../src/machine/kv/commands/queue-options.js'
 import type { KvCommand, KvResult, QueueItem, TakeClaim } from '../../src/machine/kv/commands/kv-types.js'
 
 interface ModelItem { state: 'ready' | 'taken' | 'dead', attempts: number, lease: number, readonly id?: Uint8Array, readonly value: Uint8Array }
@@ -12,7 +12,7 @@ export class QueueModel {
   readonly ids = new Map<string, number>()
   /** The takes with a claim whose leases live, by their leases. */
   readonly claims = new Map<number, { readonly claim: string, repeated: boolean }>()
-  settings = DEFAULT_QUEUE_SETTINGS
+  settings = QUEUE_SETTINGS.defaults
   next = 1
 
   run (command: KvCommand, revision: number): KvResult {

@@ -6,6 +6,7 @@ import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
 import { parseNumber } from '../../base/values.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { timeOption, withTime } from '../times.js'
 import { unsetOptions } from '../unset-options.js'
@@ -20,6 +21,9 @@ import type { Output } from '../output.js'
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
 
 const STATES: readonly QueueState[] = ['ready', 'delayed', 'taken', 'dead']
+const LIMIT_HELP = {
+  concurrency: 'at most N items are taken at a time', rate: 'at most N items are taken in one period', period: 'length of that period'
+}
 
 const pushedText = ({ sequence, fresh }: Pushed): string => fresh ? `item ${sequence}` : `item ${sequence}, which was there before`
 const itemsText = (count: number): string => `${count} item${count === 1 ? '' : 's'}`
@@ -114,9 +118,8 @@ export async function limitQueue (
   client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const queue = client.queue(name)
-  const unset = unsetOptions(parsed, ['concurrency', 'rate', 'period'])
-  const number = (flag: string): number | null | undefined => unset.includes(flag) ? null : parsed.number(flag)
-  const changes = { concurrency: number('concurrency'), rate: number('rate'), period: number('period') }
+  const unset = unsetOptions(parsed, CONSUMER_LIMITS.names)
+  const changes = CONSUMER_LIMITS.map((_, name) => unset.includes(name) ? null : parsed.number(name))
   if (Object.values(changes).some(value => value !== undefined)) await queue.setLimits(changes, { signal })
   const limits = await queue.limits({ signal })
   const parts = [
@@ -331,9 +334,11 @@ export const queueCommands = {
     positionals: ['NS', 'NAME'],
     summary: 'print or change the limits for all consumers of a queue together',
     options: {
-      concurrency: { type: 'string', value: 'N', help: 'at most N items are taken at a time (0: no limit)' },
-      rate: { type: 'string', value: 'N', help: 'at most N items are taken in one period (0: no limit)' },
-      period: { type: 'string', value: 'MS', help: 'length of that period (default 1000)' },
+      ...CONSUMER_LIMITS.map(({ isDuration, default: fallback }, name) => ({
+        type: 'string' as const,
+        value: isDuration === true ? 'MS' : 'N',
+        help: `${LIMIT_HELP[name]} (${fallback === 0 ? '0: no limit' : `default ${fallback}`})`
+      })),
       unset: { type: 'string', value: 'NAME', multiple: true, help: 'remove one of these three, such as rate (repeatable)' },
       ...reach
     },

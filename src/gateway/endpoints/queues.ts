@@ -6,6 +6,7 @@ import { namespaceEndpoint } from '../endpoint.js'
 import { listNames } from '../names.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
 import { bytesSchema, durationSchema, listOf, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
+import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
@@ -21,11 +22,14 @@ const counts = z.object({
   dead: z.int().describe('Items that failed too often'),
   paused: z.boolean()
 })
-const limits = z.object({
-  concurrency: z.int().min(0).describe('Maximum number of items that all consumers together hold; 0 for no limit'),
-  rate: z.int().min(0).describe('Maximum number of items that are taken in one period; 0 for no limit'),
-  period: z.int().describe('In ms')
-})
+const LIMIT_TEXTS = {
+  concurrency: 'Maximum number of items that all consumers together hold; 0 for no limit',
+  rate: 'Maximum number of items that are taken in one period; 0 for no limit',
+  period: 'In ms'
+}
+const limits = z.object(CONSUMER_LIMITS.map(({ min, isDuration }, name) => {
+  return (isDuration === true ? z.int() : z.int().min(min)).describe(LIMIT_TEXTS[name])
+}))
 const failure = z.object({
   attempt: z.int(),
   message: z.string(),
@@ -275,11 +279,9 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/limits',
     tag,
     summary: 'Change the given limits for all consumers of a queue together. null removes one',
-    body: z.strictObject({
-      concurrency: limits.shape.concurrency.nullish(),
-      rate: limits.shape.rate.nullish(),
-      period: durationSchema().describe('In ms').nullish()
-    }),
+    body: z.strictObject(CONSUMER_LIMITS.map(({ isDuration }, name) => {
+      return (isDuration === true ? durationSchema().describe(LIMIT_TEXTS[name]) : limits.shape[name]).nullish()
+    })),
     needsBody: true,
     answers: { 200: { description: 'The limits as they are now', body: limits } },
     handle: async call => {

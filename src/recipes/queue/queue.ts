@@ -1,11 +1,11 @@
-import { ITEM_TABLES, MAX_QUEUE_PERIOD } from '../../machine/kv/commands/queue-codec.js'
-import { decodeExtras, decodeLimits, NO_LIMITS } from '../../machine/kv/rules/queue-extras.js'
+import { ITEM_TABLES } from '../../machine/kv/commands/queue-codec.js'
+import { CONSUMER_LIMITS, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
+import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import {
-  decodeCounters, decodeSequence, decodeSettings, DEFAULT_QUEUE_SETTINGS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID,
-  MAX_QUEUE_ITEMS, queueKeys
+  decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys
 } from '../../machine/kv/rules/queue-rows.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { checkDuration, checkInteger, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
+import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { warnOnce } from '../../base/warn.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
@@ -19,6 +19,7 @@ import { runExpecting } from './queue-requests.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
+import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
 import type { QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
@@ -216,7 +217,7 @@ export class Queue {
     const { counters, extras, limits } = this.#keys
     const values = await Promise.all([counters, extras, limits].map(async key => await this.#context.kv.get(key, options)))
     const { ready, taken, dead } = decodeCounters(values[0])
-    return { ready, delayed: decodeExtras(values[1]).delayed, taken, dead, paused: decodeLimits(values[2]).paused }
+    return { ready, delayed: decodeExtras(values[1]).delayed, taken, dead, paused: decodeLimits(values[2]).paused === 1 }
   }
 
   async length (options?: AbortOptions): Promise<QueueLength> {
@@ -232,38 +233,23 @@ export class Queue {
 
   /** Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. */
   async configure (settings: Changes<Removable<QueueSettings>>, options?: WriteOptions): Promise<void> {
-    checkOptions(settings, ['maxAttempts', 'maxLength', 'dedupe'], 'the options of a queue')
+    checkOptions(settings, QUEUE_SETTINGS.names, 'the options of a queue')
     checkOptions(options, WRITE, 'the options of configure')
-    const given = (name: keyof QueueSettings, min: number, max: number): number | undefined => {
-      const value = settings[name] === null ? DEFAULT_QUEUE_SETTINGS[name] : settings[name]
-      return value === undefined ? undefined : checkInteger(value, min, max, name)
-    }
     // Only the changes are sent. Writing back all settings could undo a concurrent change of another one.
-    await this.#run('written', {
-      type: 'queue-configure',
-      queue: this.name,
-      maxAttempts: given('maxAttempts', 0, MAX_QUEUE_ATTEMPTS),
-      maxLength: given('maxLength', 1, Number.MAX_SAFE_INTEGER),
-      dedupe: given('dedupe', 0, MAX_QUEUE_DEDUPE)
-    }, options)
+    await this.#run('written', { type: 'queue-configure', queue: this.name, ...checkChanges(QUEUE_SETTINGS, settings) }, options)
   }
 
   async limits (options?: AbortOptions): Promise<QueueLimits> {
     checkOptions(options, ['signal'], 'the options of limits')
-    const { concurrency, rate, period } = decodeLimits(await this.#context.kv.get(this.#keys.limits, options))
-    return { concurrency, rate, period }
+    const limits = decodeLimits(await this.#context.kv.get(this.#keys.limits, options))
+    return CONSUMER_LIMITS.map((_, name) => limits[name])
   }
 
   /** Changes the given limits for all consumers together. `null` removes one. Items that are already taken stay taken. */
   async setLimits (limits: Changes<Removable<Omit<QueueLimits, 'period'> & { period: Duration }>>, options?: WriteOptions): Promise<void> {
-    checkOptions(limits, ['concurrency', 'rate', 'period'], 'the limits of a queue')
+    checkOptions(limits, CONSUMER_LIMITS.names, 'the limits of a queue')
     checkOptions(options, WRITE, 'the options of setLimits')
-    const count = (name: 'concurrency' | 'rate'): number | undefined =>
-      limits[name] === undefined ? undefined : checkInteger(limits[name] ?? NO_LIMITS[name], 0, Number.MAX_SAFE_INTEGER, name)
-    const range = { min: 1, max: MAX_QUEUE_PERIOD, integer: true }
-    const period = limits.period === undefined ? undefined : checkDuration(limits.period ?? NO_LIMITS.period, 0, 'period', range)
-    const changes = { concurrency: count('concurrency'), rate: count('rate'), period }
-    await this.#run('written', { type: 'queue-limit', queue: this.name, ...changes }, options)
+    await this.#run('written', { type: 'queue-limit', queue: this.name, ...checkChanges(CONSUMER_LIMITS, limits) }, options)
   }
 
   /** Stops all consumers from taking items. Pushes go on, and items that are taken can be finished. */
@@ -377,7 +363,16 @@ export class Queue {
   }
 }
 
-/** An empty list would mean all items of the lease. */
+/** Returns the values of the options that are given. `null` stands for the default. */
+function checkChanges<Name extends string> (
+  table: OptionTable<Name>, changes: Partial<Record<Name, unknown>>
+): Record<Name, number | undefined> {
+  return table.map(({ min, max, isDuration, default: fallback }, name) => {
+    if (changes[name] === undefined) return undefined
+    return (isDuration === true ? checkDuration : checkNumber)(changes[name] ?? fallback, fallback, name, { min, max, integer: true })
+  })
+}
+
 /** Also reads a single sequence, and a collection such as a Set. Other values without a length are ignored with a warning. */
 function toSequences (given: readonly number[]): readonly number[] {
   if (given.length !== undefined) return given
@@ -387,6 +382,7 @@ function toSequences (given: readonly number[]): readonly number[] {
   return []
 }
 
+/** An empty list would mean all items of the lease. */
 function checkTaken (token: number, sequences: readonly number[]): { lease: number, items: number[] } {
   if (!Array.isArray(sequences) || sequences.length === 0 || sequences.length > MAX_QUEUE_ITEMS) {
     throw new InvalidArgumentError(`The sequences must be an array of 1 to ${MAX_QUEUE_ITEMS} numbers`)

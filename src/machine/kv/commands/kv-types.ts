@@ -1,3 +1,5 @@
+import type { StoredLimits, StoredSettings } from './queue-options.js'
+
 /**
  * The types of the key-value machine: its commands, results and changes. Every member must always read a command the same way, and change
  * the same things by it. So nothing here may ever change its meaning.
@@ -199,10 +201,7 @@ export type QueueCommand =
   /** Deletes dead items. */
   | { readonly type: 'queue-discard', readonly queue: string, readonly items: readonly number[] }
   /** Changes settings. Missing ones stay as they are. */
-  | {
-    readonly type: 'queue-configure', readonly queue: string, readonly maxAttempts?: number, readonly maxLength?: number,
-    readonly dedupe?: number
-  }
+  | { readonly type: 'queue-configure', readonly queue: string } & Partial<StoredSettings>
   /**
    * Like a release of one item, and keeps the error. `final`: the item is dead at once. Otherwise it is ready after `delay` milliseconds.
    */
@@ -211,10 +210,7 @@ export type QueueCommand =
     readonly delay: number, readonly worker: string, readonly message: string
   }
   /** Changes the limits for all consumers. Missing ones stay as they are. `paused` is 0 or 1. */
-  | {
-    readonly type: 'queue-limit', readonly queue: string, readonly paused?: number, readonly concurrency?: number, readonly rate?: number,
-    readonly period?: number
-  }
+  | { readonly type: 'queue-limit', readonly queue: string } & Partial<StoredLimits>
   /** Deletes the first items of a table whose sequences are from `from` (inclusive) to `to` (exclusive). */
   | { readonly type: 'queue-purge', readonly queue: string, readonly table: ItemTable, readonly from: number, readonly to: number }
   /**

@@ -1,5 +1,6 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { decodeKvCommand } from './kv-command.js'
+import { QUEUE_LIMITS, QUEUE_SETTINGS } from './queue-options.js'
 import type { KvCommand, TxnOp } from './kv-types.js'
 
 /**
@@ -20,15 +21,17 @@ export function neededSet (command: KvCommand): number {
       return Math.max(command.ids === undefined ? 1 : NEEDED_SETS.importedIds, highest([command.txn, ...command.pushes], neededSet))
     case 'revoke': return command.noted === true ? NEEDED_SETS.kvCommands : 1
     case 'queue-take': return command.taker === undefined ? 1 : NEEDED_SETS.claimedTakes
+    case 'queue-configure': return QUEUE_SETTINGS.neededSet(command)
+    case 'queue-limit': return QUEUE_LIMITS.neededSet(command)
     case 'quota-set': case 'quota-count': return NEEDED_SETS.quotas
     case 'date-tick': return NEEDED_SETS.dates
     case 'grant': case 'compact': case 'raise': case 'require':
     case 'queue-push': case 'queue-ack': case 'queue-release':
-    case 'queue-redrive': case 'queue-discard': case 'queue-configure':
+    case 'queue-redrive': case 'queue-discard':
       return 1
     case 'stamped': return Math.max(NEEDED_SETS.kvCommands, neededSet(decodeKvCommand(command.command)))
     case 'tick': case 'line-join': case 'line-cancel':
-    case 'queue-fail': case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
+    case 'queue-fail': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
       return NEEDED_SETS.kvCommands
   }
 }

@@ -1,5 +1,6 @@
 import { CLAIM_BYTES, MAX_TIME } from './kv-types.js'
 import { writeClaim } from './line-codec.js'
+import { QUEUE_LIMITS, QUEUE_SETTINGS } from './queue-options.js'
 import type { Input, Output } from './kv-bytes.js'
 import type { ItemTable, QueueCommand, QueueOp, TxnOp } from './kv-types.js'
 
@@ -52,9 +53,8 @@ const PUSH_AT_OP = 34
 
 const MAX_NAME = 255
 export const MAX_QUEUE_PRIORITY = 255
-/** Longest delay of an item, and longest period of a rate, in milliseconds. */
+/** Longest delay of an item, in milliseconds. */
 export const MAX_QUEUE_DELAY = 3_653 * 24 * 60 * 60 * 1_000
-export const MAX_QUEUE_PERIOD = 366 * 24 * 60 * 60 * 1_000
 /** Maximum bytes of the texts of a failure. */
 export const MAX_FAILURE_MESSAGE = 1_024
 export const MAX_WORKER_NAME = 128
@@ -88,8 +88,8 @@ export function writeQueueCommand (out: Output, command: QueueCommand): Output {
       out.byte(DISCARD).text(queue)
       return items(command.items)
     case 'queue-redrive': return out.byte(REDRIVE).text(queue).number(command.limit)
-    case 'queue-configure': return writeSettings(out.byte(CONFIGURE).text(queue), SETTINGS, command)
-    case 'queue-limit': return writeSettings(out.byte(LIMIT).text(queue), LIMITS, command)
+    case 'queue-configure': return QUEUE_SETTINGS.write(out.byte(CONFIGURE).text(queue), command)
+    case 'queue-limit': return QUEUE_LIMITS.write(out.byte(LIMIT).text(queue), command)
     case 'queue-fail':
       out.byte(FAIL).text(queue).number(command.lease).number(command.sequence).byte(command.final ? 1 : 0)
       return out.number(command.delay).text(command.worker).text(command.message)
@@ -122,12 +122,12 @@ export function readQueueCommand (input: Input, tag: number): QueueCommand {
       type: 'queue-fail', queue, lease: input.number(), sequence: input.number(), final: input.flag(), delay: input.number(),
       worker: input.text(MAX_WORKER_NAME), message: input.text(MAX_FAILURE_MESSAGE)
     }
-    case LIMIT: return { type: 'queue-limit', queue, ...readSettings(input, LIMITS) }
+    case LIMIT: return { type: 'queue-limit', queue, ...QUEUE_LIMITS.read(input) }
     case PURGE: return { type: 'queue-purge', queue, table: readTable(input), from: input.number(), to: input.number() }
     case DELETE: return { type: 'queue-delete', queue, to: input.number() }
     case REMOVE: return { type: 'queue-remove', queue, items: items() }
     case RETRY: return { type: 'queue-retry', queue, items: items() }
-    default: return { type: 'queue-configure', queue, ...readSettings(input, SETTINGS) }
+    default: return { type: 'queue-configure', queue, ...QUEUE_SETTINGS.read(input) }
   }
 }
 
@@ -146,23 +146,6 @@ export function readQueueOp (input: Input, tag: number): QueueOp {
   if (tag === PUSH_AT_OP && (time === 0 || time > MAX_TIME)) throw input.fail(`the date of an item is ${time}`)
   const wait = tag === PUSH_AT_OP ? { delay: 0, at: time } : { delay: time }
   return { type: 'push', queue, priority, ...wait, ...(id.length === 0 ? {} : { id }), value: input.bytes() }
-}
-
-const SETTINGS = ['maxAttempts', 'maxLength', 'dedupe'] as const
-const LIMITS = ['paused', 'concurrency', 'rate', 'period'] as const
-type Settings<Name extends string> = { readonly [name in Name]?: number }
-
-function writeSettings<Name extends string> (out: Output, names: readonly Name[], settings: Settings<NoInfer<Name>>): Output {
-  const values = names.map((name): number | undefined => settings[name])
-  out.byte(values.reduce<number>((given, value, i) => value === undefined ? given : given | 1 << i, 0))
-  for (const value of values) if (value !== undefined) out.number(value)
-  return out
-}
-
-function readSettings<Name extends string> (input: Input, names: readonly Name[]): Settings<Name> {
-  const given = input.byte()
-  if (given >= 1 << names.length) throw input.fail(`the flags ${given} name unknown settings`)
-  return Object.fromEntries(names.filter((_, i) => (given & 1 << i) !== 0).map(name => [name, input.number()])) as Settings<Name>
 }
 
 function readTable (input: Input): ItemTable {

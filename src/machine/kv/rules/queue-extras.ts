@@ -1,21 +1,13 @@
 import { CodecError } from '../../../base/codec.js'
 import { Input, Output } from '../commands/kv-bytes.js'
-import { MAX_FAILURE_MESSAGE, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY, MAX_WORKER_NAME } from '../commands/queue-codec.js'
+import { MAX_FAILURE_MESSAGE, MAX_QUEUE_PRIORITY, MAX_WORKER_NAME } from '../commands/queue-codec.js'
+import { QUEUE_LIMITS } from '../commands/queue-options.js'
+import type { StoredLimits } from '../commands/queue-options.js'
 
 /**
  * The rows of a queue that only commands of set 4 create: limits, extras and notes (see queue-rows.ts). Without these rows, a queue behaves
  * as it does on members that know no such commands.
  */
-
-/** Limits for all consumers of a queue together. */
-export interface StoredLimits {
-  readonly paused: boolean
-  /** Maximum number of taken items. 0: without limit. */
-  readonly concurrency: number
-  /** Maximum number of items that are taken in any `period` ms. 0: without limit. */
-  readonly rate: number
-  readonly period: number
-}
 
 /** The ready items in the index of one priority. None of them has a sequence below `head`. */
 export interface PriorityLevel { readonly priority: number, head: number, count: number }
@@ -55,7 +47,6 @@ export interface ItemNotes {
   readonly failures: readonly StoredFailure[]
 }
 
-export const NO_LIMITS: StoredLimits = { paused: false, concurrency: 0, rate: 0, period: 1_000 }
 export const NO_NOTES: ItemNotes = { priority: 0, due: 0, dueWall: 0, failures: [] }
 /** Number of failures that an item keeps. */
 export const MAX_KEPT_FAILURES = 5
@@ -67,14 +58,12 @@ const MAX_NUMBER = 2 ** 52
 /** Returns the date that a delayed item waits for, or undefined if it waits for the replicated clock. */
 export const dateOf = ({ due, dueWall }: ItemNotes): number | undefined => due === 0 && dueWall > 0 ? dueWall : undefined
 
-export function encodeLimits ({ paused, concurrency, rate, period }: StoredLimits): Uint8Array {
-  return new Output().byte(paused ? 1 : 0).number(concurrency).number(rate).number(period).finish()
+export function encodeLimits (limits: StoredLimits): Uint8Array {
+  return QUEUE_LIMITS.names.reduce((out, name) => out.number(limits[name]), new Output()).finish()
 }
 
 export function decodeLimits (value: Uint8Array | undefined): StoredLimits {
-  return decodeRow(value, input => ({
-    paused: input.flag(), concurrency: input.number(), rate: input.number(), period: Math.max(1, upTo(input, MAX_QUEUE_PERIOD))
-  })) ?? NO_LIMITS
+  return decodeRow(value, input => QUEUE_LIMITS.map(({ min, max }) => Math.max(min, upTo(input, max)))) ?? QUEUE_LIMITS.defaults
 }
 
 /** Returns undefined if there is nothing to store. */

@@ -1,5 +1,6 @@
 import { allocateShared, concat, equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { CodecError, Reader, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
+import { QUEUE_SETTINGS } from '../commands/queue-options.js'
 import type { ItemTable } from '../commands/kv-types.js'
 
 /**
@@ -74,7 +75,6 @@ export interface QueueSettings {
 export interface StoredItem { readonly attempts: number, readonly id?: Uint8Array, readonly value: Uint8Array }
 
 /** Constants of the machine. They must be the same on all members, or their states would differ. */
-export const DEFAULT_QUEUE_SETTINGS: QueueSettings = { maxAttempts: 5, maxLength: 1_000_000, dedupe: 10_000 }
 export const MAX_QUEUE_NAME = 255
 export const MAX_QUEUE_ID = 255
 /** Maximum number of items that one command takes, acks, releases, redrives or discards. */
@@ -83,8 +83,6 @@ export const MAX_QUEUE_ITEMS = 100
 export const MAX_TAKE_BYTES = 1024 * 1024
 /** Maximum number of items that one command purges, and of ids that it deletes. */
 export const MAX_PURGED_ITEMS = 1_000
-export const MAX_QUEUE_ATTEMPTS = 1_000_000
-export const MAX_QUEUE_DEDUPE = 1_000_000
 
 /** Prefix of the rows of all queues. */
 export const QUEUE_ROWS = new TextEncoder().encode('\0queue/')
@@ -192,13 +190,12 @@ export function decodeCounters (value: Uint8Array | undefined): QueueCounters {
   }
 }
 
-export function encodeSettings ({ maxAttempts, maxLength, dedupe }: QueueSettings): Uint8Array {
-  return new Writer().u64(maxAttempts).u64(maxLength).u64(dedupe).finish()
+export function encodeSettings (settings: QueueSettings): Uint8Array {
+  return QUEUE_SETTINGS.names.reduce((out, name) => out.u64(settings[name]), new Writer()).finish()
 }
 
 export function decodeSettings (value: Uint8Array | undefined): QueueSettings {
-  const read = (input: Reader): QueueSettings => ({ maxAttempts: input.u64(), maxLength: input.u64(), dedupe: input.u64() })
-  return (value === undefined ? undefined : decodeExactly(value, read)) ?? DEFAULT_QUEUE_SETTINGS
+  return (value === undefined ? undefined : decodeExactly(value, input => QUEUE_SETTINGS.map(() => input.u64()))) ?? QUEUE_SETTINGS.defaults
 }
 
 /**

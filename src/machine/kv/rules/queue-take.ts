@@ -6,7 +6,7 @@ import { decodeLimits, withoutTake, withTake } from './queue-extras.js'
 import { encodeHolder, holderOf } from './queue-holder.js'
 import { decodeItem, MAX_TAKE_BYTES } from './queue-rows.js'
 import type { KvResult, QueueCommand, QueueItem } from '../commands/kv-types.js'
-import type { StoredLimits } from './queue-extras.js'
+import type { StoredLimits } from '../commands/queue-options.js'
 import type { Found, QueueState } from './queue-state.js'
 
 type Take = Extract<QueueCommand, { type: 'queue-take' }>
@@ -71,7 +71,7 @@ function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: stri
 /** Returns how many items the limits allow now. If the rate allows none, arranges that waiting consumers are woken when it may. */
 function allowance (queue: QueueState, { paused, concurrency, rate, period }: StoredLimits): number {
   const { view, context, counters, extras } = queue
-  const free = paused ? 0 : concurrency === 0 ? Infinity : concurrency - counters.taken
+  const free = paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - counters.taken
   if (free <= 0 || rate === 0) return free
   const now = timeOf(view, context)
   // Times are rounded down, so a take still counts in the last millisecond.

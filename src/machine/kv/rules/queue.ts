@@ -1,12 +1,13 @@
 import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
-import { MAX_QUEUE_DELAY, MAX_QUEUE_PERIOD, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
+import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
+import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import { endTakeIfEmpty, holderOf } from './queue-holder.js'
 import {
-  decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ATTEMPTS, MAX_QUEUE_DEDUPE, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
+  decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
   MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
@@ -17,7 +18,7 @@ import type {
 } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
-import type { QueueSettings, StoredItem } from './queue-rows.js'
+import type { StoredItem } from './queue-rows.js'
 import type { Found } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
@@ -153,12 +154,9 @@ function isWellFormed (command: QueueCommand): boolean {
     case 'queue-release': return command.items.length <= MAX_QUEUE_ITEMS
     case 'queue-discard': case 'queue-remove': case 'queue-retry': return within(command.items.length, 1, MAX_QUEUE_ITEMS)
     case 'queue-redrive': return within(command.limit, 1, MAX_QUEUE_ITEMS)
-    case 'queue-configure': {
-      const { maxAttempts = 0, maxLength = 1, dedupe = 0 } = command
-      return within(maxAttempts, 0, MAX_QUEUE_ATTEMPTS) && maxLength >= 1 && within(dedupe, 0, MAX_QUEUE_DEDUPE)
-    }
+    case 'queue-configure': return QUEUE_SETTINGS.allows(command)
     case 'queue-fail': return command.delay <= MAX_QUEUE_DELAY
-    case 'queue-limit': return (command.paused ?? 0) <= 1 && within(command.period ?? 1, 1, MAX_QUEUE_PERIOD)
+    case 'queue-limit': return QUEUE_LIMITS.allows(command)
     case 'queue-purge': return command.from <= command.to
     case 'queue-delete': return true
   }
@@ -277,21 +275,19 @@ class Queue extends QueueState {
     return this.#counted(count)
   }
 
-  configure ({
-    maxAttempts = this.settings.maxAttempts, maxLength = this.settings.maxLength, dedupe = this.settings.dedupe
-  }: Partial<QueueSettings>): KvResult {
-    this.write(this.keys.settings, encodeSettings({ maxAttempts, maxLength, dedupe }))
+  configure (changes: Command<'queue-configure'>): KvResult {
+    this.write(this.keys.settings, encodeSettings(QUEUE_SETTINGS.map((_, name) => changes[name] ?? this.settings[name])))
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
   limit (changes: Command<'queue-limit'>): KvResult {
     const old = decodeLimits(this.view.row(this.keys.limits)?.value)
-    const { paused = Number(old.paused), concurrency = old.concurrency, rate = old.rate, period = old.period } = changes
+    const limits = QUEUE_LIMITS.map((_, name) => changes[name] ?? old[name])
     // A new row tells `refundRate` that earlier takes were counted in another way.
-    const isCountedAnew = period !== old.period || (rate === 0) !== (old.rate === 0)
+    const isCountedAnew = limits.period !== old.period || (limits.rate === 0) !== (old.rate === 0)
     if (isCountedAnew && hasSet(this.context, NEEDED_SETS.refundedRates)) deleteKey(this.view, this.keys.limits)
-    this.write(this.keys.limits, encodeLimits({ paused: paused === 1, concurrency, rate, period }))
-    if (rate === 0) this.extras.takes = []
+    this.write(this.keys.limits, encodeLimits(limits))
+    if (limits.rate === 0) this.extras.takes = []
     this.save()
     return { ok: true, type: 'written', revision: this.context.revision }
   }

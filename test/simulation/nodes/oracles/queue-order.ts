@@ -61,7 +61,7 @@ export class QueueOrder extends NodeOracle {
       const was = before.get(sequence)
       if (was?.lease === lease) continue
       if (was?.table !== 'ready' || command.type !== 'queue-take') this.fail(`item ${sequence}, which was ${was?.table ?? 'not there'}, is taken ${at}`)
-      if (paused) this.fail(`item ${sequence} is taken during a pause ${at}`)
+      if (paused === 1) this.fail(`item ${sequence} is taken during a pause ${at}`)
       if (concurrency > 0 && held.length > concurrency) this.fail(`${held.length} items are taken, and the limit is ${concurrency}, ${at}`)
       for (const [other, item] of after) {
         const isAhead = item.priority === priority ? other < sequence : item.priority > priority
