@@ -106,13 +106,13 @@ describe('the numbers in the manual are those of the code', () => {
 
   it('for the options of a cron job', () => {
     const { grace, retries, history } = newDefinition({ name: 'job', schedule: '@daily', delivery: 'at-least-once' }, 0)
-    expect(defaultsIn(page('guide/cron.md'), 'option')).toEqual({
+    expect(defaultsIn(page('reference/options.md'), 'option of a job')).toEqual({
       grace: [grace], retries: [retries.max, retries.backoff, retries.maxBackoff], history: [history]
     })
   })
 
   it('for the settings of a queue', () => {
     const expected = Object.entries(QUEUE_SETTINGS.defaults).map(([name, value]) => [name, [value]])
-    expect(defaultsIn(page('guide/queues.md'), 'setting')).toEqual(Object.fromEntries(expected))
+    expect(defaultsIn(page('reference/options.md'), 'setting')).toEqual(Object.fromEntries(expected))
   })
 })
