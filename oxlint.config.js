@@ -75,6 +75,6 @@ export default defineConfig({
       rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames] }
     },
     { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
-    { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands}/*.ts'], rules: pure }
+    { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure }
   ]
 })

@@ -22,7 +22,7 @@ export const layers = {
   },
   'machine': {
     uses: ['raft', 'storage'],
-    rooms: ['kv/commands', '.', 'kv/rules', 'kv/history', 'kv/rows', 'kv/store', 'kv', 'index.ts']
+    rooms: ['kv/commands', '.', 'kv/rules', 'kv/definitions', 'kv/history', 'kv/rows', 'kv/store', 'kv', 'index.ts']
   },
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
   'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure', '.'] },

@@ -2,11 +2,14 @@ import { InvalidArgumentError, TooLargeError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { decodeKvCommand, TooManyItemsError } from '../machine/index.js'
 import { numberedKey } from '../recipes/shared/names.js'
-import { needsTime } from '../machine/kv/commands/needs-time.js'
+import { needsTime, tellUses } from '../machine/kv/definitions/kv-command.js'
+import { operationOf } from '../machine/kv/definitions/operations.js'
 import { CLOCK_ROWS } from '../machine/kv/rules/clock.js'
 import { MAX_TXN_QUEUES } from '../machine/kv/commands/queue-codec.js'
 import type { LimitOptions } from './api.js'
-import type { KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
+import type { Uses } from '../machine/kv/definitions/definition.js'
+import type { KeySpan } from '../machine/types.js'
+import type { Compare, KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
 import type { InNumbers } from '../base/values.js'
 
 type Limits = InNumbers<LimitOptions>
@@ -44,7 +47,7 @@ export function checkCommand (command: unknown, limits: Limits): asserts command
 export function checkKvCommand (command: Uint8Array, limits: Limits): KvCommand {
   checkCommand(command, limits)
   const decoded = decode(command, limits)
-  check(decoded, limits)
+  new SizeChecks(limits).check(decoded)
   return decoded
 }
 
@@ -69,80 +72,59 @@ function decode (command: Uint8Array, { batch }: Limits): KvCommand {
   }
 }
 
-function check (command: KvCommand, limits: Limits): void {
-  switch (command.type) {
-    case 'put': case 'delete': checkOp(command, limits); return
-    case 'batch':
-      checkOps(command.ops, 'The batch', limits)
-      if (command.ops.length > MAX_EXPIRING_BATCH && needsTime(command)) {
-        throw new TooLargeError(`The batch has ${command.ops.length} operations, at most ${MAX_EXPIRING_BATCH} are allowed if one has ` +
-          'a ttl: split it')
-      }
-      return
-    case 'txn':
-      checkCount('The transaction', command.compare.length, 'comparisons', limits.batch)
-      for (const { key } of command.compare) checkKey(key, limits)
-      checkOps(command.then, 'The transaction', limits)
-      checkOps(command.else, 'The transaction', limits)
-      return
-    // The inner command is checked as if it came alone, because the state machine runs it in the same way.
-    case 'session': check(decode(command.command, limits), limits); return
-    case 'queue-push':
-      checkName(command.queue)
-      if (command.id !== undefined) checkSize('The id of the item', command.id, 'key', limits)
-      checkValue(command.value, limits)
-      return
-    case 'line-join':
-      checkNotOfClock(command.prefix)
-      checkKey(numberedKey(command.prefix, 0), limits)
-      checkValue(command.value, limits)
-      return
-    case 'line-cancel': return
-    case 'grant': case 'revoke': case 'compact': case 'quota-set': return
-    case 'quota-count': throw new InvalidArgumentError('Only a leader can count the rows for a quota: use setQuota')
-    case 'import': case 'raise': throw new InvalidArgumentError('Only a leader can import the state of another group: use a transaction')
-    case 'stamped': case 'tick': case 'date-tick':
-      throw new InvalidArgumentError('Only a leader can advance the clock: send the command without a time')
-    case 'require': throw new InvalidArgumentError('Only a leader can require a version of the members')
-    case 'owned': throw new InvalidArgumentError('Only a leader can add the owner of a lease to a command: send the command without it')
-    case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':
-    case 'queue-configure': case 'queue-limit': case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
-      checkName(command.queue)
-      return
-    default: command satisfies never
-  }
-}
-
-function checkOps (ops: readonly TxnOp[], what: string, limits: Limits): void {
-  checkCount(what, ops.length, 'operations', limits.batch)
-  for (const op of ops) checkOp(op, limits)
-  const { size } = new Set(ops.filter(op => op.type === 'push').map(({ queue }) => queue))
-  if (size > MAX_TXN_QUEUES) throw new TooLargeError(`${what} pushes to ${size} queues, at most ${MAX_TXN_QUEUES} are allowed: split it`)
-}
-
 /** Bytes that `append` adds to its prefix: the revision (8) and the position of the operation (2). */
 const APPENDED = 10
 
-function checkOp (op: TxnOp, limits: Limits): void {
-  switch (op.type) {
-    case 'scan': case 'count': return
-    case 'delete-range': checkNotOfClock(op.from); return
-    case 'ack': return
-    case 'push': check({ ...op, type: 'queue-push' }, limits); return
-    case 'append':
-      checkNotOfClock(op.prefix)
-      if (op.prefix.byteLength + APPENDED > limits.key) {
-        throw new TooLargeError(`The prefix has ${op.prefix.byteLength} bytes, at most ${limits.key - APPENDED} are allowed (limits.key)`)
-      }
-      checkValue(op.value, limits)
-      return
-    case 'get': checkKey(op.key, limits); return
-    case 'put': case 'delete': case 'increment':
-      checkKey(op.key, limits)
-      checkNotOfClock(op.key)
-      if (op.type === 'put') checkValue(op.value, limits)
-      return
-    default: op satisfies never
+/** Checks what a command uses against the limits. */
+class SizeChecks implements Uses {
+  constructor (private readonly limits: Limits) {}
+
+  check (command: KvCommand): void {
+    tellUses(this, command)
+    if (command.type !== 'batch' || command.ops.length <= MAX_EXPIRING_BATCH || !needsTime(command)) return
+    throw new TooLargeError(`The batch has ${command.ops.length} operations, at most ${MAX_EXPIRING_BATCH} are allowed if one has ` +
+      'a ttl: split it')
+  }
+
+  reads (key: Uint8Array): void { checkKey(key, this.limits) }
+  readsRange (): void {}
+  deletesRange ({ from }: KeySpan): void { checkNotOfClock(from) }
+  /** The decoder has checked the name. */
+  queue (): void {}
+  itemId (id: Uint8Array): void { checkSize('The id of the item', id, 'key', this.limits) }
+  value (value: Uint8Array): void { checkValue(value, this.limits) }
+  writer (): void {}
+  admin (): void {}
+  leader (_: string, refusal: string): void { throw new InvalidArgumentError(`Only a leader can ${refusal}`) }
+  inner (command: Uint8Array): void { this.check(decode(command, this.limits)) }
+
+  writes (key: Uint8Array): void {
+    checkKey(key, this.limits)
+    checkNotOfClock(key)
+  }
+
+  appendsTo (prefix: Uint8Array): void {
+    checkNotOfClock(prefix)
+    const most = this.limits.key - APPENDED
+    if (prefix.byteLength <= most) return
+    throw new TooLargeError(`The prefix has ${prefix.byteLength} bytes, at most ${most} are allowed (limits.key)`)
+  }
+
+  joinsLine (prefix: Uint8Array): void {
+    checkNotOfClock(prefix)
+    checkKey(numberedKey(prefix, 0), this.limits)
+  }
+
+  comparisons (compare: readonly Compare[]): void {
+    checkCount('The transaction', compare.length, 'comparisons', this.limits.batch)
+    for (const { key } of compare) checkKey(key, this.limits)
+  }
+
+  operations (ops: readonly TxnOp[], what: string): void {
+    checkCount(what, ops.length, 'operations', this.limits.batch)
+    for (const op of ops) operationOf(op).uses(this, op)
+    const { size } = new Set(ops.filter(op => op.type === 'push').map(({ queue }) => queue))
+    if (size > MAX_TXN_QUEUES) throw new TooLargeError(`${what} pushes to ${size} queues, at most ${MAX_TXN_QUEUES} are allowed: split it`)
   }
 }
 

@@ -1,12 +1,12 @@
 export { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from './kv/commands/bundle.js'
-export { decodeKvCommand, encodeKvCommand, isPlainWrite, KvCommandError } from './kv/commands/kv-command.js'
+export {
+  decodeKvCommand, encodeKvCommand, hasSmallResult, isPlainWrite, KvCommandError, neededSet, takesSpace
+} from './kv/definitions/kv-command.js'
 export { TooManyItemsError } from './kv/commands/kv-bytes.js'
-export { neededSet } from './kv/commands/needed-set.js'
-export { takesSpace } from './kv/commands/takes-space.js'
 export { KvBudgets } from './kv/kv-budgets.js'
 export { KvMachine } from './kv/kv-machine.js'
 export type { KvMachineOptions, ScrubAllowance } from './kv/kv-machine.js'
-export { decodeKvResult } from './kv/commands/kv-result.js'
+export { decodeKvResult } from './kv/definitions/kv-result.js'
 export * from './kv/commands/kv-types.js'
 export { MachineAdapter } from './machine-adapter.js'
 export type * from './types.js'

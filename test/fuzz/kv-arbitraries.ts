@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
 import { MAX_SESSION_SECRET } from '../../src/machine/kv/commands/kv-types.js'
 import { count } from './arbitraries.js'
 import { bytesUpTo } from './support.js'

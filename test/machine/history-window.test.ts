@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
 import { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, settled } from '../storage/support.js'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
+import { decodeKvResult } from '../../src/machine/kv/definitions/kv-result.js'
 import { attachedKey, decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { QUOTA_KEY, quotaAt } from '../../src/machine/kv/rules/quota-record.js'
 import { byteString } from '../../src/base/bytes.js'

@@ -1,9 +1,8 @@
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { decodeKvResult } from '../../src/machine/kv/commands/kv-result.js'
-import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import { decodeKvResult } from '../../src/machine/kv/definitions/kv-result.js'
+import { encodeKvCommand, runEncoded } from '../../src/machine/kv/definitions/kv-command.js'
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
-import { runEncoded } from '../../src/machine/kv/rules/run-command.js'
 import { byteString } from '../../src/base/bytes.js'
 import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { encodeKvCommand } from '../../src/machine/kv/commands/kv-command.js'
+import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
 import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/line.js'
 import { ticketKey } from './kv-model.js'
 import type { Compare, KvOp, TxnOp } from '../../src/machine/kv/commands/kv-types.js'

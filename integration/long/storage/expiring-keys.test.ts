@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { decodeKvResult, encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
-import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
+import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
 import { HEAD_KEY, NOW_KEY } from '../../../src/machine/kv/rules/clock.js'
 import { MAX_TICK_ENTRIES } from '../../../src/machine/kv/rules/tick.js'
 import { entry } from '../../../test/machine/support.js'

@@ -1,5 +1,5 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
-import { withDelays } from '../../machine/kv/commands/dated-pushes.js'
+import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
 import { planIds, planImport, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'

@@ -1,6 +1,6 @@
 import { quotaExceeded } from '../../errors.js'
 import { decodeBundle, decodeKvResult, encodeBundle, isBundle } from '../../machine/index.js'
-import { encodeKvRefused } from '../../machine/kv/commands/kv-result.js'
+import { encodeKvRefused } from '../../machine/kv/definitions/kv-result.js'
 import { bothRefused, partition } from './refused-items.js'
 import type { Proposed } from './proposed.js'
 import type { QuotaStatus } from '../../api/api.js'

@@ -1,7 +1,7 @@
 import { EncryptionKeyError, NotFoundError } from '../../errors.js'
 import { decodeBundle, isBundle } from '../../machine/kv/commands/bundle.js'
 import { KvMachine } from '../../machine/index.js'
-import { decodeKvCommand } from '../../machine/kv/commands/kv-command.js'
+import { decodeKvCommand } from '../../machine/kv/definitions/kv-command.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { openGroupStorage } from '../../storage/index.js'
 import { storedNamespaces } from './stored-groups.js'

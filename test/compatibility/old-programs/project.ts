@@ -20,8 +20,8 @@ const REPLACEMENTS: Readonly<Record<string, string>> = {
   'src/cli/start.ts': reexport('src/cli/commands/start.js'),
   // Tests of the public API prepare or examine their data with these internals.
   'src/async/clock.ts': reexport('src/base/async/clock.js'),
-  'src/machine/kv-command.ts': reexport('src/machine/kv/commands/kv-command.js'),
-  'src/machine/kv-result.ts': reexport('src/machine/kv/commands/kv-result.js'),
+  'src/machine/kv-command.ts': reexport('src/machine/kv/definitions/kv-command.js'),
+  'src/machine/kv-result.ts': reexport('src/machine/kv/definitions/kv-result.js'),
   'src/service/protocol/kv-results.ts': reexport('src/node/protocol/kv-results.js'),
   ...Object.fromEntries([
     'src/errors', 'src/offline/inspect', 'src/offline/node-identity', 'src/offline/recover', 'src/offline/restore',

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
+import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { QueueOperations } from '../../../src/machine/kv/rules/queue.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
@@ -57,7 +57,7 @@ describe('a long command', () => {
     const machine = await open()
     await machine.apply([...fewIds, stamped(pushes('a'))].map((command, i) => entry(i + 1, command)))
     machine.dropCache()
-    const run = vi.spyOn(QueueOperations.prototype, 'run')
+    const run = vi.spyOn(QueueOperations.prototype, 'push')
     await machine.apply([entry(5, stamped(pushes('b')))])
     expect(run.mock.calls.length).toBe(COUNT)
     run.mockRestore()

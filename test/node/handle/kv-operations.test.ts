@@ -4,7 +4,7 @@ import {
 } from '../../../src/errors.js'
 import { isWithin } from '../../../src/base/bytes.js'
 import { decodeKvCommand } from '../../../src/machine/index.js'
-import { encodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
+import { encodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../../src/api/kv-limits.js'
 import { checkHeld, checkWrite, encode, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toTxn } from '../../../src/node/handle/kv-operations.js'
 import { readResult, readResultOf } from '../../../src/node/protocol/kv-results.js'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { KvMachine } from '../../../src/machine/index.js'
-import { encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
+import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { ChangeFeed } from '../../../src/node/local-kv/change-feed.js'
 import { CronOnDemand } from '../../../src/node/local-kv/cron-on-demand.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'

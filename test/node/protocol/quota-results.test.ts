@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { errorFromWire, QuotaExceededError, TooLargeError } from '../../../src/errors.js'
 import { encodeBundle } from '../../../src/machine/index.js'
-import { encodeKvOk, encodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
+import { encodeKvOk, encodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
 import { withQuotaErrors } from '../../../src/node/protocol/quota-results.js'
 
 const over = encodeKvResult({ ok: false, reason: 'quota-exceeded', excess: { unit: 'keys', limit: 3, used: 3, needed: 1 } })

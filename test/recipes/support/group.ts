@@ -1,7 +1,7 @@
 import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
 import { MemoryKv } from '../../machine/memory-view.js'
-import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
+import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
 import { DATES, dueOf, isEntryOf, TIMES } from '../../../src/machine/kv/rules/clock.js'
 import type { KvCommand, Stamp } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'

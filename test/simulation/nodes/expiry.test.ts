@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { ClockKeeper } from '../../../src/node/leader/clock-keeper.js'
-import { withStamp } from '../../../src/machine/kv/commands/needs-time.js'
+import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
 import { inMacrotask } from './drain.js'
 import { runNodes } from './run.js'
 import { World } from './world.js'

@@ -1,5 +1,5 @@
 import { decodeBundle, isBundle } from '../../../src/machine/kv/commands/bundle.js'
-import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/commands/kv-command.js'
+import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/definitions/kv-command.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { commandSetOf } from '../../../src/base/command-set.js'
 import { decodeConfiguration } from '../../../src/raft/configuration.js'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { decodeKvResult } from '../../../src/machine/kv/commands/kv-result.js'
-import { encodeKvCommand } from '../../../src/machine/kv/commands/kv-command.js'
+import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
+import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import type { KvCommand } from '../../../src/machine/kv/commands/kv-types.js'

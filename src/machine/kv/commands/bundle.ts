@@ -1,6 +1,7 @@
 import { varintSize, writeVarint } from '../../../base/varint.js'
-import { Input } from './kv-bytes.js'
-import { BUNDLE, KvCommandError, Refused } from './kv-command.js'
+import { Input, KvCommandError, Refused } from './kv-bytes.js'
+
+const BUNDLE = 12
 
 /** Maximum number of commands in a bundle, and of its bytes. A larger command is an entry of its own. */
 export const MAX_BUNDLE_COMMANDS = 4_096

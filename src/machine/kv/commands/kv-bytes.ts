@@ -27,8 +27,12 @@ export class Output {
     return this
   }
 
+  flag (value: boolean): this { return this.byte(value ? 1 : 0) }
+
+  numbers (values: readonly number[]): this { return this.list(values, value => { this.number(value) }) }
+
   /** Writes a safe integer that may be negative: 1 if it is or else 0, then its magnitude. */
-  signed (value: number): this { return this.byte(value < 0 ? 1 : 0).number(Math.abs(value)) }
+  signed (value: number): this { return this.flag(value < 0).number(Math.abs(value)) }
 
   bytes (value: Uint8Array): this { return this.number(value.length).raw(value) }
 
@@ -56,6 +60,16 @@ export class Output {
     this.#parts.push(Uint8Array.from(this.#small))
     this.#small = []
   }
+}
+
+/** Why a command cannot be decoded. */
+export const Refused = { unknownCommand: 'unknown-command', malformed: 'malformed' } as const
+export type Refused = typeof Refused[keyof typeof Refused]
+
+/** A command has an unknown tag, or is not valid. Every member then refuses it, and none may throw instead. */
+export class KvCommandError extends Error {
+  override readonly name = 'KvCommandError'
+  constructor (message: string, readonly reason: Refused) { super(message) }
 }
 
 /** A list has more items than the reader accepts. */
@@ -94,6 +108,8 @@ export class Input {
     this.#offset = end
     return value
   }
+
+  numbers (): number[] { return this.list(1, () => this.number()) }
 
   flag (): boolean {
     const byte = this.byte()

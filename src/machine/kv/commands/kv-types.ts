@@ -171,7 +171,8 @@ export type LineCommand =
   /** Ends the lease with this claim, if there is one. A new lease without keys keeps the claim for `ttl`, so a delayed join is refused. */
   | { readonly type: 'line-cancel', readonly claim: Uint8Array, readonly ttl: number }
 
-export type QueuePush = Extract<QueueCommand, { type: 'queue-push' }>
+export type CommandOf<T extends KvCommand['type']> = Extract<KvCommand, { type: T }>
+export type QueuePush = CommandOf<'queue-push'>
 
 /** Makes a take safe to repeat. If a lease has this `claim` already, the take returns the items of that lease, and takes no others. */
 export interface TakeClaim {
@@ -218,8 +219,10 @@ export type QueueCommand =
    * counters of an empty queue.
    */
   | { readonly type: 'queue-delete', readonly queue: string, readonly to: number }
-  /** `remove` deletes items that are ready or delayed, and forgets their ids. `retry` returns dead items to their places. */
-  | { readonly type: 'queue-remove' | 'queue-retry', readonly queue: string, readonly items: readonly number[] }
+  /** Deletes items that are ready or delayed, and forgets their ids. */
+  | { readonly type: 'queue-remove', readonly queue: string, readonly items: readonly number[] }
+  /** Returns dead items to their places. */
+  | { readonly type: 'queue-retry', readonly queue: string, readonly items: readonly number[] }
 
 export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 

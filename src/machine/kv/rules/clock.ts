@@ -12,7 +12,7 @@ import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
  *
  * To make a command depend on time:
  *
- * 1. Add it to `needsTime` in commands/needs-time.ts. The leader then wraps it in a `stamped` command, if the group has the command set for
+ * 1. Set `needsTime` in its definition. The leader then wraps it in a `stamped` command, if the group has the command set for
  *    that. The command finds the time in `context.stamp`, and {@link timeOf} returns it.
  * 2. Compute a due time with {@link dueIn}, and call {@link schedule}. Keep the due time in a row of your own if you may
  *    need {@link unschedule}.

@@ -12,7 +12,7 @@ const MAX_DIGITS = 64
 /** Adds to the decimal integer in a key. A missing key counts as 0. The key keeps its lease or its expiry. */
 export function increment (
   view: View, { key, by, ttl }: Extract<TxnOp, { type: 'increment' }>, context: CommandContext
-): TxnOpResult | RefusalReason {
+): Extract<TxnOpResult, { type: 'increment' }> | RefusalReason {
   if (ttl !== undefined && context.stamp === undefined) return 'malformed'
   const row = view.row(key)
   const text = row === undefined ? '0' : row.value.length > MAX_DIGITS ? '' : String.fromCharCode(...row.value)

@@ -3,9 +3,7 @@ import { u64 } from '../../../base/codec.js'
 import { grant } from './leases.js'
 import { revoke } from './revoke.js'
 import { putKey } from './write-row.js'
-import type { CommandContext, KvResult, KvRow, LineCommand, View } from '../commands/kv-types.js'
-
-type Join = Extract<LineCommand, { type: 'line-join' }>
+import type { CommandContext, CommandOf, KvResult, KvRow, View } from '../commands/kv-types.js'
 
 /** Maximum number of other tickets that a join looks at, and of the bytes of a value that it returns. */
 export const MAX_LISTED_TICKETS = 64
@@ -16,14 +14,10 @@ const NOTHING = new Uint8Array(0)
 /** Returns the key of the ticket that belongs to a lease. */
 const ticketKey = (prefix: Uint8Array, lease: number): Uint8Array => concat(prefix, u64(lease))
 
-/** Runs a command of a waiting line. The caller undoes the changes of one that is refused. */
-export function runLineCommand (view: View, command: LineCommand, context: CommandContext): KvResult {
-  const claim = hex(command.claim)
-  return command.type === 'line-join' ? join(view, command, claim, context) : cancel(view, claim, command.ttl, context)
-}
-
-function join (view: View, command: Join, claim: string, context: CommandContext): KvResult {
+/** Runs a join. The caller undoes the changes of one that is refused. */
+export function joinLine (view: View, command: CommandOf<'line-join'>, context: CommandContext): KvResult {
   const { prefix, ttl, value, peer } = command
+  const claim = hex(command.claim)
   // Read before any change, because the command starts again if the range is not in memory. One more tells whether the list is complete.
   const line = view.rows({ from: prefix, to: prefixEnd(prefix), limit: MAX_LISTED_TICKETS + 1, withoutValues: true })
   const known = view.leaseOfClaim(claim)
@@ -64,10 +58,11 @@ function listedRow ({ createRevision, modRevision, version, lease }: KvRow, key:
   return { key, value, createRevision, modRevision, version, lease }
 }
 
-function cancel (view: View, claim: string, ttl: number, context: CommandContext): KvResult {
+export function cancelTicket (view: View, command: CommandOf<'line-cancel'>, context: CommandContext): KvResult {
+  const claim = hex(command.claim)
   const known = view.leaseOfClaim(claim)
   if (known !== undefined) revoke(view, [known], context)
-  const reason = grant(view, ttl, context, { claim })
+  const reason = grant(view, command.ttl, context, { claim })
   // Without room for a lease, the ticket must still go.
   if (reason !== undefined && known === undefined) return { ok: false, reason }
   return { ok: true, type: 'written', revision: context.revision }

@@ -1,20 +1,18 @@
 import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
-import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import { endTakeIfEmpty, holderOf } from './queue-holder.js'
 import {
-  decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME,
-  MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
+  decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_NAME, MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
-import { refundRate, take } from './queue-take.js'
+import { refundRate } from './queue-take.js'
 import { deleteKey } from './write-row.js'
 import type {
-  CommandContext, KvResult, KvRow, QueueCommand, QueueId, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
+  CommandContext, CommandOf, KvResult, KvRow, QueueId, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
 } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
@@ -24,39 +22,12 @@ import type { Found } from './queue-state.js'
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
 
-type Command<T extends QueueCommand['type']> = Extract<QueueCommand, { type: T }>
 type NewItem = Pick<StoredItem, 'id' | 'value'> & { readonly priority?: number, readonly delay?: number, readonly at?: number }
-
-/**
- * Runs a command of a queue. If it is refused, the caller undoes its changes.
- *
- * Items wait in the order of their pushes. A consumer takes an item under a lease. It acks the item when the work is done, or releases it.
- * If it does neither before the lease ends, the item returns to its place. So every item is processed at least once, and never held by two
- * consumers. A command changes a limited number of items, each of them a few rows.
- */
-export function runQueueCommand (view: View, command: QueueCommand, context: CommandContext): KvResult {
-  if (!isWellFormed(command)) return { ok: false, reason: 'malformed' }
-  const queue = new Queue(view, queueKeys(command.queue), context)
-  switch (command.type) {
-    case 'queue-push': return queue.push(command)
-    case 'queue-take': return take(queue, command)
-    case 'queue-ack': return queue.settle(command.lease, command.items, 'done')
-    case 'queue-release': return queue.settle(command.lease, command.items, command.untried === true ? 'not tried' : 'not done')
-    case 'queue-fail': return queue.settle(command.lease, [command.sequence], command)
-    case 'queue-redrive': return queue.redrive(queue.first(at => queue.keys.item('dead', at), 0, Number.MAX_SAFE_INTEGER, command.limit))
-    case 'queue-retry': return queue.redrive(queue.existing('dead', command.items))
-    case 'queue-discard': return queue.discard(command.items)
-    case 'queue-remove': return queue.withdraw(command.items)
-    case 'queue-configure': return queue.configure(command)
-    case 'queue-limit': return queue.limit(command)
-    case 'queue-purge': return queue.purge(command)
-    case 'queue-delete': return queue.dissolve(command.to)
-  }
-}
 
 /** Makes a queue remember an id of another group, without an item. Ignores one that no push can have: a program has written its row. */
 export function adoptQueueId (view: View, { queue, id }: QueueId, context: CommandContext): void {
-  if (isWellFormed({ type: 'queue-push', queue, id, value: id })) new Queue(view, queueKeys(queue), context).adoptId(id)
+  const isName = queue !== '' && !queue.includes('\0') && utf8Bytes(queue).length <= MAX_QUEUE_NAME
+  if (isName && isItemId(id)) new Queue(view, queueKeys(queue), context).adoptId(id)
 }
 
 /** Runs the operations of one transaction on queues. */
@@ -81,9 +52,12 @@ export class QueueOperations {
     }
   }
 
-  run (op: QueueOp): TxnOpResult | RefusalReason {
+  ack ({ queue, lease, sequence }: Extract<QueueOp, { type: 'ack' }>): Extract<TxnOpResult, { type: 'ack' }> | RefusalReason {
+    return this.#open(queue).settle(lease, [sequence], 'done').ok ? { type: 'ack' } : 'not-held'
+  }
+
+  push (op: Extract<QueueOp, { type: 'push' }>): Extract<TxnOpResult, { type: 'push' }> | RefusalReason {
     const queue = this.#open(op.queue)
-    if (op.type === 'ack') return queue.settle(op.lease, [op.sequence], 'done').ok ? { type: 'ack' } : 'not-held'
     if ((op.id?.length ?? 0) > MAX_QUEUE_ID || op.priority > MAX_QUEUE_PRIORITY || op.delay > MAX_QUEUE_DELAY) return 'malformed'
     this.#pushes.set(op.queue, (this.#pushes.get(op.queue) ?? 0) + 1)
     const added = queue.add(op)
@@ -144,28 +118,16 @@ export const queueDated: DueHandler = (view, { due, subject }, context) => {
   return new Queue(view, keys, context).promote(sequence, notes => dateOf(notes) === due)
 }
 
-/** Checks a command. The queue recipe checks it too, but commands also come from other nodes. */
-function isWellFormed (command: QueueCommand): boolean {
-  if (command.queue === '' || command.queue.includes('\0') || utf8Bytes(command.queue).length > MAX_QUEUE_NAME) return false
-  switch (command.type) {
-    case 'queue-push': return command.id === undefined || within(command.id.length, 1, MAX_QUEUE_ID)
-    case 'queue-take': return within(command.limit, 1, MAX_QUEUE_ITEMS) && within(command.visibility, MIN_LEASE_TTL, MAX_LEASE_TTL)
-    case 'queue-ack':
-    case 'queue-release': return command.items.length <= MAX_QUEUE_ITEMS
-    case 'queue-discard': case 'queue-remove': case 'queue-retry': return within(command.items.length, 1, MAX_QUEUE_ITEMS)
-    case 'queue-redrive': return within(command.limit, 1, MAX_QUEUE_ITEMS)
-    case 'queue-configure': return QUEUE_SETTINGS.allows(command)
-    case 'queue-fail': return command.delay <= MAX_QUEUE_DELAY
-    case 'queue-limit': return QUEUE_LIMITS.allows(command)
-    case 'queue-purge': return command.from <= command.to
-    case 'queue-delete': return true
-  }
-}
+export const isItemId = (id: Uint8Array): boolean => id.length >= 1 && id.length <= MAX_QUEUE_ID
 
-const within = (value: number, min: number, max: number): boolean => value >= min && value <= max
-
-/** The rules of a queue, while one command runs. */
-class Queue extends QueueState {
+/**
+ * The rules of a queue, while one command runs. If it is refused, the caller undoes its changes.
+ *
+ * Items wait in the order of their pushes. A consumer takes an item under a lease. It acks the item when the work is done, or releases it.
+ * If it does neither before the lease ends, the item returns to its place. So every item is processed at least once, and never held by two
+ * consumers. A command changes a limited number of items, each of them a few rows.
+ */
+export class Queue extends QueueState {
   push (item: NewItem): KvResult {
     const added = this.add(item)
     if (added === undefined) return { ok: false, reason: 'queue-full' }
@@ -204,7 +166,7 @@ class Queue extends QueueState {
   }
 
   /** Ends the lease's hold on its items: those in `items`, or all if it is empty. If the lease then holds nothing else, it ends, too. */
-  settle (lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | Command<'queue-fail'>): KvResult {
+  settle (lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | CommandOf<'queue-fail'>): KvResult {
     const taken = this.#takenBy(lease, items)
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
     for (const sequence of taken) {
@@ -275,12 +237,12 @@ class Queue extends QueueState {
     return this.#counted(count)
   }
 
-  configure (changes: Command<'queue-configure'>): KvResult {
+  configure (changes: CommandOf<'queue-configure'>): KvResult {
     this.write(this.keys.settings, encodeSettings(QUEUE_SETTINGS.map((_, name) => changes[name] ?? this.settings[name])))
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
-  limit (changes: Command<'queue-limit'>): KvResult {
+  limit (changes: CommandOf<'queue-limit'>): KvResult {
     const old = decodeLimits(this.view.row(this.keys.limits)?.value)
     const limits = QUEUE_LIMITS.map((_, name) => changes[name] ?? old[name])
     // A new row tells `refundRate` that earlier takes were counted in another way.
@@ -292,7 +254,7 @@ class Queue extends QueueState {
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
-  purge ({ table, from: asked, to }: Command<'queue-purge'>): KvResult {
+  purge ({ table, from: asked, to }: CommandOf<'queue-purge'>): KvResult {
     const { head } = this.counters
     const first = this.extras.levels.reduce((first, level) => Math.min(first, level.head), head)
     const from = table === 'ready' ? Math.min(Math.max(asked, first), to) : asked
@@ -338,7 +300,7 @@ class Queue extends QueueState {
     return sequences.filter(sequence => lease !== 0 && this.view.rowMetadata(this.keys.item('taken', sequence))?.lease === lease)
   }
 
-  #fail (sequence: number, item: StoredItem, { final, delay, worker, message }: Command<'queue-fail'>): void {
+  #fail (sequence: number, item: StoredItem, { final, delay, worker, message }: CommandOf<'queue-fail'>): void {
     this.#note(sequence, { attempt: item.attempts, expired: false, worker, message })
     if (final) this.put('dead', sequence, item)
     else this.#returnItem(sequence, item, delay)

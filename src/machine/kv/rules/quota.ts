@@ -1,12 +1,9 @@
 import { byteString, equalBytes, keyAfter } from '../../../base/bytes.js'
 import { CLOCK_ROWS } from './clock.js'
 import { dropStaleExpiry } from './expiry.js'
-import { queueKeys } from './queue-rows.js'
 import { QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
 import { runSteps } from './steps.js'
-import type {
-  CommandContext, KvCommand, KvResult, KvRow, QuotaCommand, QuotaExcess, QuotaRecord, Steps, View
-} from '../commands/kv-types.js'
+import type { CommandContext, KvResult, KvRow, QuotaExcess, QuotaLimits, QuotaRecord, Steps, View } from '../commands/kv-types.js'
 
 /**
  * The quota of a namespace. Usage is the number of rows, and the size of their keys and values. It does not depend on how a member stores
@@ -26,13 +23,14 @@ const MAX_TIDIED_ROWS = 100_000
 
 const NOTHING = new Uint8Array(0)
 
-export function runQuotaCommand (view: View, command: QuotaCommand, { revision }: CommandContext): KvResult {
+export function countForQuota (view: View, limit: number, { revision }: CommandContext): KvResult {
   const quota = quotaAt(view)
-  if (command.type === 'quota-count') {
-    if (command.limit < 1 || command.limit > MAX_COUNTED_ROWS) return { ok: false, reason: 'malformed' }
-    return { ok: true, type: 'counted', revision, count: quota === undefined ? 0 : countRows(view, quota, command.limit) }
-  }
-  const { limits } = command
+  if (limit < 1 || limit > MAX_COUNTED_ROWS) return { ok: false, reason: 'malformed' }
+  return { ok: true, type: 'counted', revision, count: quota === undefined ? 0 : countRows(view, quota, limit) }
+}
+
+export function setQuota (view: View, limits: QuotaLimits, { revision }: CommandContext): KvResult {
+  const quota = quotaAt(view)
   if (limits.bytes === undefined && limits.keys === undefined) {
     if (quota !== undefined) view.deleteRecord('answer', QUOTA_KEY)
   } else if (quota !== undefined) saveQuota(view, { ...quota, limits })
@@ -62,9 +60,8 @@ function countRows (view: View, quota: QuotaRecord, limit: number): number {
 /** The rows of the clock do not count, because no program can delete them. A key or an item has at most two of them. */
 const isOfClock = (key: Uint8Array): boolean => key[0] === 0 && equalBytes(key.subarray(0, CLOCK_ROWS.length), CLOCK_ROWS)
 
-/** Runs a command in a namespace that has a quota, and updates the usage. Refuses the command if it makes the usage exceed a limit. */
-export function runMetered (view: View, command: KvCommand, context: CommandContext, run: (view: View) => KvResult): KvResult {
-  const isLimited = obeysQuota(view, command)
+/** Runs a command in a namespace that has a quota, and updates the usage. If it `isLimited`, it may not make the usage exceed a limit. */
+export function runMetered (view: View, isLimited: boolean, context: CommandContext, run: (view: View) => KvResult): KvResult {
   return view.attempt(() => {
     const meter = new MeteredView(view)
     const result = run(meter)
@@ -82,24 +79,6 @@ export function runMetered (view: View, command: KvCommand, context: CommandCont
     }
     return result
   })
-}
-
-/**
- * Returns whether a command is refused if it grows the state too much. The others must always work, so that a full namespace can be
- * emptied. Each adds a bounded amount to a queue or an item that exists. An import must not lose the data of the other group.
- */
-function obeysQuota (view: View, command: KvCommand): boolean {
-  switch (command.type) {
-    case 'put': case 'batch': case 'txn': case 'queue-push': case 'line-join': return true
-    case 'queue-configure': case 'queue-limit': return view.rowMetadata(queueKeys(command.queue).counters) === undefined
-    // The command inside is judged by itself.
-    case 'session': case 'owned': case 'stamped': return false
-    case 'import': case 'delete': case 'grant': case 'revoke': case 'tick': case 'compact': case 'raise': case 'require':
-    case 'date-tick': case 'line-cancel': case 'quota-set': case 'quota-count':
-    case 'queue-take': case 'queue-ack': case 'queue-release': case 'queue-fail': case 'queue-redrive': case 'queue-discard':
-    case 'queue-purge': case 'queue-delete': case 'queue-remove': case 'queue-retry':
-      return false
-  }
 }
 
 interface Amount { bytes: number, keys: number }

@@ -3,8 +3,7 @@ import { CodecError, Reader, u64, Writer } from '../../../base/codec.js'
 import { KeptResults } from './kept-results.js'
 import { countResults, hasTooManyResults } from './quota-record.js'
 import { MAX_SESSION_ANSWERS, MAX_SESSION_BYTES } from '../commands/kv-types.js'
-import { encodeKvRefused } from '../commands/kv-result.js'
-import type { KvCommand, View } from '../commands/kv-types.js'
+import type { KvCommand, RefusalReason, View } from '../commands/kv-types.js'
 
 /** The stored state of a session, without its results. */
 export interface SessionRecord {
@@ -55,20 +54,18 @@ export function decodeSession (value: Uint8Array): SessionRecord {
 export function runSession (
   view: View, { lease, sequence, acknowledged, secret = NO_SECRET, command }: Extract<KvCommand, { type: 'session' }>,
   run: (command: Uint8Array) => Uint8Array
-): Uint8Array {
-  if (!leaseExists(view, lease)) return encodeKvRefused('no-such-session')
+): Uint8Array | RefusalReason {
+  if (!leaseExists(view, lease)) return 'no-such-session'
   const stored = view.record('answer', sessionKey(lease))
   const before: SessionRecord = stored === undefined ? { floor: 0, secret, kept: new KeptResults() } : decodeSession(stored)
-  if (Buffer.compare(before.secret, secret) !== 0) return encodeKvRefused('no-such-session')
+  if (Buffer.compare(before.secret, secret) !== 0) return 'no-such-session'
   // A late copy of a command whose result has long arrived. It must not be run again.
-  if (sequence < before.floor) return encodeKvRefused('answer-forgotten')
+  if (sequence < before.floor) return 'answer-forgotten'
   const after: SessionRecord = { floor: Math.max(before.floor, acknowledged), secret, kept: before.kept.from(acknowledged) }
   const known = before.kept.has(sequence) ? answerOf(view, lease, sequence) : undefined
   // The oldest unconfirmed command is always accepted. Only after its result can the later ones be confirmed and forgotten.
-  if (known === undefined && sequence > after.floor && isFull(after)) return encodeKvRefused('session-full')
-  if (known === undefined && view.hasQuota && hasTooManyResults(view, before.kept.bytes - after.kept.bytes)) {
-    return encodeKvRefused('session-full')
-  }
+  if (known === undefined && sequence > after.floor && isFull(after)) return 'session-full'
+  if (known === undefined && view.hasQuota && hasTooManyResults(view, before.kept.bytes - after.kept.bytes)) return 'session-full'
   const answer = known ?? run(command)
   // The command may have ended its own session, and then nothing of the session may remain.
   if (!leaseExists(view, lease)) return answer

@@ -36,12 +36,14 @@ function * batchSteps (view: View, ops: readonly KvOp[], context: CommandContext
   return { ok: true, type: 'written', revision: context.revision }
 }
 
+type RuleOf = (op: TxnOp) => { readonly run: (txn: TxnRun, op: TxnOp) => TxnOpResult | RefusalReason }
+
 /** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link runBatch}. */
-export function runTxn (view: View, txn: TxnCommand, context: CommandContext): KvResult {
-  return runSteps(view, txnSteps(view, txn, context))
+export function runTxn (view: View, txn: TxnCommand, context: CommandContext, ruleOf: RuleOf): KvResult {
+  return runSteps(view, txnSteps(view, txn, context, ruleOf))
 }
 
-function * txnSteps (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext): Steps<KvResult> {
+function * txnSteps (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext, ruleOf: RuleOf): Steps<KvResult> {
   loadRanges(view, then, context)
   loadRanges(view, otherwise, context)
   const succeeded = compare.every(one => matches(view, one))
@@ -51,11 +53,12 @@ function * txnSteps (view: View, { compare, then, else: otherwise }: TxnCommand,
   if (ops.length > FEW_OPS) new QueueOperations(view, context).load(ops)
   for (const op of ops) {
     if (pausesBefore(results.length, ops.length)) yield
-    const result = run.next(op)
+    run.place = results.length
+    const result = ruleOf(op).run(run, op)
     if (typeof result === 'string') return { ok: false, reason: result }
     results.push(result)
   }
-  run.queues?.finish()
+  run.finish()
   return { ok: true, type: 'txn', revision: context.revision, succeeded, results }
 }
 
@@ -103,43 +106,44 @@ function matches (view: View, compare: Compare): boolean {
 
 const NO_VALUE = new Uint8Array(0)
 
-class TxnRun {
-  queues: QueueOperations | undefined
-  #place = 0
+type Op<T> = Extract<TxnOp, { type: T }>
+type Outcome<T> = Extract<TxnOpResult, { type: T }> | RefusalReason
+
+/** The rules of the operations that share a limit or a state within one transaction. */
+export class TxnRun {
+  /** Position of the running operation in its list. */
+  place = 0
+  /** An operation may have moved a key's expiry to this revision, also in a command without a stamp. A later put must remove it. */
+  hasKeptExpiry = false
+  #queues: QueueOperations | undefined
   #ranges = 0
   #rangeKeys = 0
   #read = 0
-  #hasIncremented = false
 
   constructor (readonly view: View, readonly context: CommandContext) {}
 
-  next (op: TxnOp): TxnOpResult | RefusalReason {
-    const place = this.#place++
-    switch (op.type) {
-      case 'put': return this.#put(op)
-      case 'delete': return { type: 'delete', deleted: deleteKey(this.view, op.key) ? 1 : 0 }
-      case 'get': return this.#get(op)
-      case 'delete-range': return this.#deleteRange(op)
-      case 'increment':
-        this.#hasIncremented = true
-        return increment(this.view, op, this.context)
-      case 'scan': return this.#scan(op)
-      case 'count': {
-        const rows = this.#range(op)
-        return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
-      }
-      case 'push': case 'ack': return (this.queues ??= new QueueOperations(this.view, this.context)).run(op)
-      case 'append': {
-        const key = concat(op.prefix, u64(this.context.revision), Uint8Array.of(place >>> 8, place & 0xff))
-        return putKey(this.view, { key, value: op.value, lease: op.lease }, this.context) ?? { type: 'append', key }
-      }
-    }
+  get queues (): QueueOperations { return this.#queues ??= new QueueOperations(this.view, this.context) }
+
+  finish (): void { this.#queues?.finish() }
+
+  increment (op: Op<'increment'>): Outcome<'increment'> {
+    this.hasKeptExpiry = true
+    return increment(this.view, op, this.context)
   }
 
-  #put (op: Extract<TxnOp, { type: 'put' }>): TxnOpResult | RefusalReason {
+  count (op: Op<'count'>): Outcome<'count'> {
+    const rows = this.#range(op)
+    return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
+  }
+
+  append ({ prefix, value, lease }: Op<'append'>): Outcome<'append'> {
+    const key = concat(prefix, u64(this.context.revision), Uint8Array.of(this.place >>> 8, this.place & 0xff))
+    return putKey(this.view, { key, value, lease }, this.context) ?? { type: 'append', key }
+  }
+
+  put (op: Op<'put'>): Outcome<'put'> {
     const refusal = runPut(this.view, op, this.context)
-    // An increment may have moved the key's expiry to this revision, also in a command without a stamp.
-    if (this.#hasIncremented && op.ttl === undefined) setDueTime(this.view, op.key, undefined, this.context)
+    if (this.hasKeptExpiry && op.ttl === undefined) setDueTime(this.view, op.key, undefined, this.context)
     return refusal ?? { type: 'put' }
   }
 
@@ -147,7 +151,7 @@ class TxnRun {
    * Limits the bytes that a transaction reads. Every member keeps the result in memory, so reading one large value ten thousand times would
    * stop them all, and again at each replay.
    */
-  #get ({ key, withoutValue }: Extract<TxnOp, { type: 'get' }>): TxnOpResult | RefusalReason {
+  get ({ key, withoutValue }: Op<'get'>): Outcome<'get'> {
     const found = this.view.row(key)
     const row = found !== undefined && withoutValue === true ? { ...found, value: NO_VALUE } : found
     const first = this.#read === 0
@@ -155,7 +159,7 @@ class TxnRun {
     return this.#read > MAX_TXN_READ && !first ? 'too-large' : { type: 'get', row }
   }
 
-  #deleteRange (op: Extract<TxnOp, { type: 'delete-range' }>): TxnOpResult | RefusalReason {
+  deleteRange (op: Op<'delete-range'>): Outcome<'delete'> {
     const rows = this.#range(op)
     if (typeof rows === 'string') return rows
     for (const { key, lease } of rows) dropRow(this.view, key, lease)
@@ -163,7 +167,7 @@ class TxnRun {
   }
 
   /** Reads the values one by one, because those of a whole range may not fit into memory. */
-  #scan (op: Extract<TxnOp, { type: 'scan' }>): TxnOpResult | RefusalReason {
+  scan (op: Op<'scan'>): Outcome<'scan'> {
     const found = this.#range(op, 1)
     if (typeof found === 'string') return found
     const rows: KvRow[] = []

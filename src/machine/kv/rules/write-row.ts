@@ -1,6 +1,6 @@
 import { WrittenRow } from '../commands/applied-change.js'
 import { attach, detach } from './leases.js'
-import type { CommandContext, KvOp, RefusalReason, View } from '../commands/kv-types.js'
+import type { CommandContext, KvOp, KvResult, RefusalReason, View } from '../commands/kv-types.js'
 
 /** Writes a key. Returns the reason if it is refused; nothing is changed then. */
 export function putKey (
@@ -30,4 +30,9 @@ export function deleteKey (view: View, key: Uint8Array): boolean {
 export function dropRow (view: View, key: Uint8Array, lease: number): void {
   if (lease !== 0) detach(view, lease, key)
   view.deleteRow(key)
+}
+
+/** Returns the result of a command that has only a revision to report, or its refusal. */
+export function written ({ revision }: CommandContext, refusal?: RefusalReason): KvResult {
+  return refusal === undefined ? { ok: true, type: 'written', revision } : { ok: false, reason: refusal }
 }

@@ -1,6 +1,8 @@
 import { Gatherer } from '../../../base/async/gatherer.js'
 import { errorFromWire } from '../../../errors.js'
-import { decodeBundle, decodeKvCommand, encodeBundle, isBundle, isPlainWrite, MAX_BUNDLE_COMMANDS } from '../../../machine/index.js'
+import {
+  decodeBundle, decodeKvCommand, encodeBundle, hasSmallResult, isBundle, isPlainWrite, MAX_BUNDLE_COMMANDS
+} from '../../../machine/index.js'
 import { givenUpError, resultsIn, unreadableResult } from '../../protocol/kv-results.js'
 import type { Proposed } from '../../protocol/proposed.js'
 import type { RefusedItem } from '../../protocol/refused-items.js'
@@ -96,11 +98,5 @@ export function hasSmallResults (bytes: Uint8Array): boolean {
   if (isPlainWrite(bytes)) return true
   if (bytes.byteLength > MAX_WRITE_BYTES) return false
   if (isBundle(bytes)) return decodeBundle(bytes).every(hasSmallResults)
-  const command = decodeKvCommand(bytes)
-  switch (command.type) {
-    case 'put': case 'batch': case 'grant': case 'revoke': return true
-    case 'txn': return ![...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    case 'session': return hasSmallResults(command.command)
-    default: return false
-  }
+  return hasSmallResult(decodeKvCommand(bytes))
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { CompactedError } from '../../../../src/errors.js'
 import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
-import { decodeKvResult } from '../../../../src/machine/kv/commands/kv-result.js'
+import { decodeKvResult } from '../../../../src/machine/kv/definitions/kv-result.js'
 import { KvKeys } from '../../../../src/machine/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
 import { bytes, collect, diskStore, random, text } from '../../../storage/support.js'

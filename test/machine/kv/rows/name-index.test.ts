@@ -4,7 +4,7 @@ import { MAX_INDEXED_NAMES } from '../../../../src/machine/kv/rows/name-index.js
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
 import { bytes, random } from '../../../storage/support.js'
 import { entry, hex, kvPut, ManualTimers, metaAt, pieces, stateOf } from '../../support.js'
-import type { KvCommand } from '../../../../src/machine/kv/commands/kv-command.js'
+import type { KvCommand } from '../../../../src/machine/kv/definitions/kv-command.js'
 
 async function open () {
   const store = new MemoryOrderedStore()

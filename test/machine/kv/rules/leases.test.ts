@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, RESERVED_LEASES } from '../../../../src/machine/kv/commands/kv-types.js'
-import { encodeKvCommand } from '../../../../src/machine/kv/commands/kv-command.js'
+import { encodeKvCommand } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { attachedKey, decodeLease, encodeLease, keyOfAttached, leaseIdOf, leaseKey } from '../../../../src/machine/kv/rules/leases.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { bytes } from '../../../storage/support.js'

@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { encodeKvCommand } from '../../../../src/machine/kv/commands/kv-command.js'
-import { neededSet } from '../../../../src/machine/kv/commands/needed-set.js'
-import { needsTime } from '../../../../src/machine/kv/commands/needs-time.js'
+import { encodeKvCommand, neededSet, needsTime } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { ITEM_TABLES } from '../../../../src/machine/kv/commands/queue-codec.js'
 import { DUE_ROWS } from '../../../../src/machine/kv/rules/clock.js'
 import { decodeExtras, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { encodeKvCommand } from '../../../../src/machine/kv/commands/kv-command.js'
-import { neededSet } from '../../../../src/machine/kv/commands/needed-set.js'
+import { encodeKvCommand, neededSet } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
 import { MIN_RESULT_ALLOWANCE, quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'

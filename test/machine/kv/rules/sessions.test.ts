@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { encodeKvCommand } from '../../../../src/machine/kv/commands/kv-command.js'
-import { encodeKvOk } from '../../../../src/machine/kv/commands/kv-result.js'
+import { encodeKvCommand } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { encodeKvOk } from '../../../../src/machine/kv/definitions/kv-result.js'
 import { MAX_LEASE_KEYS, MAX_SESSION_ANSWERS, MAX_SESSION_BYTES, MAX_TXN_READ } from '../../../../src/machine/kv/commands/kv-types.js'
 import { KeptResults } from '../../../../src/machine/kv/rules/kept-results.js'
 import { answerKey, decodeSession, encodeSession, sessionKey } from '../../../../src/machine/kv/rules/sessions.js'

@@ -1,4 +1,4 @@
-import { decodeKvCommand } from '../../../../src/machine/kv/commands/kv-command.js'
+import { decodeKvCommand } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { commandsOf } from '../replay.js'
 import { ownWrites } from './own-writes.js'
 import { NodeOracle } from '../oracle.js'

@@ -1,7 +1,7 @@
-import { decodeBundle, isBundle } from './bundle.js'
+import { decodeBundle, isBundle } from '../commands/bundle.js'
 import { decodeKvCommand, isPlainWrite } from './kv-command.js'
-import { MAX_QUEUE_DELAY } from './queue-codec.js'
-import type { TxnCommand, TxnOp } from './kv-types.js'
+import { MAX_QUEUE_DELAY } from '../commands/queue-codec.js'
+import type { TxnCommand, TxnOp } from '../commands/kv-types.js'
 
 export const isDatedPush = (op: TxnOp): op is Extract<TxnOp, { type: 'push' }> & { readonly at: number } => {
   return op.type === 'push' && op.at !== undefined

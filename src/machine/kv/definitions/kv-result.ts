@@ -1,8 +1,10 @@
 import { CodecError, Reader, writeU64 } from '../../../base/codec.js'
-import { Input, Output } from './kv-bytes.js'
-import type { KvResult, KvRow, QueueItem, QuotaExcess, RefusalReason, TxnOpResult } from './kv-types.js'
+import { Input, Output } from '../commands/kv-bytes.js'
+import { readersByTag } from './definition.js'
+import { operationOf, OPERATIONS } from './operations.js'
+import type { KvResult, QueueItem, QuotaExcess, RefusalReason, TxnOpResult } from '../commands/kv-types.js'
 
-export type { KvResult } from './kv-types.js'
+export type { KvResult } from '../commands/kv-types.js'
 
 /**
  * Encoded results:
@@ -10,7 +12,7 @@ export type { KvResult } from './kv-types.js'
  *   written  0, revision (8 bytes, big-endian)
  *   refused  1, reason. For `quota-exceeded` also: 1 for keys or 0 for bytes, limit, used, needed
  *   counted  2, revision, count
- *   txn      3, revision, 1 if the comparisons held or else 0, number of results, results
+ *   txn      3, revision, 1 if the comparisons held or else 0, number of results, results (see operations.ts)
  *   pushed   4, revision, sequence, 1 if fresh or else 0
  *   taken    5, revision, number of items, items
  *   purged   32, revision, count, next
@@ -66,7 +68,7 @@ export function encodeKvResult (result: KvResult): Uint8Array {
     case 'counted': return out.byte(COUNTED).number(result.revision).number(result.count).finish()
     case 'txn':
       out.byte(TXN).number(result.revision).byte(result.succeeded ? 1 : 0)
-      return out.list(result.results, one => { writeOpResult(out, one) }).finish()
+      return out.list(result.results, one => { operationOf(one).result.write(out, one) }).finish()
     case 'pushed': return out.byte(PUSHED).number(result.revision).number(result.sequence).byte(result.fresh ? 1 : 0).finish()
     case 'purged': return out.byte(PURGED).number(result.revision).number(result.count).number(result.next).finish()
     case 'taken':
@@ -115,59 +117,13 @@ function readLong (input: Input, kind: number): KvResult {
   return { ok: true, type: 'txn', revision, succeeded: input.flag(), results: input.list(1, () => readOpResult(input)) }
 }
 
-const PUSH = 32
-const ACK = 33
-const PUT = 0
-const DELETE = 1
-const NOTHING = 2
-const ROW = 3
-const APPEND = 4
-const INCREMENT = 10
-const SCAN = 11
-const COUNT = 12
-
-const LEAST_ROW = 7
-
-function writeOpResult (out: Output, result: TxnOpResult): void {
-  if (result.type === 'put') out.byte(PUT)
-  else if (result.type === 'increment') out.byte(INCREMENT).signed(result.value)
-  else if (result.type === 'scan') out.byte(SCAN).byte(result.more ? 1 : 0).list(result.rows, row => { writeRow(out, row) })
-  else if (result.type === 'count') out.byte(COUNT).number(result.count)
-  else if (result.type === 'push') out.byte(PUSH).number(result.sequence).byte(result.fresh ? 1 : 0)
-  else if (result.type === 'ack') out.byte(ACK)
-  else if (result.type === 'delete') out.byte(DELETE).number(result.deleted)
-  else if (result.type === 'append') out.byte(APPEND).bytes(result.key)
-  else if (result.row === undefined) out.byte(NOTHING)
-  else writeRow(out.byte(ROW), result.row)
-}
+const OP_RESULT_READERS = readersByTag<TxnOpResult>(Object.values(OPERATIONS).map(({ result }) => result))
 
 function readOpResult (input: Input): TxnOpResult {
   const kind = input.byte()
-  switch (kind) {
-    case PUT: return { type: 'put' }
-    case PUSH: return { type: 'push', sequence: input.number(), fresh: input.flag() }
-    case ACK: return { type: 'ack' }
-    case DELETE: return { type: 'delete', deleted: input.number() }
-    case INCREMENT: return { type: 'increment', value: input.signed() }
-    case SCAN: return { type: 'scan', more: input.flag(), rows: input.list(LEAST_ROW, () => readRow(input)) }
-    case COUNT: return { type: 'count', count: input.number() }
-    case NOTHING: return { type: 'get', row: undefined }
-    case ROW: return { type: 'get', row: readRow(input) }
-    case APPEND: return { type: 'append', key: input.key() }
-    default: throw damaged(`the result of an operation has the unknown type ${kind}`)
-  }
-}
-
-/** Writes a row without its mod time. Sessions keep these bytes, so members of all versions must write the same ones. */
-function writeRow (out: Output, { key, value, createRevision, modRevision, version, lease }: KvRow): void {
-  out.bytes(key).bytes(value).number(createRevision).number(modRevision).number(version).number(lease)
-}
-
-function readRow (input: Input): KvRow {
-  return {
-    key: input.key(), value: input.bytes(), createRevision: input.number(), modRevision: input.number(), version: input.number(),
-    lease: input.number()
-  }
+  const read = OP_RESULT_READERS[kind]
+  if (read === undefined) throw damaged(`the result of an operation has the unknown type ${kind}`)
+  return read(input)
 }
 
 const LEAST_ITEM = 4

@@ -1,0 +1,103 @@
+import type { Input, Output } from '../commands/kv-bytes.js'
+import type { CommandContext, Compare, KvResult, RefusalReason, TxnOp, View } from '../commands/kv-types.js'
+import type { TxnRun } from '../rules/txn.js'
+import type { KeySpan } from '../../types.js'
+
+/**
+ * An encoding in the log or in a result. It begins with a tag of one byte. Every member must always read it the same way, so a tag never
+ * changes its meaning: a new field takes a new tag, and a new command set (see `COMMAND_SET`).
+ */
+export interface Codec<T, Read = T> {
+  /** Writes the tag and the fields. */
+  readonly write: (out: Output, value: T) => Output
+  /** For each tag, reads what follows it. */
+  readonly read: Readonly<Record<number, (input: Input) => Read>>
+}
+
+/** A fact that holds for all commands of a type, or depends on their fields. */
+export type Fact<C, T> = T | ((command: C) => T)
+
+export const factOf = <C, T extends number | boolean> (fact: Fact<C, T>, command: C): T => typeof fact === 'function' ? fact(command) : fact
+
+/** Is told what a command uses. From that follow the rights that it needs (kv-rights.ts), and the limits that apply (kv-limits.ts). */
+export interface Uses {
+  reads: (key: Uint8Array) => void
+  writes: (key: Uint8Array) => void
+  readsRange: (span: KeySpan) => void
+  deletesRange: (span: KeySpan) => void
+  /** Creates a key that is `prefix` and the place of the operation in the history. */
+  appendsTo: (prefix: Uint8Array) => void
+  /** Creates a ticket under `prefix`, and reads the others. */
+  joinsLine: (prefix: Uint8Array) => void
+  queue: (name: string) => void
+  itemId: (id: Uint8Array) => void
+  value: (value: Uint8Array) => void
+  /** Uses no key that is known in advance, but is only for those who may write some. `what` follows "may not". */
+  writer: (what: string) => void
+  admin: (what: string) => void
+  /** Only the leader creates the command. Everybody else gets an error, in which `refusal` follows "Only a leader can". */
+  leader: (what: string, refusal: string) => void
+  comparisons: (compare: readonly Compare[]) => void
+  /** `what` names the list at the beginning of an error. */
+  operations: (ops: readonly TxnOp[], what: string) => void
+  /** Runs another command, as if that had come alone. */
+  inner: (command: Uint8Array) => void
+}
+
+interface Facts<C> {
+  /** The first command set that has it with all its fields. See docs/internals/versions.md. */
+  readonly set: Fact<C, number>
+  /** Whether the leader must stamp it with the time of the replicated clock. See rules/clock.ts. */
+  readonly needsTime: Fact<C, boolean>
+  /**
+   * Whether it may store more data, whatever the state is. A group that is short of disk space refuses it. Leases, sessions and the tickets
+   * of locks do not count. They are small, their number is limited, and programs need them to delete data.
+   */
+  readonly takesSpace: Fact<C, boolean>
+  /** Whether its result has no stored values. Only such writes of several callers share a bundle, whose results must fit one response. */
+  readonly hasSmallResult: Fact<C, boolean>
+  readonly uses: (uses: Uses, command: C) => void
+}
+
+export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
+  /** Whether it attaches a key to the lease in its field `lease`. */
+  readonly attachesLease: boolean
+  readonly result: Codec<Result>
+  /** A refusal undoes the whole transaction. */
+  readonly run: (txn: TxnRun, op: Op) => Result | RefusalReason
+}
+
+interface CommandFacts<C, Read> extends Codec<C, Read>, Facts<C> {
+  /** Whether it may grant a lease. The lease then counts for the client that sent the command. */
+  readonly grantsLease: Fact<C, boolean>
+  /** Returns the leases that it revokes or attaches keys to. The peer needs the right to all keys of these leases: see `LeaseRights`. */
+  readonly leases: (command: C) => readonly number[]
+}
+
+export interface CommandDefinition<C, Read = C> extends CommandFacts<C, Read> {
+  /**
+   * Whether it is refused if it makes the usage exceed the quota. The others must always work, so that a full namespace can be emptied.
+   * Each may add only a bounded amount to a queue or an item that exists.
+   */
+  readonly obeysQuota: boolean | ((command: C, view: View) => boolean)
+  /** The rule checks first and changes afterwards. So a refusal has nothing to undo, which saves a `View.attempt`. */
+  readonly checksFirst?: true
+  readonly run: (view: View, command: C, context: CommandContext) => KvResult
+}
+
+/** A command around another one. The quota judges the inner one by itself. */
+export interface WrapperDefinition<C> extends CommandFacts<C, C> {
+  /** Returns the encoded result. */
+  readonly runInner: (view: View, command: C, context: CommandContext) => Uint8Array
+}
+
+export const noLeases = (): readonly number[] => []
+
+/** Returns the readers of some codecs, with the tag as the index. */
+export function readersByTag<T> (codecs: ReadonlyArray<Pick<Codec<T>, 'read'>>): ReadonlyArray<((input: Input) => T) | undefined> {
+  const readers = new Array<((input: Input) => T) | undefined>(256).fill(undefined)
+  for (const [tag, read] of codecs.flatMap(codec => Object.entries(codec.read))) {
+    if ((readers[Number(tag)] ??= read) !== read) throw new RangeError(`two definitions have the tag ${tag}`)
+  }
+  return readers
+}

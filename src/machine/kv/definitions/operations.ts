@@ -1,0 +1,148 @@
+import { NEEDED_SETS } from '../../../base/command-set.js'
+import { MAX_TIME } from '../commands/kv-types.js'
+import { readName } from '../commands/queue-codec.js'
+import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
+import { deleteKey } from '../rules/write-row.js'
+import type { Input } from '../commands/kv-bytes.js'
+import type { TxnOp, TxnOpResult } from '../commands/kv-types.js'
+import type { Codec, OperationDefinition } from './definition.js'
+
+type Op<T> = Extract<TxnOp, { type: T }>
+type Result<T> = Extract<TxnOpResult, { type: T extends 'delete-range' ? 'delete' : T }>
+
+const NO_ID = new Uint8Array(0)
+
+const DELETED: Codec<Result<'delete'>> = {
+  write: (out, { deleted }) => out.byte(1).number(deleted),
+  read: { 1: input => ({ type: 'delete', deleted: input.number() }) }
+}
+
+/** The operations of a transaction. A batch can have `put` and `delete`. Operations and their results each have tags of their own. */
+export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op<T>, Result<T>> } = {
+  put: {
+    set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.kvCommands,
+    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: true,
+    uses: (uses, { key, value }) => { uses.writes(key); uses.value(value) },
+    write: (out, { key, value, lease = 0, ttl }) => {
+      return (ttl !== undefined ? out.byte(9).number(ttl) : lease !== 0 ? out.byte(4).number(lease) : out.byte(1)).bytes(key).bytes(value)
+    },
+    read: {
+      1: input => ({ type: 'put', key: input.key(), value: input.bytes() }),
+      4: input => ({ type: 'put', lease: readLease(input), key: input.key(), value: input.bytes() }),
+      9: input => ({ type: 'put', ttl: readTtl(input), key: input.key(), value: input.bytes() })
+    },
+    result: { write: out => out.byte(0), read: { 0: () => ({ type: 'put' }) } },
+    run: (txn, op) => txn.put(op)
+  },
+  delete: {
+    set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    uses: (uses, { key }) => { uses.writes(key) },
+    write: (out, { key }) => out.byte(2).bytes(key),
+    read: { 2: input => ({ type: 'delete', key: input.key() }) },
+    result: DELETED,
+    run: ({ view }, { key }) => ({ type: 'delete', deleted: deleteKey(view, key) ? 1 : 0 })
+  },
+  get: {
+    set: 1, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false,
+    uses: (uses, { key }) => { uses.reads(key) },
+    write: (out, { key, withoutValue }) => out.byte(withoutValue === true ? 8 : 5).bytes(key),
+    read: { 5: input => ({ type: 'get', key: input.key() }), 8: input => ({ type: 'get', key: input.key(), withoutValue: true }) },
+    result: {
+      write: (out, { row }) => row === undefined ? out.byte(2) : writeRow(out.byte(3), row),
+      read: { 2: () => ({ type: 'get', row: undefined }), 3: input => ({ type: 'get', row: readRow(input) }) }
+    },
+    run: (txn, op) => txn.get(op)
+  },
+  'delete-range': {
+    set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    uses: (uses, op) => { uses.deletesRange(op) },
+    write: (out, op) => writeRange(out.byte(6), op),
+    read: { 6: input => ({ type: 'delete-range', ...readRange(input) }) },
+    result: DELETED,
+    run: (txn, op) => txn.deleteRange(op)
+  },
+  append: {
+    set: 1, needsTime: false, takesSpace: true, hasSmallResult: true, attachesLease: true,
+    uses: (uses, { prefix, value }) => { uses.appendsTo(prefix); uses.value(value) },
+    write: (out, { lease = 0, prefix, value }) => out.byte(7).number(lease).bytes(prefix).bytes(value),
+    read: {
+      7: input => {
+        const lease = input.number()
+        return { type: 'append', prefix: input.key(), value: input.bytes(), ...(lease === 0 ? {} : { lease }) }
+      }
+    },
+    result: { write: (out, { key }) => out.byte(4).bytes(key), read: { 4: input => ({ type: 'append', key: input.key() }) } },
+    run: (txn, op) => txn.append(op)
+  },
+  increment: {
+    set: NEEDED_SETS.kvCommands, needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: false,
+    uses: (uses, { key }) => { uses.writes(key) },
+    write: (out, { key, by, ttl }) => {
+      out.byte(10).bytes(key).signed(by).flag(ttl !== undefined)
+      return ttl === undefined ? out : out.number(ttl)
+    },
+    read: { 10: input => ({ type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }) },
+    result: { write: (out, sum) => out.byte(10).signed(sum.value), read: { 10: input => ({ type: 'increment', value: input.signed() }) } },
+    run: (txn, op) => txn.increment(op)
+  },
+  scan: {
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false,
+    uses: (uses, op) => { uses.readsRange(op) },
+    write: (out, op) => writeRange(out.byte(11).flag(op.withoutValues === true), op),
+    read: {
+      11: input => {
+        const values = input.flag() ? { withoutValues: true } : {}
+        const { limit, ...span } = readRange(input)
+        if (limit === undefined) throw input.fail('a scan has no limit')
+        return { type: 'scan', ...span, limit, ...values }
+      }
+    },
+    result: {
+      write: (out, { more, rows }) => out.byte(11).flag(more).list(rows, row => { writeRow(out, row) }),
+      read: { 11: input => ({ type: 'scan', more: input.flag(), rows: input.list(LEAST_ROW, () => readRow(input)) }) }
+    },
+    run: (txn, op) => txn.scan(op)
+  },
+  count: {
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    uses: (uses, op) => { uses.readsRange(op) },
+    write: (out, op) => writeRange(out.byte(12), op),
+    read: { 12: input => ({ type: 'count', ...readRange(input) }) },
+    result: { write: (out, { count }) => out.byte(12).number(count), read: { 12: input => ({ type: 'count', count: input.number() }) } },
+    run: (txn, op) => txn.count(op)
+  },
+  push: {
+    set: ({ at }) => at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates,
+    needsTime: ({ delay }) => delay > 0, takesSpace: true, hasSmallResult: true, attachesLease: false,
+    uses: (uses, { queue, id = NO_ID, value }) => { uses.queue(queue); uses.itemId(id); uses.value(value) },
+    write: (out, { queue, priority, at, delay, id = NO_ID, value }) => {
+      return out.byte(at === undefined ? 32 : 34).text(queue).number(priority).number(at ?? delay).bytes(id).bytes(value)
+    },
+    read: { 32: input => readPush(input, false), 34: input => readPush(input, true) },
+    result: {
+      write: (out, { sequence, fresh }) => out.byte(32).number(sequence).flag(fresh),
+      read: { 32: input => ({ type: 'push', sequence: input.number(), fresh: input.flag() }) }
+    },
+    run: (txn, op) => txn.queues.push(op)
+  },
+  ack: {
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    uses: (uses, { queue }) => { uses.queue(queue) },
+    write: (out, { queue, lease, sequence }) => out.byte(33).text(queue).number(lease).number(sequence),
+    read: { 33: input => ({ type: 'ack', queue: readName(input), lease: input.number(), sequence: input.number() }) },
+    result: { write: out => out.byte(33), read: { 33: () => ({ type: 'ack' }) } },
+    run: (txn, op) => txn.queues.ack(op)
+  }
+}
+
+/** Returns the definition of an operation, or of the operation that has a result. */
+export function operationOf ({ type }: TxnOp | TxnOpResult): OperationDefinition<TxnOp, TxnOpResult> {
+  return OPERATIONS[type] as OperationDefinition<TxnOp, TxnOpResult>
+}
+
+function readPush (input: Input, isDated: boolean): Op<'push'> {
+  const [queue, priority, time, id] = [readName(input), input.number(), input.number(), input.bytes()]
+  if (isDated && (time === 0 || time > MAX_TIME)) throw input.fail(`the date of an item is ${time}`)
+  const wait = isDated ? { delay: 0, at: time } : { delay: time }
+  return { type: 'push', queue, priority, ...wait, ...(id.length === 0 ? {} : { id }), value: input.bytes() }
+}

@@ -1,0 +1,165 @@
+import { NEEDED_SETS } from '../../../base/command-set.js'
+import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
+import { ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName } from '../commands/queue-codec.js'
+import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
+import { writeClaim } from '../commands/txn-codec.js'
+import { isItemId, Queue } from '../rules/queue.js'
+import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
+import { take } from '../rules/queue-take.js'
+import { noLeases } from './definition.js'
+import type { CommandOf, KvResult, QueueCommand, View } from '../commands/kv-types.js'
+import type { CommandDefinition } from './definition.js'
+
+type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'write' | 'read'
+
+interface QueueDefinition<C> extends Pick<CommandDefinition<C>, OwnFacts> {
+  /** Names what it uses besides the queue. */
+  readonly uses?: CommandDefinition<C>['uses']
+  /** Checks the fields. The queue recipe checks them too, but commands also come from other nodes. */
+  readonly isValid: (command: C) => boolean
+  readonly run: (queue: Queue, command: C) => KvResult
+}
+
+/** Adds what all commands of queues have in common. */
+function ofQueue<C extends QueueCommand> ({ uses: usesMore, isValid, run, ...facts }: QueueDefinition<NoInfer<C>>): CommandDefinition<C> {
+  return {
+    ...facts,
+    hasSmallResult: false,
+    leases: noLeases,
+    uses: (uses, command) => { uses.queue(command.queue); usesMore?.(uses, command) },
+    run: (view, command, context) => {
+      return isValid(command) ? run(new Queue(view, queueKeys(command.queue), context), command) : { ok: false, reason: 'malformed' }
+    }
+  }
+}
+
+/** The facts of a command that only moves or deletes what a queue has. */
+const TIDIES = { needsTime: false, takesSpace: false, obeysQuota: false, grantsLease: false } as const
+
+const isNewQueue = ({ queue }: QueueCommand, view: View): boolean => view.rowMetadata(queueKeys(queue).counters) === undefined
+const isCount = (count: number): boolean => count >= 1 && count <= MAX_QUEUE_ITEMS
+
+/** The commands of queues. Each has the queue's name after its tag. */
+export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefinition<CommandOf<T>> } = {
+  'queue-push': ofQueue({
+    set: 1, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false,
+    uses: (uses, { id, value }) => {
+      if (id !== undefined) uses.itemId(id)
+      uses.value(value)
+    },
+    write: (out, { queue, id, value }) => (id === undefined ? out.byte(16).text(queue) : out.byte(17).text(queue).bytes(id)).raw(value),
+    read: {
+      16: input => ({ type: 'queue-push', queue: readName(input), value: input.rest() }),
+      17: input => ({ type: 'queue-push', queue: readName(input), id: input.bytes(), value: input.rest() })
+    },
+    isValid: ({ id }) => id === undefined || isItemId(id),
+    run: (queue, command) => queue.push(command)
+  }),
+  // A take needs the time, because it may have to obey a rate.
+  'queue-take': ofQueue({
+    set: ({ taker }) => taker === undefined ? 1 : NEEDED_SETS.claimedTakes,
+    needsTime: true, takesSpace: false, obeysQuota: false, grantsLease: true,
+    write: (out, { queue, limit, visibility, taker }) => {
+      out.byte(taker === undefined ? 18 : 31).text(queue).number(limit).number(visibility)
+      return taker === undefined ? out : writeClaim(out, taker.claim).flag(taker.repeated).text(taker.worker)
+    },
+    read: {
+      18: input => ({ type: 'queue-take', queue: readName(input), limit: input.number(), visibility: input.number() }),
+      31: input => ({
+        type: 'queue-take', queue: readName(input), limit: input.number(), visibility: input.number(),
+        taker: { claim: input.raw(CLAIM_BYTES), repeated: input.flag(), worker: input.text(MAX_WORKER_NAME) }
+      })
+    },
+    isValid: ({ limit, visibility }) => isCount(limit) && visibility >= MIN_LEASE_TTL && visibility <= MAX_LEASE_TTL,
+    run: take
+  }),
+  'queue-ack': ofQueue({
+    ...TIDIES, set: 1,
+    write: (out, { queue, lease, items }) => out.byte(19).text(queue).number(lease).numbers(items),
+    read: { 19: input => ({ type: 'queue-ack', queue: readName(input), lease: input.number(), items: input.numbers() }) },
+    isValid: ({ items }) => items.length <= MAX_QUEUE_ITEMS,
+    run: (queue, { lease, items }) => queue.settle(lease, items, 'done')
+  }),
+  'queue-release': ofQueue({
+    ...TIDIES, set: 1,
+    write: (out, { queue, lease, items, untried }) => out.byte(untried === true ? 24 : 20).text(queue).number(lease).numbers(items),
+    read: {
+      20: input => ({ type: 'queue-release', queue: readName(input), lease: input.number(), items: input.numbers() }),
+      24: input => ({ type: 'queue-release', queue: readName(input), lease: input.number(), items: input.numbers(), untried: true })
+    },
+    isValid: ({ items }) => items.length <= MAX_QUEUE_ITEMS,
+    run: (queue, { lease, items, untried }) => queue.settle(lease, items, untried === true ? 'not tried' : 'not done')
+  }),
+  'queue-redrive': ofQueue({
+    ...TIDIES, set: 1,
+    write: (out, { queue, limit }) => out.byte(21).text(queue).number(limit),
+    read: { 21: input => ({ type: 'queue-redrive', queue: readName(input), limit: input.number() }) },
+    isValid: ({ limit }) => isCount(limit),
+    run: (queue, { limit }) => queue.redrive(queue.first(at => queue.keys.item('dead', at), 0, Number.MAX_SAFE_INTEGER, limit))
+  }),
+  'queue-configure': ofQueue({
+    set: command => QUEUE_SETTINGS.neededSet(command), needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    write: (out, command) => QUEUE_SETTINGS.write(out.byte(22).text(command.queue), command),
+    read: { 22: input => ({ type: 'queue-configure', queue: readName(input), ...QUEUE_SETTINGS.read(input) }) },
+    isValid: command => QUEUE_SETTINGS.allows(command),
+    run: (queue, command) => queue.configure(command)
+  }),
+  'queue-discard': ofQueue({
+    ...TIDIES, set: 1,
+    write: (out, { queue, items }) => out.byte(23).text(queue).numbers(items),
+    read: { 23: input => ({ type: 'queue-discard', queue: readName(input), items: input.numbers() }) },
+    isValid: ({ items }) => isCount(items.length),
+    run: (queue, { items }) => queue.discard(items)
+  }),
+  'queue-fail': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.kvCommands, needsTime: ({ delay }) => delay > 0,
+    write: (out, { queue, lease, sequence, final, delay, worker, message }) => {
+      return out.byte(25).text(queue).number(lease).number(sequence).flag(final).number(delay).text(worker).text(message)
+    },
+    read: {
+      25: input => ({
+        type: 'queue-fail', queue: readName(input), lease: input.number(), sequence: input.number(), final: input.flag(),
+        delay: input.number(), worker: input.text(MAX_WORKER_NAME), message: input.text(MAX_FAILURE_MESSAGE)
+      })
+    },
+    isValid: ({ delay }) => delay <= MAX_QUEUE_DELAY,
+    run: (queue, command) => queue.settle(command.lease, [command.sequence], command)
+  }),
+  'queue-limit': ofQueue({
+    set: command => QUEUE_LIMITS.neededSet(command), needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    write: (out, command) => QUEUE_LIMITS.write(out.byte(26).text(command.queue), command),
+    read: { 26: input => ({ type: 'queue-limit', queue: readName(input), ...QUEUE_LIMITS.read(input) }) },
+    isValid: command => QUEUE_LIMITS.allows(command),
+    run: (queue, command) => queue.limit(command)
+  }),
+  'queue-purge': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    write: (out, { queue, table, from, to }) => out.byte(27).text(queue).byte(ITEM_TABLES.indexOf(table)).number(from).number(to),
+    read: {
+      27: input => ({ type: 'queue-purge', queue: readName(input), table: readTable(input), from: input.number(), to: input.number() })
+    },
+    isValid: ({ from, to }) => from <= to,
+    run: (queue, command) => queue.purge(command)
+  }),
+  'queue-delete': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    write: (out, { queue, to }) => out.byte(28).text(queue).number(to),
+    read: { 28: input => ({ type: 'queue-delete', queue: readName(input), to: input.number() }) },
+    isValid: () => true,
+    run: (queue, { to }) => queue.dissolve(to)
+  }),
+  'queue-remove': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    write: (out, { queue, items }) => out.byte(29).text(queue).numbers(items),
+    read: { 29: input => ({ type: 'queue-remove', queue: readName(input), items: input.numbers() }) },
+    isValid: ({ items }) => isCount(items.length),
+    run: (queue, { items }) => queue.withdraw(items)
+  }),
+  'queue-retry': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    write: (out, { queue, items }) => out.byte(30).text(queue).numbers(items),
+    read: { 30: input => ({ type: 'queue-retry', queue: readName(input), items: input.numbers() }) },
+    isValid: ({ items }) => isCount(items.length),
+    run: (queue, { items }) => queue.redrive(queue.existing('dead', items))
+  })
+}

@@ -1,0 +1,139 @@
+import { checkCommandSet, NEEDED_SETS } from '../../../base/command-set.js'
+import { CLAIM_BYTES, MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_TIME } from '../commands/kv-types.js'
+import { readLimits, writeLimits } from '../commands/quota-codec.js'
+import { readLease, writeClaim } from '../commands/txn-codec.js'
+import { grant } from '../rules/leases.js'
+import { cancelTicket, joinLine } from '../rules/line.js'
+import { countForQuota, setQuota } from '../rules/quota.js'
+import { revoke } from '../rules/revoke.js'
+import { runDateTick, runTick } from '../rules/tick.js'
+import { written } from '../rules/write-row.js'
+import { noLeases } from './definition.js'
+import { importsState, SMALL_BYTES } from './key-commands.js'
+import type { Input } from '../commands/kv-bytes.js'
+import type { CommandContext, CommandOf, KvCommand, KvResult, LineCommand, QuotaCommand, View } from '../commands/kv-types.js'
+import type { CommandDefinition, Uses } from './definition.js'
+
+type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'compact' | 'raise' | 'require' | (LineCommand | QuotaCommand)['type']
+
+/** The facts of a command that stores none of a program's data. */
+const UPKEEP = { needsTime: false, takesSpace: false, hasSmallResult: false, obeysQuota: false, grantsLease: false, leases: noLeases }
+
+export function advancesClock (uses: Uses): void { uses.leader('advance the clock', 'advance the clock: send the command without a time') }
+
+/** The commands of leases, waiting lines, the clock, the history and the quota. */
+export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandOf<T>, KvCommand> } = {
+  grant: {
+    ...UPKEEP, set: 1, hasSmallResult: true, grantsLease: true, checksFirst: true,
+    uses: uses => { uses.writer('grant leases') },
+    write: (out, { ttl }) => out.byte(6).number(ttl),
+    read: { 6: input => ({ type: 'grant', ttl: input.number() }) },
+    run: (view, { ttl }, context) => written(context, grant(view, ttl, context))
+  },
+  revoke: {
+    ...UPKEEP, set: ({ noted }) => noted === true ? NEEDED_SETS.kvCommands : 1,
+    hasSmallResult: true, leases: ({ leases }) => leases, checksFirst: true,
+    uses: uses => { uses.writer('revoke leases') },
+    write: (out, { leases, expired, noted }) => (noted === true ? out.byte(47) : out.byte(7).flag(expired)).numbers(leases),
+    read: {
+      7: input => ({ type: 'revoke', expired: input.flag(), leases: readLeases(input) }),
+      47: input => ({ type: 'revoke', expired: true, leases: readLeases(input), noted: true })
+    },
+    run: (view, { leases, noted }, context) => revoke(view, leases, context, noted)
+  },
+  'line-join': {
+    ...UPKEEP, set: NEEDED_SETS.kvCommands, takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true,
+    uses: (uses, { prefix, value }) => { uses.joinsLine(prefix); uses.value(value) },
+    write: (out, { claim, ttl, withValues, peer, prefix, value }) => {
+      return writeClaim(out.byte(64).byte(0), claim).number(ttl).flag(withValues).text(peer).bytes(prefix).raw(value)
+    },
+    read: { 64: readLineCommand },
+    run: joinLine
+  },
+  'line-cancel': {
+    ...UPKEEP, set: NEEDED_SETS.kvCommands, grantsLease: true,
+    // Only the peer that has joined knows the claim.
+    uses: uses => { uses.writer('leave a line') },
+    write: (out, { claim, ttl }) => writeClaim(out.byte(64).byte(1), claim).number(ttl),
+    read: { 64: readLineCommand },
+    run: cancelTicket
+  },
+  tick: {
+    ...UPKEEP, set: NEEDED_SETS.kvCommands, needsTime: true, checksFirst: true, uses: advancesClock,
+    write: out => out.byte(65),
+    read: { 65: () => ({ type: 'tick' }) },
+    run: (view, _, context) => runTick(view, context)
+  },
+  'date-tick': {
+    ...UPKEEP, set: NEEDED_SETS.dates, checksFirst: true, uses: advancesClock,
+    write: (out, { date }) => out.byte(67).number(date),
+    read: { 67: readDateTick },
+    run: (view, { date }, context) => runDateTick(view, date, context)
+  },
+  compact: {
+    ...UPKEEP, set: 1, checksFirst: true,
+    uses: uses => { uses.admin('compact history') },
+    write: (out, { revision }) => out.byte(8).number(revision),
+    read: { 8: input => ({ type: 'compact', revision: input.number() }) },
+    run: (view, { revision }, context) => compact(view, revision, context)
+  },
+  raise: {
+    ...UPKEEP, set: 1, checksFirst: true, uses: importsState,
+    write: (out, { revision }) => out.byte(13).number(revision),
+    read: { 13: input => ({ type: 'raise', revision: input.number() }) },
+    run: (view, { revision }, context) => {
+      view.revision = Math.max(view.revision, revision)
+      return compact(view, revision, context)
+    }
+  },
+  require: {
+    ...UPKEEP, set: 1, checksFirst: true,
+    uses: uses => { uses.leader('require a version of the members', 'require a version of the members') },
+    write: (out, { version }) => out.byte(14).number(version),
+    read: { 14: input => ({ type: 'require', version: input.number() }) },
+    run: (_, { version }, context) => {
+      checkCommandSet(version)
+      return written(context)
+    }
+  },
+  'quota-set': {
+    ...UPKEEP, set: NEEDED_SETS.quotas,
+    uses: uses => { uses.admin('set the quota') },
+    write: (out, { limits }) => writeLimits(out.byte(80), limits),
+    read: { 80: input => ({ type: 'quota-set', limits: readLimits(input) }) },
+    run: (view, { limits }, context) => setQuota(view, limits, context)
+  },
+  'quota-count': {
+    ...UPKEEP, set: NEEDED_SETS.quotas,
+    uses: uses => { uses.leader('set the quota', 'count the rows for a quota: use setQuota') },
+    write: (out, { limit }) => out.byte(81).number(limit),
+    read: { 81: input => ({ type: 'quota-count', limit: input.number() }) },
+    run: (view, { limit }, context) => countForQuota(view, limit, context)
+  }
+}
+
+const readLeases = (input: Input): number[] => input.list(1, () => readLease(input), MAX_REVOKED_LEASES)
+
+/** The two commands of lines share a tag. The next byte is 0 for a join, and 1 for a cancel. */
+function readLineCommand (input: Input): LineCommand {
+  const kind = input.byte()
+  if (kind > 1) throw input.fail(`command ${kind} of a line is unknown`)
+  const [claim, ttl] = [input.raw(CLAIM_BYTES), input.number()]
+  if (kind === 1) return { type: 'line-cancel', claim, ttl }
+  const [withValues, peer, prefix] = [input.flag(), input.text(MAX_OWNER_BYTES), input.key()]
+  if (prefix[0] !== 0) throw input.fail('the prefix of a line does not begin with a zero byte')
+  return { type: 'line-join', claim, ttl, withValues, peer, prefix, value: input.rest() }
+}
+
+function readDateTick (input: Input): KvCommand {
+  const date = input.number()
+  if (date > MAX_TIME) throw input.fail(`a tick has the date ${date}`)
+  return { type: 'date-tick', date }
+}
+
+/** Compacts the history up to `revision`. An earlier compaction is never undone. */
+function compact (view: View, revision: number, context: CommandContext): KvResult {
+  if (revision > view.revision) return { ok: false, reason: 'future-revision' }
+  view.compacted = Math.max(view.compacted, revision)
+  return written(context)
+}
