@@ -97,7 +97,7 @@ describe('restore', () => {
     ['a value of 250 MiB in the history', [changeHeader(HUGE + 34, 1), putHeader(HUGE), HUGE]],
     ['a revision with 50 million events', [changeHeader(HUGE, HUGE / 5), HUGE]]
   ])('refuses %s', async (_, item) => {
-    expect(await restore(SMALL, await file(backupOf(snapshotOf(...item))))).toMatch(/^1 .*cannot be restored.*at most/)
+    expect(await restore(SMALL, await file(backupOf(snapshotOf(...item))))).toMatch(/^1 .*cannot be restored.*at most/s)
   })
 
   it('takes a revision with the most events', async () => {
