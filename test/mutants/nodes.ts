@@ -260,8 +260,8 @@ export const clients = [
     {
       name: 'refusal-of-a-neighbour',
       bug: 'The error of a refused command is given to the wrong caller',
-      find: 'all.splice(position, 0, ',
-      replace: 'all.splice(position + 1, 0, ',
+      find: 'all.splice(item.position, 0, ',
+      replace: 'all.splice(item.position + 1, 0, ',
       caughtBy: 'test/node/handle/gathered-writes.test.ts'
     }
   ]),

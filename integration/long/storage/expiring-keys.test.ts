@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest'
 import { decodeKvResult, encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
-import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
+import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { HEAD_KEY, NOW_KEY } from '../../../src/machine/kv/rules/clock.js'
 import { MAX_TICK_ENTRIES } from '../../../src/machine/kv/rules/tick.js'
 import { entry } from '../../../test/machine/support.js'
 import { bytes, diskStore } from '../../../test/storage/support.js'
+import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { KvCommand, KvResult } from '../../../src/machine/index.js'
 
 const KEYS = 1_000_000
@@ -28,7 +29,7 @@ it('a million keys with a ttl need no lease, and make a set or an expiry less th
   const machine = new KvMachine({ store: await diskStore(), namespace: '/raft/expiring' })
   await machine.open()
   const apply = async (now: number, command: KvCommand): Promise<KvResult> => {
-    const stamped = withStamp(encodeKvCommand(command), () => ({ now, wall: 0, term: 1 }))
+    const stamped = withStamp(PendingWrite.of(encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }))
     return decodeKvResult((await machine.apply([entry(machine.appliedIndex + 1, stamped)]))[0])
   }
   // The order of the keys is not that of their due times, as with the ids of sessions.

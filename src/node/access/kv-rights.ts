@@ -1,6 +1,6 @@
-import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle } from '../../machine/index.js'
+import { decodeKvCommand, encodeKvCommand } from '../../machine/index.js'
 import { leasesAttached } from '../../machine/kv/definitions/key-commands.js'
-import { grantsLease, tellUses } from '../../machine/kv/definitions/kv-command.js'
+import { tellUses } from '../../machine/kv/definitions/kv-command.js'
 import { operationOf } from '../../machine/kv/definitions/operations.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { toSpan } from '../protocol/spans.js'
@@ -82,12 +82,6 @@ export function leasesGivenUp (command: KvCommand): readonly number[] | undefine
   if (command.type !== 'session') return undefined
   const inner = leasesGivenUp(decodeKvCommand(command.command))
   return inner === undefined ? undefined : [command.lease, ...inner]
-}
-
-/** Returns the command of a client so that a lease that it grants counts for `owner`. In a bundle, each command is looked at. */
-export function withOwner (command: Uint8Array, owner: string): Uint8Array {
-  if (isBundle(command)) return encodeBundle(decodeBundle(command).map(one => withOwner(one, owner)))
-  return grantsLease(decodeKvCommand(command)) ? encodeKvCommand({ type: 'owned', owner, command }) : command
 }
 
 /** Returns the rights that a query needs. */

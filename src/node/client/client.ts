@@ -20,6 +20,7 @@ import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy }
 import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
 import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
+import { PendingWrite } from '../protocol/pending-write.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
 import { readQuota, toSetQuota } from '../handle/quota.js'
@@ -113,12 +114,13 @@ export class Client extends KvHandle implements ClientApi {
   /** Sends a command for the log. `kv`: it is one for the key-value store. */
   async send (what: string, command: Uint8Array, kv: boolean, options?: ProposeOptions): Promise<Proposed> {
     const { namespace } = this
+    const write = PendingWrite.of(command)
     const read: Read<Proposed> = (response, peer) => {
-      return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), command, { namespace, peer })
+      return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
     return await this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
-      explain: (error, peer) => explainError(error, command, { namespace, peer })
+      explain: (error, peer) => explainError(error, write, { namespace, peer })
     })
   }
 
@@ -160,7 +162,8 @@ export class Client extends KvHandle implements ClientApi {
     const command = toSetQuota(limits, options) as Uint8Array<ArrayBuffer>
     const read: Read<Proposed> = (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
     const { result } = await this.#administer('setQuota', { propose: { command, kv: true } }, read, {
-      signal: options?.signal, write: true, explain: (error, peer) => explainError(error, command, { namespace: this.namespace, peer })
+      signal: options?.signal, write: true,
+      explain: (error, peer) => explainError(error, PendingWrite.of(command), { namespace: this.namespace, peer })
     })
     readResult(result)
   }

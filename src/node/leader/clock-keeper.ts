@@ -1,17 +1,20 @@
 import { equalBytes } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { messageOf, NotLeaderError } from '../../errors.js'
-import { encodeKvCommand, MAX_TIME } from '../../machine/index.js'
-import { withStamp } from '../../machine/kv/definitions/needs-time.js'
+import { encodeKvCommand, isPlainWrite, MAX_TIME } from '../../machine/index.js'
+import { needsTime } from '../../machine/kv/definitions/kv-command.js'
 import { decodeClock, NOW_KEY, TIMES } from '../../machine/kv/rules/clock.js'
 import { peerOf } from '../../wire/index.js'
 import { DateKeeper } from './date-keeper.js'
 import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
 import { MemberClock } from './member-clock.js'
+import { PendingWrite } from '../protocol/pending-write.js'
 import type { TimedGroup } from './due-watcher.js'
 import type { ClockReading } from './member-clock.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvChange, KvRow, KvState } from '../../machine/index.js'
+import type { Stamp } from '../../machine/kv/commands/kv-types.js'
+import type { PendingCommand } from '../protocol/pending-write.js'
 import type { Log } from '../../base/log.js'
 
 /** A member that has just started stores the clock after this many ms, and then whenever it has run twice as long. */
@@ -82,12 +85,12 @@ export class ClockKeeper {
   }
 
   /**
-   * Returns a command or bundle as it goes into the log. Call it in the same turn as the proposal.
+   * Returns a write as it goes into the log. Call it in the same turn as the proposal.
    *
    * @throws NotLeaderError if the command needs the time, and this member does not lead. Another leader may have set the clock back.
    */
-  stamp (command: Uint8Array): Uint8Array {
-    return withStamp(command, () => {
+  stamp (write: PendingWrite): Uint8Array {
+    return withStamp(write, () => {
       const { namespace } = this.init.group
       const { role, term, configuration } = this.init.group.status()
       if (commandSetOf(configuration) < NEEDED_SETS.kvCommands) return undefined
@@ -182,7 +185,7 @@ export class ClockKeeper {
     const at = Math.min(storeAt, due <= leading.tickedAt ? due : Math.max(due, leading.tickedAt + TICK_GAP_MS))
     if (at > now) return at - now
     leading.tickedAt = now
-    await group.propose([this.stamp(TICK)])
+    await group.propose([this.stamp(PendingWrite.of(TICK))])
     return 0
   }
 }
@@ -190,4 +193,13 @@ export class ClockKeeper {
 /** Returns the refusal of a command that needs the time, on a member that does not lead. */
 export function noStampError (namespace: string): NotLeaderError {
   return new NotLeaderError(`The write in ${namespace} was not proposed, because this node stopped leading: try again`)
+}
+
+const isTimed = (command: PendingCommand): boolean => !isPlainWrite(command.bytes) && needsTime(command.decoded)
+
+/** Stamps the commands that need the time. `read` is called at most once, and returns undefined if the group has no clock yet. */
+export function withStamp (write: PendingWrite, read: () => Stamp | undefined): Uint8Array {
+  const stamp = write.commands.some(isTimed) ? read() : undefined
+  if (stamp === undefined) return write.bytes
+  return write.replace(one => isTimed(one) ? encodeKvCommand({ type: 'stamped', stamp, command: one.bytes }) : undefined).bytes
 }

@@ -1,17 +1,17 @@
 import { InvalidArgumentError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { encodeKvCommand, quotaBudget } from '../../machine/index.js'
+import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
 import { hasDatedPush } from '../../machine/kv/definitions/dated-pushes.js'
-import { withStamp } from '../../machine/kv/definitions/needs-time.js'
 import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
-import { ClockKeeper, noStampError } from '../leader/clock-keeper.js'
+import { ClockKeeper, noStampError, withStamp } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../protocol/group-view.js'
 import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
+import { PendingWrite } from '../protocol/pending-write.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { ClockReading } from '../leader/member-clock.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
@@ -116,9 +116,9 @@ export class LocalKv {
   get clockReading (): ClockReading | undefined { return this.#open?.time.clocks.reading }
 
   /** See {@link ClockKeeper.stamp}. */
-  stamp (command: Uint8Array): Uint8Array {
+  stamp (write: PendingWrite): Uint8Array {
     // The group closes later than the KV, and would take the command without its time.
-    return this.#open?.time.stamp(command) ?? withStamp(command, () => { throw noStampError(this.init.member.namespace) })
+    return this.#open?.time.stamp(write) ?? withStamp(write, () => { throw noStampError(this.init.member.namespace) })
   }
 
   /** Takes the clocks of another member, and returns this member's. */
@@ -132,9 +132,10 @@ export class LocalKv {
    * Returns what the result of an applied write must wait for, if anything. An item whose date has passed is then ready when its push
    * resolves.
    */
-  datesCheckedAfter (command: Uint8Array): Promise<void> | undefined {
+  datesCheckedAfter (write: PendingWrite): Promise<void> | undefined {
     const checking = this.#open?.time.checkingDates
-    return checking !== undefined && hasDatedPush(command) ? checking : undefined
+    if (checking === undefined) return undefined
+    return write.commands.some(one => !isPlainWrite(one.bytes) && hasDatedPush(one.decoded)) ? checking : undefined
   }
 
   /** `lastReading`: the {@link clockReading} at the end of this member's last run. */
@@ -223,7 +224,7 @@ export class LocalKv {
 function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit): LeaderServices {
   const { member: { namespace }, clock, options, log } = init
   const propose = async (command: Uint8Array): Promise<{ result: Uint8Array }> => {
-    const [done] = await group.propose([time.stamp(command)])
+    const [done] = await group.propose([time.stamp(PendingWrite.of(command))])
     if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
     return done
   }

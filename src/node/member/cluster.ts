@@ -29,6 +29,7 @@ import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { damageIn } from '../../storage/index.js'
 import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import { checkReady } from '../../api/ready-options.js'
+import { PendingWrite } from '../protocol/pending-write.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -124,7 +125,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
     const own = copyOf(command)
     if (this.#isStarting) await this.#whenStarted(options)
-    return await this.host.operations.propose(own, false, this.#requestOptions(options))
+    return await this.host.operations.propose(PendingWrite.of(own), false, this.#requestOptions(options))
   }
 
   async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
@@ -380,7 +381,9 @@ export class Cluster extends KvHandle implements ClusterApi {
   get #writes (): GatheredWrites {
     const { namespace, host: { node: { clock }, operations } } = this
     return this.#madeWrites ??= new GatheredWrites({
-      namespace, clock, send: async (_what, command, options) => await operations.propose(command, true, this.#requestOptions(options))
+      namespace,
+      clock,
+      send: async (_what, bytes, options) => await operations.propose(PendingWrite.of(bytes), true, this.#requestOptions(options))
     })
   }
 

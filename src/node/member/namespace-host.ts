@@ -35,6 +35,7 @@ import { deletedError, untilDeleted } from '../protocol/deletion.js'
 import { peerPart, viewMembers } from '../protocol/group-view.js'
 import { requireField } from '../protocol/requests.js'
 import { checkNoPoolNames } from '../../pool/destruction.js'
+import { PendingWrite } from '../protocol/pending-write.js'
 import type { Log } from '../../base/log.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ClusterHost } from './cluster.js'
@@ -119,7 +120,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     this.membership = new Membership({
       member, node, options, log,
-      stamp: command => this.kv.stamp(command),
+      stamp: command => this.kv.stamp(PendingWrite.of(command)),
       hasQuota: () => this.kv.state?.quota !== undefined,
       ownRow: async (key, signal) => {
         const { kv } = await this.kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })
@@ -131,9 +132,9 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     this.operations = new MemberOperations({
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
-      scrubber: () => this.scrubber, stamp: command => this.kv.stamp(command),
+      scrubber: () => this.scrubber, stamp: write => this.kv.stamp(write),
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
-      datesCheckedAfter: command => this.kv.datesCheckedAfter(command)
+      datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     })
     this.kv = new LocalKv({
       member, clock, options, log,

@@ -1,8 +1,9 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import { UNDECODABLE } from '../../api/kv-limits.js'
-import { decodeBundle, decodeKvCommand, isBundle, KvCommandError, neededSet } from '../../machine/index.js'
+import { decodeKvCommand, KvCommandError, neededSet } from '../../machine/index.js'
 import { failureOf } from '../../wire/index.js'
 import type { KvCommand } from '../../machine/index.js'
+import type { PendingCommand, PendingWrite } from './pending-write.js'
 import type { Proposed } from './proposed.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -24,26 +25,25 @@ export function featureOf (command: KvCommand): string {
 export interface Refuser { readonly namespace: string, readonly peer: PeerId | undefined }
 
 /** An older member refuses a command of a newer set as invalid. Returns {@link outdatedError} for that refusal, and else `error`. */
-export function explainError (error: unknown, command: Uint8Array, refuser: Refuser): unknown {
-  return error instanceof InvalidArgumentError ? asOutdated(error.message, command, refuser) ?? error : error
+export function explainError (error: unknown, write: PendingWrite, refuser: Refuser): unknown {
+  return error instanceof InvalidArgumentError && !write.isBundle ? asOutdated(error.message, write.commands[0], refuser) ?? error : error
 }
 
 /** Like {@link explainError}, for the commands of a bundle that were refused. */
-export function explainRefused (proposed: Proposed, bundle: Uint8Array, refuser: Refuser): Proposed {
-  if (proposed.refused === undefined || proposed.refused.length === 0 || !isBundle(bundle)) return proposed
-  const commands = decodeBundle(bundle)
+export function explainRefused (proposed: Proposed, write: PendingWrite, refuser: Refuser): Proposed {
+  if (proposed.refused === undefined || proposed.refused.length === 0 || !write.isBundle) return proposed
   const refused = proposed.refused.map(item => {
-    const error = asOutdated(item.failure?.message ?? '', commands.at(item.position), refuser)
+    const error = asOutdated(item.failure?.message ?? '', write.commands.at(item.position), refuser)
     return error === undefined ? item : { ...item, failure: failureOf(error) }
   })
   return { ...proposed, refused }
 }
 
-function asOutdated (message: string, bytes: Uint8Array | undefined, { namespace, peer }: Refuser): MembershipError | undefined {
-  if (bytes === undefined || !message.startsWith(UNDECODABLE)) return undefined
+function asOutdated (message: string, command: PendingCommand | undefined, { namespace, peer }: Refuser): MembershipError | undefined {
+  if (command === undefined || !message.startsWith(UNDECODABLE)) return undefined
   try {
-    const command = decodeKvCommand(bytes)
-    return neededSet(command) > 1 ? outdatedError(featureOf(command), namespace, [peer?.toString() ?? 'its leader']) : undefined
+    const { decoded } = command
+    return neededSet(decoded) > 1 ? outdatedError(featureOf(decoded), namespace, [peer?.toString() ?? 'its leader']) : undefined
   } catch (error) {
     // The member is right: this version cannot decode the command either.
     if (error instanceof KvCommandError) return undefined

@@ -1,7 +1,7 @@
 import { quotaExceeded } from '../../errors.js'
-import { decodeBundle, decodeKvResult, encodeBundle, isBundle } from '../../machine/index.js'
+import { decodeKvResult, isBundle } from '../../machine/index.js'
 import { encodeKvRefused } from '../../machine/kv/definitions/kv-result.js'
-import { bothRefused, partition } from './refused-items.js'
+import { checkResults } from './pending-write.js'
 import type { Proposed } from './proposed.js'
 import type { QuotaStatus } from '../../api/api.js'
 import type { QuotaRecord } from '../../machine/index.js'
@@ -21,16 +21,14 @@ export function quotaStatus (quota: QuotaRecord | undefined): QuotaStatus {
  * @throws QuotaExceededError for a command that came alone
  */
 export function withQuotaErrors (proposed: Proposed, namespace: string): Proposed {
-  const { index, result } = proposed
-  const check = (one: Uint8Array): void => { checkResult(one, namespace) }
+  const { result } = proposed
   if (!isBundle(result)) {
-    check(result)
+    checkResult(result, namespace)
     return proposed
   }
   // A search costs far less than to split each bundle.
   if (!Buffer.from(result.buffer, result.byteOffset, result.byteLength).includes(REFUSED)) return proposed
-  const { accepted, refused } = partition(decodeBundle(result), check)
-  return refused.length === 0 ? proposed : { index, result: encodeBundle(accepted), refused: bothRefused(proposed.refused ?? [], refused) }
+  return checkResults(proposed, one => { checkResult(one, namespace) })
 }
 
 function checkResult (bytes: Uint8Array, namespace: string): void {

@@ -14,10 +14,13 @@ export interface Partition<T> {
 }
 
 /**
- * Checks each item of a request. An item that would be refused each time is left out. Any other error is thrown, because the caller can
- * send the whole request again.
+ * Looks at one item, and returns its refusal, if any. It may also throw an error with which the item would be refused each time. Any other
+ * error ends the whole request, because the caller can send that again.
  */
-export function partition<T> (items: readonly T[], check: (item: T) => void): Partition<T> {
+export type Check<T> = (item: T) => Error | undefined | void
+
+/** Checks each item of a request, and leaves out those that are refused. */
+export function partition<T> (items: readonly T[], check: Check<T>): Partition<T> {
   const refused: RefusedItem[] = []
   checkItems(items, 0, items.length, check, refused)
   return without(items, refused)
@@ -31,7 +34,7 @@ const STEP = 64
  * write a single key could stop this node with them. Returns a promise only if it had to wait, so that most requests keep their order.
  */
 export function partitionInTurns<T> (
-  items: readonly T[], check: (item: T) => void, slice: TimeSlice
+  items: readonly T[], check: Check<T>, slice: TimeSlice
 ): Partition<T> | Promise<Partition<T>> {
   const refused: RefusedItem[] = []
   let next = 0
@@ -51,10 +54,11 @@ export function partitionInTurns<T> (
 }
 
 /** Checks the items from position `from` to `to` (exclusive), and adds those that fail to `refused`. */
-function checkItems<T> (items: readonly T[], from: number, to: number, check: (item: T) => void, refused: RefusedItem[]): void {
+function checkItems<T> (items: readonly T[], from: number, to: number, check: Check<T>, refused: RefusedItem[]): void {
   for (let position = from; position < to; position++) {
     try {
-      check(items[position])
+      const refusal = check(items[position])
+      if (refusal instanceof Error) refused.push({ position, failure: failureOf(refusal) })
     } catch (error) {
       if (!(error instanceof InvalidArgumentError || error instanceof NotAuthorizedError)) throw error
       refused.push({ position, failure: failureOf(error) })
@@ -83,8 +87,8 @@ export function bothRefused (first: readonly RefusedItem[], second: readonly Ref
 export function withRefused<T> (results: readonly T[], refused: readonly RefusedItem[] = []): Array<T | Error> {
   if (refused.length === 0) return [...results]
   const all: Array<T | Error> = [...results]
-  for (const { position, failure } of refused) {
-    all.splice(position, 0, errorFromWire(failure?.name ?? '', failure?.message ?? '', failure?.leader))
-  }
+  for (const item of refused) all.splice(item.position, 0, errorOf(item))
   return all
 }
+
+export const errorOf = ({ failure }: RefusedItem): Error => errorFromWire(failure?.name ?? '', failure?.message ?? '', failure?.leader)

@@ -11,6 +11,7 @@ import { memberId } from '../../../src/wire/index.js'
 import { entry, ManualTimers } from '../../machine/support.js'
 import { bytes } from '../../storage/support.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { KvCommand } from '../../../src/machine/index.js'
 
 const YEAR = 365 * 86_400_000
@@ -91,7 +92,7 @@ class Group {
     await this.clock.advance(0)
   }
 
-  async write (command: KvCommand): Promise<void> { await this.#apply(this.member(this.#leader as Peer).stamp(encodeKvCommand(command))) }
+  async write (command: KvCommand): Promise<void> { await this.#apply(this.member(this.#leader as Peer).stamp(PendingWrite.of(encodeKvCommand(command)))) }
 
   async set (key: string, ttl: number): Promise<void> { await this.write({ type: 'put', key: bytes(key), value: bytes('v'), ttl }) }
 
@@ -241,7 +242,7 @@ describe('the keeper of the replicated clock', () => {
     group.crash(...PEERS)
     group.start('c')
     await group.elect('c')
-    const stamped = group.member('c').stamp(encodeKvCommand({ type: 'put', key: bytes('k'), value: bytes('v'), ttl: 1_000 }))
+    const stamped = group.member('c').stamp(PendingWrite.of(encodeKvCommand({ type: 'put', key: bytes('k'), value: bytes('v'), ttl: 1_000 })))
     group.member('c').offer(reading)
     await group.clock.advance(0)
     await group.state.apply([{ ...entry(++group.index, stamped), time: 0 }])
@@ -257,7 +258,7 @@ describe('the keeper of the replicated clock', () => {
     await group.clock.advance(900)
     group.start('b')
     await group.elect('b', 'a')
-    expect(() => group.member('a').stamp(encodeKvCommand(TAKE))).toThrow(NotLeaderError)
+    expect(() => group.member('a').stamp(PendingWrite.of(encodeKvCommand(TAKE)))).toThrow(NotLeaderError)
     await group.set('k', 1_000)
     await group.elect('a')
     await group.expectLifetime('k', 1_000)

@@ -11,6 +11,7 @@ import { RESTART_WAIT_MS } from '../../../src/node/member/requests/restart-wait.
 import { FormingNotice } from '../../../src/node/peers/forming-notice.js'
 import { CutOffError } from '../../../src/node/protocol/retry.js'
 import { ManualClock } from '../support/manual-clock.js'
+import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { JoinOptions } from '../../../src/api/api.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
 import type { ClusterHost } from '../../../src/node/member/cluster.js'
@@ -169,6 +170,6 @@ describe('a member that is catching up', () => {
 it('a joiner that loses its leader refuses the write of a peer, and does not hold it', async () => {
   const follower = new Follower()
   follower.member.setState('joining')
-  const write = follower.operations.propose(Uint8Array.of(1), true, { ...LIMITS, origin: NEXT_LEADER })
+  const write = follower.operations.propose(PendingWrite.of(Uint8Array.of(1)), true, { ...LIMITS, origin: NEXT_LEADER })
   expect(await follower.after(10, write)).toMatchObject({ name: 'NoLeaderError' })
 })

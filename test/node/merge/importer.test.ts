@@ -4,13 +4,14 @@ import { describe, expect, it } from 'vitest'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/machine/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
-import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
+import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
 import { lastWriter, progressKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
 import { queryCodecs } from '../../../src/node/protocol/query-codec.js'
 import { bytes, random } from '../../storage/support.js'
 import { entry, kvDelete, kvPut } from '../../machine/support.js'
+import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { ImporterPorts } from '../../../src/node/merge/importer.js'
 import type { OnSplit } from '../../../src/api/api.js'
 import type { KvCommand, KvResult, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
@@ -150,7 +151,7 @@ describe('the import of the ids of queues', () => {
 })
 
 describe('the import of keys with a ttl', () => {
-  const at = (now: number, command: Uint8Array): Uint8Array => withStamp(command, () => ({ now, wall: 0, term: 1 }))
+  const at = (now: number, command: Uint8Array): Uint8Array => withStamp(PendingWrite.of(command), () => ({ now, wall: 0, term: 1 }))
   const TICK = encodeKvCommand({ type: 'tick' })
   const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
@@ -351,7 +352,7 @@ describe('the import of another group', () => {
 })
 
 describe('the import of items with a priority or a delay', () => {
-  const at = (now: number, command: KvCommand | Uint8Array): Uint8Array => withStamp(command instanceof Uint8Array ? command : encodeKvCommand(command), () => ({ now, wall: 0, term: 1 }))
+  const at = (now: number, command: KvCommand | Uint8Array): Uint8Array => withStamp(PendingWrite.of(command instanceof Uint8Array ? command : encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }))
 
   /** The queue allows four items at a time, and 600 ms are left for `later`. */
   async function scheduled (): Promise<{ winner: Group, loser: Group }> {

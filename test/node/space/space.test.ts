@@ -4,8 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { utf8Bytes } from '../../../src/base/bytes.js'
 import { silentLog } from '../../../src/base/log.js'
 import { BusyError, DiskFullError, errorFromWire, NotAuthorizedError } from '../../../src/errors.js'
-import { decodeBundle, encodeBundle, encodeKvCommand, takesSpace } from '../../../src/machine/index.js'
-import { proposeWithoutGrowth } from '../../../src/node/member/requests/space-gate.js'
+import { encodeKvCommand, takesSpace } from '../../../src/machine/index.js'
 import { DiskGauge } from '../../../src/node/space/disk-gauge.js'
 import { SpaceReports } from '../../../src/node/space/space-reports.js'
 import { failureOf, memberId } from '../../../src/wire/index.js'
@@ -114,14 +113,5 @@ describe('writes in a group that is short of space', () => {
     ]
     expect(growing.filter(command => !takesSpace(command))).toEqual([])
     expect(others.filter(takesSpace)).toEqual([])
-  })
-
-  it('are refused one by one in a bundle', async () => {
-    const bundle = encodeBundle([put, del, put, del].map(encodeKvCommand))
-    const { refused } = await proposeWithoutGrowth(bundle, new DiskFullError('no room'), async rest => {
-      expect(decodeBundle(rest)).toEqual([del, del].map(encodeKvCommand))
-      return { index: 1, result: rest, refused: [{ position: 1, failure: { name: 'Other', message: '' } }] }
-    })
-    expect(refused?.map(({ position, failure }) => [position, failure?.message])).toEqual([[0, 'no room'], [2, 'no room'], [3, '']])
   })
 })

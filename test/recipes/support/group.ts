@@ -1,8 +1,9 @@
 import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
 import { MemoryKv } from '../../machine/memory-view.js'
-import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
+import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { DATES, dueOf, isEntryOf, TIMES } from '../../../src/machine/kv/rules/clock.js'
+import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { KvCommand, Stamp } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
@@ -28,7 +29,7 @@ export class SimGroup {
   constructor (private readonly clock: Clock) {}
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
-    const { revision, answer, changes, granted, ended } = this.kv.apply(withStamp(command, () => this.stamp()), this.clock.wall())
+    const { revision, answer, changes, granted, ended } = this.kv.apply(withStamp(PendingWrite.of(command), () => this.stamp()), this.clock.wall())
     for (const change of changes) if (change.type === 'put') this.planTick(change.row.key)
     for (const { id, ttl } of granted) this.extend(id, ttl)
     for (const id of ended) this.deadlines.delete(id)

@@ -1,6 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { ClockKeeper } from '../../../src/node/leader/clock-keeper.js'
-import { withStamp } from '../../../src/machine/kv/definitions/needs-time.js'
+import { ClockKeeper, withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { inMacrotask } from './drain.js'
 import { runNodes } from './run.js'
 import { World } from './world.js'
@@ -15,6 +14,6 @@ it.each([4, 10])('keys expire on time and increments count once under faults, wi
 
 it('the oracle notices a leader whose ticks are ahead of its clock', async () => {
   let now = 0
-  vi.spyOn(ClockKeeper.prototype, 'stamp').mockImplementation(command => withStamp(command, () => ({ now: now += 2_000, wall: 0, term: 1 })))
+  vi.spyOn(ClockKeeper.prototype, 'stamp').mockImplementation(write => withStamp(write, () => ({ now: now += 2_000, wall: 0, term: 1 })))
   await expect(inMacrotask(() => new World(1, options).run())).rejects.toThrow(/was deleted at \d+, before/)
 })

@@ -1,18 +1,14 @@
-import { decodeBundle, isBundle } from '../commands/bundle.js'
-import { decodeKvCommand, isPlainWrite } from './kv-command.js'
+import { decodeKvCommand } from './kv-command.js'
 import { MAX_QUEUE_DELAY } from '../commands/queue-codec.js'
-import type { TxnCommand, TxnOp } from '../commands/kv-types.js'
+import type { KvCommand, TxnCommand, TxnOp } from '../commands/kv-types.js'
 
 export const isDatedPush = (op: TxnOp): op is Extract<TxnOp, { type: 'push' }> & { readonly at: number } => {
   return op.type === 'push' && op.at !== undefined
 }
 
-/** Returns whether a valid command or bundle pushes an item that waits for a date. */
-export function hasDatedPush (bytes: Uint8Array): boolean {
-  if (isPlainWrite(bytes)) return false
-  if (isBundle(bytes)) return decodeBundle(bytes).some(hasDatedPush)
-  const command = decodeKvCommand(bytes)
-  if (command.type === 'session') return hasDatedPush(command.command)
+/** Returns whether a command pushes an item that waits for a date. */
+export function hasDatedPush (command: KvCommand): boolean {
+  if (command.type === 'session') return hasDatedPush(decodeKvCommand(command.command))
   return command.type === 'txn' && (command.then.some(isDatedPush) || command.else.some(isDatedPush))
 }
 

@@ -1,48 +1,45 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { MembershipError } from '../../../errors.js'
-import { decodeBundle, decodeKvCommand, encodeBundle, isBundle, neededSet } from '../../../machine/index.js'
+import { decodeKvCommand, neededSet } from '../../../machine/index.js'
 import { spansClock } from '../../../machine/kv/rules/clock.js'
-import { failureOf } from '../../../wire/index.js'
 import { featureOf } from '../../protocol/outdated.js'
 import type { CommandSets } from '../membership/command-sets.js'
 import type { KvCommand } from '../../../machine/index.js'
-import type { Proposed } from '../../protocol/proposed.js'
-import type { RefusedItem } from '../../protocol/refused-items.js'
+import type { PendingCommand, PendingWrite } from '../../protocol/pending-write.js'
+
+type Sets = Pick<CommandSets, 'current' | 'require'>
 
 /**
- * Proposes a command of the KV, or a bundle, in a group that may lack the newest command set. A command that needs a newer set than the
- * group can get is refused, and the others of its bundle go on. If none needs one, `propose` is called at once, so writes keep their order.
- *
- * @throws MembershipError with the members that are too old, for a command that came alone
+ * Refuses the commands that need a newer command set than the group can get, with a MembershipError that names the members that are too
+ * old. Returns a promise only if a command needs a newer set than the group has, so other writes keep their order.
  */
-export async function proposeKnown (
-  sets: Pick<CommandSets, 'current' | 'require'>, bytes: Uint8Array, propose: (bytes: Uint8Array) => Promise<Proposed>
-): Promise<Proposed> {
-  const parts = isBundle(bytes) ? decodeBundle(bytes) : [bytes]
+export function checkKnown (write: PendingWrite, sets: Sets): PendingWrite | Promise<PendingWrite> {
   const { current } = sets
-  const accepted: Uint8Array[] = []
-  const refused: RefusedItem[] = []
-  for (const [position, part] of parts.entries()) {
-    const command = decodeKvCommand(part)
-    const needed = neededSet(command)
+  const tooNew = write.commands.filter(({ decoded }) => neededSet(decoded) > current || endangersClock(decoded, current))
+  return tooNew.length === 0 ? write : raiseFor(tooNew, sets).then(refusals => write.check(command => refusals.get(command)))
+}
+
+async function raiseFor (commands: readonly PendingCommand[], sets: Sets): Promise<Map<PendingCommand, Error>> {
+  const { current } = sets
+  const refusals = new Map<PendingCommand, Error>()
+  for (const command of commands) {
+    const { decoded } = command
     try {
-      if (needed > current) await sets.require(needed, featureOf(command))
-      if (current >= NEEDED_SETS.kvCommands && current < NEEDED_SETS.sparedClock && deletesClock(command)) {
+      if (neededSet(decoded) > current) await sets.require(neededSet(decoded), featureOf(decoded))
+      if (endangersClock(decoded, current)) {
         await sets.require(NEEDED_SETS.sparedClock, 'The deletion of a range that includes the keys under "\\0clock/"')
       }
-      accepted.push(part)
     } catch (error) {
-      if (!(error instanceof MembershipError) || !isBundle(bytes)) throw error
-      refused.push({ position, failure: failureOf(error) })
+      if (!(error instanceof MembershipError)) throw error
+      refusals.set(command, error)
     }
   }
-  if (refused.length === 0) return await propose(bytes)
-  const rest = encodeBundle(accepted)
-  return { ...accepted.length === 0 ? { index: 0, result: rest } : await propose(rest), refused }
+  return refusals
 }
 
 /** Returns whether a command would delete rows of the clock on members that do not spare them. */
-function deletesClock (command: KvCommand): boolean {
-  if (command.type === 'session') return deletesClock(decodeKvCommand(command.command))
+function endangersClock (command: KvCommand, commandSet: number): boolean {
+  if (commandSet < NEEDED_SETS.kvCommands || commandSet >= NEEDED_SETS.sparedClock) return false
+  if (command.type === 'session') return endangersClock(decodeKvCommand(command.command), commandSet)
   return command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'delete-range' && spansClock(op))
 }

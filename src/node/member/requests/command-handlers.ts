@@ -15,13 +15,13 @@ import { checkPeer } from '../../../api/options.js'
 import { deletedError, mayHideDeletion } from '../../protocol/deletion.js'
 import { memberList } from '../../protocol/group-view.js'
 import { mayRelay } from '../../protocol/leader-call.js'
+import { PendingWrite } from '../../protocol/pending-write.js'
 import { decodeQuery, encodeResponse } from '../../protocol/query-codec.js'
 import { bothRefused, partitionInTurns } from '../../protocol/refused-items.js'
 import { MAX_TIMEOUT_MS } from '../../protocol/requests.js'
 import { FailedMemberError } from '../../protocol/retry.js'
-import { encodeBundle } from '../../../machine/index.js'
 import { memberId } from '../../../wire/index.js'
-import { checkWrite, fitResults } from './write-checks.js'
+import { fitResults, WriteChecks } from './write-checks.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
 import type { Scrubber } from '../damage/scrubber.js'
@@ -245,7 +245,7 @@ const propose: Handler<NonNullable<Request['propose']>> = async (host, { command
   }
   checkCommand(command, host.options.limits)
   access.checkApply(by)
-  return { proposed: encodeProposed(await host.operations.propose(command, false, options)), ...leaderHint(host) }
+  return { proposed: encodeProposed(await host.operations.propose(PendingWrite.of(command), false, options)), ...leaderHint(host) }
 }
 
 async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Proposed> {
@@ -254,15 +254,15 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
   // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
   // that still has leases may want to give them up.
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
-  const { command, refused, grantsLease, onlyGivesUp } = await checkWrite(host, bytes, options, by)
+  const checks = new WriteChecks(host, by)
+  const checking = checks.check(bytes, options)
+  const write = checking instanceof Promise ? await checking : checking
   host.workers.serves(by)
-  if (command === undefined) return { index: 0, result: encodeBundle([]), refused }
-  const leaseOwner = grantsLease ? access.ownerFor(by) : undefined
+  if (write.commands.length === 0) return write.settle()
+  const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
   // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name.
-  const checked = onlyGivesUp ? { ...options, origin: undefined } : options
-  const done = await host.operations.propose(command, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked })
-  const { index, result, refused: own } = fitResults(done)
-  return { index, result, refused: bothRefused(refused, own) }
+  const checked = checks.givingUp === write.commands.length ? { ...options, origin: undefined } : options
+  return fitResults(await host.operations.propose(write, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked }))
 }
 
 const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>

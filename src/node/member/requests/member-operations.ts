@@ -7,11 +7,11 @@ import { peerOf, PolicyOp } from '../../../wire/index.js'
 import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
+import { takesSpace } from '../../../machine/index.js'
 import { CatchUp } from './catch-up.js'
-import { proposeKnown } from './command-gate.js'
+import { checkKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
 import { ReserveAllowance } from './reserve-allowance.js'
-import { proposeWithoutGrowth } from './space-gate.js'
 import { append, SharedEntries, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../membership/member-changes.js'
 import { applyEdit, deletedPolicy } from '../../access/policy-edits.js'
@@ -36,6 +36,7 @@ import type { Verification } from '../../../api/api.js'
 import type { PolicyEdit } from '../../access/policy-edits.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { GuestClient, NodeContext } from '../../peers/node-context.js'
+import type { PendingWrite } from '../../protocol/pending-write.js'
 import type { Proposed } from '../../protocol/proposed.js'
 import type { LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
 import type { GroupHandle } from '../../../engine/index.js'
@@ -57,11 +58,11 @@ export interface MemberOperationsInit {
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
   /** Adds the time of the replicated clock to the commands of the KV that need it. */
-  readonly stamp: (command: Uint8Array) => Uint8Array
+  readonly stamp: (write: PendingWrite) => Uint8Array
   /** Rejects if the group must not be destroyed. */
   readonly checkDestroy: (options: RequestOptions) => Promise<void>
   /** Returns what the result of an applied write of the KV must wait for, if anything. */
-  readonly datesCheckedAfter: (command: Uint8Array) => Promise<void> | undefined
+  readonly datesCheckedAfter: (write: PendingWrite) => Promise<void> | undefined
 }
 
 interface Latest { readonly index: number, readonly revision?: number | undefined }
@@ -118,69 +119,76 @@ export class MemberOperations {
   }
 
   /** Writes of the KV that arrive together share a request to the leader, and a log entry. Other commands see the index of their entry. */
-  propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+  propose (write: PendingWrite, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, node: { clock } } = this.init
-    if (!kv || (member.leading && this.#forwards?.isIdle !== false)) return this.#propose(command, kv, options)
-    this.#forwards ??= new SharedForwards({
-      namespace: member.namespace, clock, send: async (shared, limits) => await this.#propose(shared, true, limits)
-    })
-    return this.#forwards.propose(command, options)
+    if (!kv || (member.leading && this.#forwards?.isIdle !== false)) return this.#propose(write, kv, options)
+    this.#forwards ??= new SharedForwards({ namespace: member.namespace, clock, send: (all, limits) => this.#propose(all, true, limits) })
+    return this.#forwards.propose(write, options)
   }
 
-  async #propose (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
+  async #propose (write: PendingWrite, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, guest, node: { clock } } = this.init
     const elsewhere = options.forwarded !== true && options.forward !== false
     const endsAt = clock.now() + options.timeoutMs
     if (!elsewhere || !member.isGuest || options.origin !== undefined) {
       try {
-        return await this.#proposeAtLeader(command, kv, { elsewhere, ...options })
+        return await this.callLeader(this.#callFor(write, kv, options), { elsewhere, ...options })
       } catch (error) {
         // A peer goes to the members itself. This node would hold its write, and send it with this node's own rights.
-        if (!(error instanceof NotMemberError) || options.origin !== undefined) throw error
+        if (!(error instanceof NotMemberError) || options.origin !== undefined) {
+          throw explainError(error, write, { namespace: member.namespace, peer: member.leader })
+        }
       }
     }
     // This node is not a member, or was removed before it had sent the write.
     const { signal, attemptMs } = options
-    return await guest().send('a write', command, kv, { signal, attemptMs, timeoutMs: Math.max(0, endsAt - clock.now()) })
+    const timeoutMs = Math.max(0, endsAt - clock.now())
+    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs }))
   }
 
-  async #proposeAtLeader (command: Uint8Array, kv: boolean, options: RequestOptions): Promise<Proposed> {
-    const { member, membership } = this.init
-    const { namespace } = member
-    try {
-      return await this.callLeader({
-        what: 'a write',
-        write: true,
-        here: (group, ms) => {
-          const waitMs = ms * QUEUED_PART
-          const noSpace = this.init.node.space?.reports.refusal(group)
-          if (!kv) return noSpace === undefined ? append(group, command, waitMs) : Promise.reject(noSpace)
-          const sets = membership.commandSets
-          const entries = this.#entriesOf(group)
-          const propose = (bytes: Uint8Array): Promise<Proposed> => {
-            if (sets === undefined || sets.isComplete) return entries.append(bytes, options.leaseOwner, waitMs)
-            return proposeKnown(sets, bytes, async known => await entries.append(known, options.leaseOwner, waitMs))
-          }
-          this.#allowance = noSpace === undefined ? undefined : this.#allowance ?? this.#newAllowance()
-          const done = noSpace === undefined ? propose(command) : proposeWithoutGrowth(command, noSpace, propose, this.#allowance)
-          return done.then(proposed => {
-            const result = withQuotaErrors(proposed, namespace)
-            return this.init.datesCheckedAfter(command)?.then(() => result) ?? result
-          })
-        },
-        action: { propose: { command, kv } },
-        read: (response, peer) => {
-          return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), command, { namespace, peer })
-        }
-      }, options)
-    } catch (error) {
-      throw explainError(error, command, { namespace, peer: member.leader })
+  #callFor (write: PendingWrite, kv: boolean, { leaseOwner }: RequestOptions): LeaderCall<Proposed> {
+    const { namespace } = this.init.member
+    return {
+      what: 'a write',
+      write: true,
+      here: (group, ms) => this.#proposeAtLeader(group, write, kv, leaseOwner, ms * QUEUED_PART),
+      action: { propose: { command: write.bytes, kv } },
+      read: (response, peer) => {
+        const done = requireField(response.proposed, 'the result of a proposal', peer, true)
+        return write.settle(explainRefused(done, write, { namespace, peer }))
+      }
     }
   }
 
-  #newAllowance (): ReserveAllowance | undefined {
+  /** Makes one attempt. A write that waits for no command set is appended before this returns, so writes keep their order. */
+  async #proposeAtLeader (
+    group: GroupHandle, write: PendingWrite, kv: boolean, leaseOwner: string | undefined, waitMs: number
+  ): Promise<Proposed> {
+    const { member, membership: { commandSets }, node } = this.init
+    const noSpace = node.space?.reports.refusal(group)
+    if (!kv && noSpace !== undefined) throw noSpace
+    if (!kv) return await append(group, write.bytes, waitMs)
+
+    const entries = this.#entriesOf(group)
+    const fitting = this.#checkSpace(write, noSpace)
+    const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
+    const known = checking instanceof Promise ? await checking : checking
+    if (known.commands.length === 0) return known.settle()
+    const done = withQuotaErrors(await entries.append(known, leaseOwner, waitMs), member.namespace)
+    const dates = this.init.datesCheckedAfter(write)
+    if (dates !== undefined) await dates
+    return done
+  }
+
+  /** While the group is short of disk space, a command that takes more gets `noSpace`, unless the allowance admits it. */
+  #checkSpace (write: PendingWrite, noSpace: Error | undefined): PendingWrite {
+    if (noSpace === undefined) {
+      this.#allowance = undefined
+      return write
+    }
     const { options: { isBookkeeping }, node: { space } } = this.init
-    return isBookkeeping === undefined ? undefined : new ReserveAllowance(isBookkeeping, space?.gauge.reserveBytes ?? 0)
+    if (isBookkeeping !== undefined) this.#allowance ??= new ReserveAllowance(isBookkeeping, space?.gauge.reserveBytes ?? 0)
+    return write.check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
   }
 
   #entriesOf (group: GroupHandle): SharedEntries {

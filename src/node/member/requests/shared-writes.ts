@@ -1,11 +1,12 @@
 import { UnknownOutcomeError } from '../../../errors.js'
-import { withOwner } from '../../access/kv-rights.js'
+import { encodeKvCommand, grantsLease } from '../../../machine/kv/definitions/kv-command.js'
 import { RoundPacer } from './round-pacer.js'
 import { hasSmallResults, SharedBundles } from './shared-bundles.js'
 import type { RoundPacerInit } from './round-pacer.js'
 import type { Clock } from '../../../base/async/clock.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
+import type { PendingWrite } from '../../protocol/pending-write.js'
 import type { Proposed } from '../../protocol/proposed.js'
 
 export interface SharedEntriesInit extends RoundPacerInit {
@@ -13,7 +14,7 @@ export interface SharedEntriesInit extends RoundPacerInit {
   /** The group's limit on uncommitted bytes. A larger entry would get around it. */
   readonly maxBytes: number
   /** Adds the time of the replicated clock to the commands that need it. */
-  readonly stamp: (command: Uint8Array) => Uint8Array
+  readonly stamp: (write: PendingWrite) => Uint8Array
 }
 
 /**
@@ -30,15 +31,17 @@ export class SharedEntries {
       namespace,
       maxBytes,
       clock: { setImmediate: start => { pacer.whenFree(start) } },
-      send: async (command, { options: waitMs, writes }) => await pacer.during(append(group, stamp(command), waitMs), writes)
+      send: async (write, { options: waitMs, writes }) => write.settle(await pacer.during(append(group, stamp(write), waitMs), writes))
     })
   }
 
-  /** `waitMs`: see `GroupHandle.propose`. That of the first write counts for a shared entry. */
-  append (command: Uint8Array, leaseOwner: string | undefined, waitMs?: number): Promise<Proposed> {
-    const owned = leaseOwner === undefined ? command : withOwner(command, leaseOwner)
+  /** A lease that the write grants counts for `owner`. `waitMs`: see `GroupHandle.propose`. The first write sets it for a shared entry. */
+  append (write: PendingWrite, owner: string | undefined, waitMs?: number): Promise<Proposed> {
+    const owned = owner === undefined
+      ? write
+      : write.replace(({ bytes, decoded }) => grantsLease(decoded) ? encodeKvCommand({ type: 'owned', owner, command: bytes }) : undefined)
     const done = this.#bundles.propose(owned, { kind: 'any', options: waitMs })
-    if (command.byteLength > WORTH_A_ROUND_BYTES) this.#pacer.release()
+    if (write.bytes.byteLength > WORTH_A_ROUND_BYTES) this.#pacer.release()
     return done
   }
 }
@@ -56,7 +59,7 @@ export async function append (group: GroupHandle, command: Uint8Array, waitMs: n
 export interface SharedForwardsInit {
   readonly namespace: string
   readonly clock: Pick<Clock, 'setImmediate'>
-  readonly send: (command: Uint8Array, options: RequestOptions) => Promise<Proposed>
+  readonly send: (write: PendingWrite, options: RequestOptions) => Promise<Proposed>
 }
 
 /**
@@ -69,24 +72,22 @@ export class SharedForwards {
 
   constructor (private readonly init: SharedForwardsInit) {
     const { namespace, clock, send } = init
-    this.#bundles = new SharedBundles({
-      namespace, clock, send: async (command, { options, signal }) => await send(command, { signal, ...options })
-    })
+    this.#bundles = new SharedBundles({ namespace, clock, send: (write, { options, signal }) => send(write, { signal, ...options }) })
   }
 
   /** True: no write is under way, so none can be overtaken. */
   get isIdle (): boolean { return this.#unanswered === 0 }
 
-  async propose (command: Uint8Array, options: RequestOptions): Promise<Proposed> {
+  async propose (write: PendingWrite, options: RequestOptions): Promise<Proposed> {
     const isLone = this.#unanswered++ === 0
     try {
-      if (isLone) return await this.init.send(command, options)
+      if (isLone) return await this.init.send(write, options)
       const { signal, ...shared } = options
       const { origin, leaseOwner, timeoutMs, attemptMs, forward, forwarded, relayed } = shared
-      const kind = hasSmallResults(command)
+      const kind = hasSmallResults(write)
         ? `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${relayed}`
         : undefined
-      return await this.#bundles.propose(command, { kind, options: shared, signal })
+      return await this.#bundles.propose(write, { kind, options: shared, signal })
     } finally {
       this.#unanswered--
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { checkKvCommand, MAX_EXPIRING_BATCH } from '../../../../src/api/kv-limits.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, neededSet } from '../../../../src/machine/index.js'
-import { withStamp } from '../../../../src/machine/kv/definitions/needs-time.js'
+import { withStamp } from '../../../../src/node/leader/clock-keeper.js'
 import { CLOCK_ROWS, clockRow, DUE_ROWS, HEAD_KEY, NOW_KEY } from '../../../../src/machine/kv/rules/clock.js'
 import { runAndEncode } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { MAX_TICK_ENTRIES } from '../../../../src/machine/kv/rules/tick.js'
@@ -10,6 +10,7 @@ import { u64 } from '../../../../src/base/codec.js'
 import { bytes, random } from '../../../storage/support.js'
 import { MemoryKv } from '../../memory-view.js'
 import { kvDelete, kvPut } from '../../support.js'
+import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
 import type { KvCommand, KvOp, KvResult, TxnOp } from '../../../../src/machine/index.js'
 import type { Applied } from '../../memory-view.js'
 
@@ -19,7 +20,7 @@ const add = (key: string, by = 1, ttl?: number): TxnOp => ({ type: 'increment', 
 
 class TimedKv extends MemoryKv {
   /** Applies a command as a leader would propose it at this time. */
-  at (now: number, command: KvCommand): Applied { return this.apply(withStamp(encodeKvCommand(command), () => ({ now, wall: 0, term: 1 }))) }
+  at (now: number, command: KvCommand): Applied { return this.apply(withStamp(PendingWrite.of(encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }))) }
   tick (now: number): Applied { return this.at(now, { type: 'tick' }) }
   text (key: string): string | undefined { return this.row(bytes(key))?.value.reduce((text, code) => text + String.fromCharCode(code), '') }
   get keys (): string[] { return this.rows({ from: Uint8Array.of(1) }).map(({ key }) => Buffer.from(key).toString()) }
@@ -149,9 +150,9 @@ describe('the replicated clock', () => {
     const plain = [kvPut('a', 'v'), txn(add('n'))].map(encodeKvCommand)
     const stamp = { now: 1, wall: 2, term: 3 }
     const bundle = encodeBundle(plain)
-    expect(withStamp(bundle, () => stamp)).toBe(bundle)
+    expect(withStamp(PendingWrite.of(bundle), () => stamp)).toBe(bundle)
     const session = encodeKvCommand({ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encodeKvCommand(expiring('k', 5)) })
-    const types = decodeBundle(withStamp(encodeBundle([...plain, session]), () => stamp)).map(one => decodeKvCommand(one).type)
+    const types = decodeBundle(withStamp(PendingWrite.of(encodeBundle([...plain, session])), () => stamp)).map(one => decodeKvCommand(one).type)
     expect(types).toEqual(['put', 'txn', 'stamped'])
   })
 

@@ -21,9 +21,11 @@ import type { Clock } from '../../../../src/base/async/clock.js'
 import type { KvResult, KvRow } from '../../../../src/machine/kv/commands/kv-types.js'
 import type { RequestHost } from '../../../../src/node/member/requests/command-handlers.js'
 import type { MemberQueriesInit } from '../../../../src/node/local-kv/member-queries.js'
+import type { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
 import type { RequestBody, Response } from '../../../../src/wire/index.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
+const writeOf = (bytes: Uint8Array): unknown => expect.objectContaining({ bytes })
 const asker = { peer: 'asker' }
 const facts = { createRevision: 4, modRevision: 7, version: 2, lease: 0, modTime: 1_000 }
 
@@ -39,7 +41,7 @@ interface Fields { policy?: string, member?: object, membership?: object, kv?: o
 
 function fake ({ policy, ...fields }: Fields = {}): Fake {
   const operations = {
-    propose: vi.fn(async () => ({ index: 5, result: Uint8Array.of(1) })), latest: vi.fn(async () => ({ index: 9, revision: 7 })), changeMembers: vi.fn(async () => 6), transfer: vi.fn(async () => {}),
+    propose: vi.fn(async (write: PendingWrite) => write.settle({ index: 5, result: Uint8Array.of(1) })), latest: vi.fn(async () => ({ index: 9, revision: 7 })), changeMembers: vi.fn(async () => 6), transfer: vi.fn(async () => {}),
     admit: vi.fn(async () => ({ clusterId: new Uint8Array(32) })),
     callLeader: vi.fn(async ({ here }: { here: (group: unknown) => Promise<unknown> }) => await here(member.group))
   }
@@ -139,7 +141,7 @@ describe('handleRequest', () => {
     const leading = fake()
     const command = encode(toSet('k', 'v'))
     expect(await handleRequest(leading.host, request({ propose: { command, kv: true } }), asker)).toEqual({ proposed: { index: 5, result: Uint8Array.of(1), refused: [] } })
-    expect(leading.operations.propose).toHaveBeenCalledWith(command, true, expect.objectContaining({ timeoutMs: 100, forwarded: false }))
+    expect(leading.operations.propose).toHaveBeenCalledWith(writeOf(command), true, expect.objectContaining({ timeoutMs: 100, forwarded: false }))
     expect(await handleRequest(fake({ member: { leading: false } }).host, request({ propose: { command, kv: true } }), asker)).toMatchObject({ leader: 'leader' })
     await expect(handleRequest(leading.host, request({ propose: { command: encode(toSet('k'.repeat(5_000), '')), kv: true } }), asker)).rejects.toThrow(TooLargeError)
     await expect(handleRequest(leading.host, request({ propose: { command: Uint8Array.of(99), kv: true } }), asker)).rejects.toThrow(InvalidArgumentError)
@@ -154,9 +156,9 @@ describe('handleRequest', () => {
     const [leased, stolen] = [8, 7].map(lease => encode(toSet('mine/b', '1', { lease })))
     const send = async (peer: string, ...commands: Uint8Array[]): Promise<Response['proposed']> =>
       (await handleRequest(host, request({ propose: { command: encodeBundle(commands), kv: true } }), { peer })).proposed
-    operations.propose.mockResolvedValueOnce({ index: 5, result: Uint8Array.of(1), refused: [{ position: 1, failure: { name: 'BusyError', message: 'full' } }] })
+    operations.propose.mockImplementationOnce(async (write: PendingWrite) => write.settle({ index: 5, result: Uint8Array.of(1), refused: [{ position: 1, failure: { name: 'BusyError', message: 'full' } }] }))
     const answer = await send('weak', theirs, mine, big, stolen, wrong, leased, mine)
-    expect(operations.propose).toHaveBeenCalledWith(encodeBundle([mine, leased, mine]), true, expect.anything())
+    expect(operations.propose).toHaveBeenCalledWith(writeOf(encodeBundle([mine, leased, mine])), true, expect.anything())
     expect(answer?.refused.map(({ position, failure }) => [position, failure?.name])).toEqual([
       [0, 'NotAuthorizedError'], [2, 'TooLargeError'], [3, 'NotAuthorizedError'], [4, 'InvalidArgumentError'], [5, 'BusyError']
     ])
@@ -164,7 +166,7 @@ describe('handleRequest', () => {
     expect(await send('weak', theirs)).toMatchObject({ index: 0, result: encodeBundle([]), refused: [{ position: 0 }] })
     expect(operations.propose).toHaveBeenCalledTimes(1)
     await send('asker', theirs, mine)
-    expect(operations.propose).toHaveBeenLastCalledWith(encodeBundle([theirs, mine]), true, expect.anything())
+    expect(operations.propose).toHaveBeenLastCalledWith(writeOf(encodeBundle([theirs, mine])), true, expect.anything())
     await expect(send('asker', new Uint8Array(MAX_BUNDLE_BYTES))).rejects.toThrow(TooLargeError)
     await expect(handleRequest(host, request({ propose: { command: Uint8Array.of(12, 9), kv: true } }), asker)).rejects.toThrow(InvalidArgumentError)
   })
@@ -361,7 +363,7 @@ describe('handleRequest', () => {
     const revoke = (lease: number): Uint8Array => encode({ type: 'revoke', leases: [lease], expired: false })
     for (const command of [revoke(6), encodeBundle([revoke(5), revoke(6)])]) await handleRequest(host, request({ propose: { command, kv: true } }), { peer: 'guest' })
     const never = revoke(Number.MAX_SAFE_INTEGER)
-    expect(operations.propose.mock.calls.map(([command]) => command)).toEqual([never, encodeBundle([revoke(5), never])])
+    expect(operations.propose.mock.calls.map(([write]) => write.bytes)).toEqual([never, encodeBundle([revoke(5), never])])
   })
 
   it('forwards in its own name what a peer without a role gives up, because an older leader would refuse that peer', async () => {
@@ -370,7 +372,7 @@ describe('handleRequest', () => {
     const { host, operations } = fake({ policy, kv: { state, readable: async () => ({ kv: state }) } })
     const command = encode({ type: 'revoke', leases: [3], expired: false })
     await handleRequest(host, request({ propose: { command, kv: true } }), { peer: 'weak' })
-    expect(operations.propose).toHaveBeenCalledWith(command, true, expect.objectContaining({ origin: undefined }))
+    expect(operations.propose).toHaveBeenCalledWith(writeOf(command), true, expect.objectContaining({ origin: undefined }))
   })
 
   it('lets a stranger use as many leases in one command as a double barrier needs, and no more', async () => {
@@ -396,7 +398,7 @@ describe('handleRequest', () => {
       member: { group: { clusterId: new Uint8Array(32), propose: async ([command]: Uint8Array[]) => [{ index: kv.revision + 1, result: kv.apply(command).answer }] } },
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
-    Object.assign(made.host, { operations: new MemberOperations({ ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: command => command, checkDestroy: async () => {}, datesCheckedAfter: () => undefined }) })
+    Object.assign(made.host, { operations: new MemberOperations({ ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: write => write.bytes, checkDestroy: async () => {}, datesCheckedAfter: () => undefined }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })
       return decodeKvResult(proposed?.result ?? new Uint8Array(0))

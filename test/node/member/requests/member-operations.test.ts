@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import { systemClock } from '../../../../src/base/async/clock.js'
+import { Deadlines } from '../../../../src/base/async/deadlines.js'
+import { DiskFullError } from '../../../../src/errors.js'
+import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
 import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
 import { ManualClock } from '../../support/manual-clock.js'
+import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
 import type { MemberOperationsInit } from '../../../../src/node/member/requests/member-operations.js'
 
 describe('a write on a node that is not a member', () => {
@@ -13,7 +18,7 @@ describe('a write on a node that is not a member', () => {
     const operations = new MemberOperations({ member: { isGuest: true }, node: { clock: new ManualClock() }, guest: () => ({ send }) } as unknown as MemberOperationsInit)
     const command = Uint8Array.of(1)
     // A session gives each attempt a shorter limit than the client has, so that it can send the write again.
-    await operations.propose(command, true, { timeoutMs: 300 })
+    await operations.propose(PendingWrite.of(command), true, { timeoutMs: 300 })
     expect(sent).toEqual([[command, { signal: undefined, timeoutMs: 300 }]])
   })
 })
@@ -26,6 +31,31 @@ it('a follower waits for its leader no longer than the attempt of a write that i
   }
   const init = { member: { checkOpen: () => {} }, node: { clock: new ManualClock() }, route: { peer: 'leader', send } }
   const operations = new MemberOperations(init as unknown as MemberOperationsInit)
-  for (const attemptMs of [2_000, undefined]) await operations.propose(Uint8Array.of(1), true, { timeoutMs: 10_000, attemptMs })
+  for (const attemptMs of [2_000, undefined]) await operations.propose(PendingWrite.of(Uint8Array.of(1)), true, { timeoutMs: 10_000, attemptMs })
   expect(waits).toEqual([2_000, 10_000])
+})
+
+it('a leader that is short of space refuses commands one by one, and decides anew in the next attempt', async () => {
+  const key = Uint8Array.of(1)
+  const [put, del] = [encodeKvCommand({ type: 'put', key, value: key }), encodeKvCommand({ type: 'delete', key })]
+  const log: Uint8Array[] = []
+  let noSpace: Error | undefined = new DiskFullError('no room')
+  const group = { propose: async ([entry]: Uint8Array[]) => [{ index: log.push(entry), result: entry }] }
+  const operations = new MemberOperations({
+    member: { checkOpen: () => {}, leading: true, group },
+    membership: {},
+    node: { clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
+    options: { limits: {} },
+    stamp: ({ bytes }: PendingWrite) => bytes,
+    datesCheckedAfter: () => undefined
+  } as unknown as MemberOperationsInit)
+  const bundle = encodeBundle([put, del, put, del])
+  const write = PendingWrite.of(bundle)
+  const { refused } = await operations.propose(write, true, { timeoutMs: 10_000 })
+  expect(refused).toMatchObject([0, 2].map(position => ({ position, failure: { message: 'no room' } })))
+  await expect(operations.propose(PendingWrite.of(put), true, { timeoutMs: 10_000 })).rejects.toBe(noSpace)
+  noSpace = undefined
+  await operations.propose(write, true, { timeoutMs: 10_000 })
+  expect(log).toEqual([encodeBundle([del, del]), bundle])
+  expect(log[1]).toBe(bundle)
 })

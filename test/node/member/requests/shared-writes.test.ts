@@ -3,6 +3,7 @@ import { NotAuthorizedError, NotLeaderError, UnknownOutcomeError } from '../../.
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../../src/machine/index.js'
 import { SharedEntries, SharedForwards } from '../../../../src/node/member/requests/shared-writes.js'
 import { ManualClock } from '../../support/manual-clock.js'
+import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
 import type { RequestOptions } from '../../../../src/node/protocol/leader-call.js'
 import type { Proposed } from '../../../../src/node/protocol/proposed.js'
@@ -18,13 +19,13 @@ function leader (maxBytes = Infinity, failure?: Error): { entries: SharedEntries
     if (failure !== undefined) throw failure
     return [{ index: log.push(data), result: data }]
   }
-  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes, stamp: command => command })
+  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes, stamp: write => write.bytes })
   return { entries, log, clock }
 }
 
 async function appended (writes: Uint8Array[], maxBytes?: number): Promise<{ log: Uint8Array[], results: Proposed[] }> {
   const { entries, log, clock } = leader(maxBytes)
-  const results = Promise.all(writes.map(async write => await entries.append(write, undefined)))
+  const results = Promise.all(writes.map(async write => await entries.append(PendingWrite.of(write), undefined)))
   await clock.advance(0)
   return { log, results: await results }
 }
@@ -51,7 +52,7 @@ describe('writes that reach a leader together', () => {
 
   it('grant each lease for its own caller', async () => {
     const { entries, log, clock } = leader()
-    for (const owner of ['one', undefined, 'two']) void entries.append(encodeKvCommand({ type: 'grant', ttl: 1_000 }), owner)
+    for (const owner of ['one', undefined, 'two']) void entries.append(PendingWrite.of(encodeKvCommand({ type: 'grant', ttl: 1_000 })), owner)
     await clock.advance(0)
     expect(decodeBundle(log[0]).map(one => decodeKvCommand(one))).toMatchObject([{ owner: 'one' }, { type: 'grant' }, { owner: 'two' }])
   })
@@ -60,10 +61,10 @@ describe('writes that reach a leader together', () => {
     const log: Uint8Array[] = []
     const clock = new ManualClock()
     const propose = async ([data]: Uint8Array[]): Promise<never> => await new Promise(() => { log.push(data) })
-    const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: command => command })
+    const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: write => write.bytes })
     const large = put(9, 5_000)
     for (const turn of [[a, b, c, d], [a], [b], [large]]) {
-      for (const write of turn) void entries.append(write, undefined)
+      for (const write of turn) void entries.append(PendingWrite.of(write), undefined)
       await clock.advance(0)
     }
     expect(log).toEqual([encodeBundle([a, b, c, d]), encodeBundle([a, b, large])])
@@ -71,7 +72,7 @@ describe('writes that reach a leader together', () => {
 
   it('are all refused if their entry is', async () => {
     const { entries, clock } = leader(Infinity, new NotLeaderError('no'))
-    const ends = Promise.allSettled([entries.append(a, undefined), entries.append(b, undefined)])
+    const ends = Promise.allSettled([entries.append(PendingWrite.of(a), undefined), entries.append(PendingWrite.of(b), undefined)])
     await clock.advance(0)
     expect(await ends).toMatchObject([{ reason: expect.any(NotLeaderError) }, { reason: expect.any(NotLeaderError) }])
   })
@@ -83,9 +84,9 @@ interface Sent { command: Uint8Array, options: RequestOptions, answer: (proposed
 function follower (): { forwards: SharedForwards, sent: Sent[], clock: ManualClock } {
   const sent: Sent[] = []
   const clock = new ManualClock()
-  const send = async (command: Uint8Array, options: RequestOptions): Promise<Proposed> => await new Promise(answer => { sent.push({ command, options, answer }) })
+  const send = async ({ bytes: command }: PendingWrite, options: RequestOptions): Promise<Proposed> => await new Promise(answer => { sent.push({ command, options, answer }) })
   const forwards = new SharedForwards({ namespace: '/raft/t', clock, send })
-  void forwards.propose(d, ONE)
+  void forwards.propose(PendingWrite.of(d), ONE)
   // A lone write does not wait for the end of the turn.
   expect(sent.splice(0)).toMatchObject([{ command: d }])
   return { forwards, sent, clock }
@@ -95,7 +96,7 @@ const ONE = { timeoutMs: 100, origin: 'one' }
 describe('writes that reach a follower together', () => {
   it('share a request, and get the refusals of the leader at their own positions', async () => {
     const { forwards, sent, clock } = follower()
-    const ends = Promise.allSettled([a, encodeBundle([b, c]), d].map(async write => await forwards.propose(write, ONE)))
+    const ends = Promise.allSettled([a, encodeBundle([b, c]), d].map(async write => await forwards.propose(PendingWrite.of(write), ONE)))
     await clock.advance(0)
     expect(sent).toMatchObject([{ command: encodeBundle([a, b, c, d]), options: ONE }])
     const failure = { name: 'NotAuthorizedError', message: 'not yours' }
@@ -109,8 +110,8 @@ describe('writes that reach a follower together', () => {
 
   it.each([{ origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { relayed: true }, { forward: false }])('share none with %j', async other => {
     const { forwards, sent, clock } = follower()
-    void forwards.propose(a, ONE)
-    void forwards.propose(b, { ...ONE, ...other })
+    void forwards.propose(PendingWrite.of(a), ONE)
+    void forwards.propose(PendingWrite.of(b), { ...ONE, ...other })
     await clock.advance(0)
     expect(sent).toMatchObject([{ command: a, options: ONE }, { command: b, options: other }])
   })
@@ -119,7 +120,7 @@ describe('writes that reach a follower together', () => {
     const { forwards, sent, clock } = follower()
     const read = encodeKvCommand({ type: 'txn', compare: [], then: [], else: [{ type: 'get', key: a }] })
     const writes = [a, read, encodeBundle([b, read]), c]
-    for (const write of writes) void forwards.propose(write, ONE)
+    for (const write of writes) void forwards.propose(PendingWrite.of(write), ONE)
     await clock.advance(0)
     expect(sent.map(({ command }) => command)).toEqual(writes)
   })
@@ -127,7 +128,7 @@ describe('writes that reach a follower together', () => {
   it('can be given up one by one', async () => {
     const { forwards, sent, clock } = follower()
     const [early, late] = [new AbortController(), new AbortController()]
-    const ends = Promise.allSettled([forwards.propose(a, { ...ONE, signal: early.signal }), forwards.propose(b, { ...ONE, signal: late.signal }), forwards.propose(c, ONE)])
+    const ends = Promise.allSettled([forwards.propose(PendingWrite.of(a), { ...ONE, signal: early.signal }), forwards.propose(PendingWrite.of(b), { ...ONE, signal: late.signal }), forwards.propose(PendingWrite.of(c), ONE)])
     early.abort('early')
     await clock.advance(0)
     expect(sent).toMatchObject([{ command: encodeBundle([b, c]), options: { signal: undefined } }])
