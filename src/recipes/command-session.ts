@@ -1,13 +1,14 @@
 import { randomBytes } from 'node:crypto'
-import { backoffMs } from '../base/async/backoff.js'
+import { retry } from '../base/async/backoff.js'
 import { systemClock } from '../base/async/clock.js'
-import { BusyError, InvalidArgumentError, messageOf, RaftMeshError, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
+import { BusyError, InvalidArgumentError, messageOf, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
 import { checkOptions, checkWait } from '../base/arguments.js'
 import { equalBytes } from '../base/bytes.js'
 import { decodeOnceAnswer, encodeOnce, encodeOpen, encodeOpened, SECRET_BYTES } from '../machine/exactly-once.js'
 import { isTransient } from './shared/waiting.js'
-import { pause } from '../base/async/signals.js'
+import type { Failures } from '../base/async/backoff.js'
 import type { Clock } from '../base/async/clock.js'
+import type { RaftMeshError } from '../errors.js'
 import type { OnceAnswer } from '../machine/exactly-once.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Duration } from '../base/values.js'
@@ -66,29 +67,19 @@ export class CommandSession {
   }
 
   async #untilAnswered (sequence: number, command: Uint8Array, until: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
-    /** Whether an earlier attempt may have been executed, or may still be. */
-    let doubtful = false
-    for (let tries = 0; ; tries++) {
-      let trouble: unknown
-      try {
-        const answer = await this.#send(sequence, command, signal)
-        if (answer.ok) return answer.result
-        // This also retries `full` if an earlier copy may still be executed.
-        trouble = this.#refusal(answer.refused, doubtful)
-      } catch (error) {
-        trouble = error
+    const givenUp = ({ last }: Failures): Error => unanswered(this.id, last)
+    return await retry(async ({ doubt }) => await this.#send(sequence, command, doubt !== undefined, signal), {
+      clock: this.#clock, signal, backoff: RETRY, abortError: givenUp, deadline: { at: until, error: givenUp },
+      check: (error, { doubt }) => {
+        // The refusal `full` is also retried if an earlier copy may still be executed.
+        if (doubt === undefined || error instanceof SessionExpiredError || error instanceof ForeignMachineError) throw error
+        // A member that has failed for good rejects at once. Retrying would keep this process busy without a pause.
+        if (!isTransient(error)) throw unanswered(this.id, error)
       }
-      if (trouble instanceof SessionExpiredError || trouble instanceof ForeignMachineError) throw trouble
-      doubtful ||= trouble instanceof RaftMeshError && trouble.outcome === 'unknown'
-      if (!doubtful) throw trouble
-      // A member that has failed for good rejects at once. Retrying would keep this process busy without a pause.
-      if (!isTransient(trouble)) throw unanswered(this.id, trouble)
-      await pauseBefore(tries, this.#clock, until, signal)
-      if (signal?.aborted === true || this.#clock.now() >= until) throw unanswered(this.id, trouble)
-    }
+    })
   }
 
-  async #send (sequence: number, command: Uint8Array, signal: AbortSignal | undefined): Promise<OnceAnswer> {
+  async #send (sequence: number, command: Uint8Array, doubtful: boolean, signal: AbortSignal | undefined): Promise<Uint8Array> {
     const [acknowledged = sequence] = this.#underWay
     const request = encodeOnce({ session: this.id, secret: this.#secret, sequence, acknowledged, command })
     const { result } = await this.#group.apply(request, { signal })
@@ -99,7 +90,8 @@ export class CommandSession {
         'pass an ExactlyOnce to join, on all members'
       )
     }
-    return answer
+    if (!answer.ok) throw this.#refusal(answer.refused, doubtful)
+    return answer.result
   }
 
   #refusal (refused: Exclude<OnceAnswer, { ok: true }>['refused'], doubtful: boolean): RaftMeshError {
@@ -123,13 +115,6 @@ function unanswered (id: number, cause: unknown): UnknownOutcomeError {
   return new UnknownOutcomeError(`A command of session ${id} got no response, and may have been executed (${messageOf(cause)})`, { cause })
 }
 
-/** Pauses before a retry. Ends early at `until` or when the signal aborts. */
-async function pauseBefore (tries: number, clock: Clock, until: number, signal: AbortSignal = new AbortController().signal): Promise<void> {
-  const ms = Math.min(backoffMs(tries, RETRY), until - clock.now())
-  // If the caller gives up, the pause just ends, and the caller gets what is known about the command.
-  if (ms > 0) await pause(clock, ms, signal).catch(() => {})
-}
-
 /**
  * Opens a session of commands for a namespace whose state machine is an `ExactlyOnce`. It needs no closing: the group forgets
  * the session that was silent for longest when a new one needs its place.
@@ -138,17 +123,12 @@ export async function openCommandSession (
   group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock | undefined } = {}
 ): Promise<CommandSession> {
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
-  for (let tries = 0; ; tries++) {
-    try {
-      const { index, result } = await group.apply(encodeOpen(secret), { signal })
-      if (!equalBytes(result, encodeOpened(secret))) {
-        throw new InvalidArgumentError('The state machine of this namespace is not an ExactlyOnce: pass one to join, on all members')
-      }
-      return new CommandSession(group, index, secret, clock)
-    } catch (error) {
-      if (!(error instanceof UnknownOutcomeError) || tries + 1 === OPEN_TRIES) throw error
-      await pauseBefore(tries, clock, Infinity, signal)
-      signal?.throwIfAborted()
-    }
+  const { index, result } = await retry(async () => await group.apply(encodeOpen(secret), { signal }), {
+    clock, signal, backoff: RETRY,
+    check: (error, { count }) => { if (!(error instanceof UnknownOutcomeError) || count === OPEN_TRIES) throw error }
+  })
+  if (!equalBytes(result, encodeOpened(secret))) {
+    throw new InvalidArgumentError('The state machine of this namespace is not an ExactlyOnce: pass one to join, on all members')
   }
+  return new CommandSession(group, index, secret, clock)
 }

@@ -1,3 +1,4 @@
+import { RaftMeshError } from '../../errors.js'
 import { pause } from './signals.js'
 import type { Clock } from './clock.js'
 
@@ -23,31 +24,47 @@ export class Backoff {
   reset (): void { this.#failures = 0 }
 }
 
+/** The attempts that have failed so far. */
+export interface Failures {
+  readonly count: number
+  readonly last?: unknown
+  /** The last error with an unknown outcome. If there is one, an attempt may have happened, or may still happen. */
+  readonly doubt?: RaftMeshError | undefined
+}
+
 export interface RetryPolicy {
   readonly clock: Clock
-  readonly random: () => number
+  /** Without it, all pauses have their full length. */
+  readonly random?: () => number
   readonly backoff: BackoffLimits
-  /** Ends a pause, with the signal's reason. */
+  /** Ends a pause, with `abortError` or else the signal's reason. */
   readonly signal?: AbortSignal | undefined
+  readonly abortError?: (failures: Failures) => unknown
   /** Called with the error of each attempt. It throws if another attempt is not safe or cannot help. */
-  readonly check: (error: unknown) => void
+  readonly check: (error: unknown, failures: Failures) => void
   /** Returns whether the next attempt needs no pause. Default: it does. */
   readonly skipsPause?: (earlierFailures: number) => boolean
   /** No attempt is repeated at the time `at` (monotonic, ms) or later. The call then rejects with `error`. Default: no limit. */
-  readonly deadline?: { readonly at: number, readonly error: () => Error }
+  readonly deadline?: { readonly at: number, readonly error: (failures: Failures) => unknown }
 }
 
 /** Repeats `attempt` until it succeeds, with a back-off between the attempts. */
-export async function retry<T> (attempt: () => Promise<T>, policy: RetryPolicy): Promise<T> {
-  const { clock, random, backoff, signal, check, skipsPause, deadline } = policy
-  for (let failures = 0; ; failures++) {
+export async function retry<T> (attempt: (earlier: Failures) => Promise<T>, policy: RetryPolicy): Promise<T> {
+  const { clock, random, backoff, signal, abortError, check, skipsPause, deadline } = policy
+  for (let failures: Failures = { count: 0 }; ;) {
+    const { count, doubt } = failures
     try {
-      return await attempt()
+      return await attempt(failures)
     } catch (error) {
-      check(error)
+      failures = { count: count + 1, last: error, doubt: error instanceof RaftMeshError && error.outcome === 'unknown' ? error : doubt }
+      check(error, failures)
     }
     const left = deadline === undefined ? Infinity : deadline.at - clock.now()
-    if (left > 0 && skipsPause?.(failures) !== true) await pause(clock, Math.min(backoffMs(failures, backoff, random), left), signal)
-    if (deadline !== undefined && clock.now() >= deadline.at) throw deadline.error()
+    try {
+      if (left > 0 && skipsPause?.(count) !== true) await pause(clock, Math.min(backoffMs(count, backoff, random), left), signal)
+    } catch (reason) {
+      throw abortError?.(failures) ?? reason
+    }
+    if (deadline !== undefined && clock.now() >= deadline.at) throw deadline.error(failures)
   }
 }

@@ -1,9 +1,9 @@
-import { backoffMs } from '../../base/async/backoff.js'
-import { BusyError, NotLeaderError, QuotaExceededError, RaftMeshError, SessionExpiredError, UnknownOutcomeError } from '../../errors.js'
+import { retry } from '../../base/async/backoff.js'
+import { BusyError, NotLeaderError, QuotaExceededError, SessionExpiredError, UnknownOutcomeError } from '../../errors.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { MAX_SESSION_ANSWERS } from '../../machine/kv/commands/kv-types.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
-import { pause } from '../../base/async/signals.js'
+import type { Failures } from '../../base/async/backoff.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RefusalReason } from '../../machine/kv/commands/kv-types.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -70,35 +70,29 @@ export class SessionWrites {
     const { signal } = options
     const name = `${what} in ${namespace}`
     const endsAt = clock.now() + requestMs
-    /** Whether an earlier try may have happened, or may still happen. */
-    let doubtful = false
-    for (let tries = 0; ; tries++) {
+    const attempt = async ({ count, doubt }: Failures): Promise<Proposed> => {
       // Each try has its own timeout, so that one that hangs leaves time for the next. It doubles, in case the group is only slow.
-      const timeoutMs = Math.min(endsAt - clock.now(), attemptMs * 2 ** tries)
-      let failure: unknown
-      try {
-        // Encoded again for each try, because `acknowledged` may have risen and made room in the session.
-        const bytes = encodeKvCommand({ type: 'session', lease, sequence, acknowledged: this.#acknowledged, secret, command })
-        const proposed = await send(what, bytes, { ...options, timeoutMs })
-        const reason = refusalReason(proposed)
-        if (reason === 'no-such-session') throw this.#over(doubtful)
-        if (reason !== 'session-full') return proposed
-        failure = new BusyError(`The session ${lease} of ${namespace} has too many writes in flight`)
-      } catch (error) {
+      const timeoutMs = Math.min(endsAt - clock.now(), attemptMs * 2 ** count)
+      // Encoded again for each try, because `acknowledged` may have risen and made room in the session.
+      const bytes = encodeKvCommand({ type: 'session', lease, sequence, acknowledged: this.#acknowledged, secret, command })
+      const proposed = await send(what, bytes, { ...options, timeoutMs })
+      const reason = refusalReason(proposed)
+      if (reason === 'no-such-session') throw this.#over(doubt !== undefined)
+      if (reason === 'session-full') throw new BusyError(`The session ${lease} of ${namespace} has too many writes in flight`)
+      return proposed
+    }
+    const givenUp = ({ last, doubt }: Failures): unknown => {
+      if (signal?.aborted === true) return doubt === undefined ? signal.reason : unknown(name, 'was given up by its caller', signal.reason)
+      return doubt === undefined ? last : unknown(name, `was not answered within ${Math.round(requestMs)} ms`, last)
+    }
+    return await retry(attempt, {
+      clock, random, signal, backoff: RETRY, abortError: givenUp, deadline: { at: endsAt, error: givenUp },
+      check: (error, { doubt }) => {
         // The session has kept this refusal, so no earlier try has happened either.
         if (error instanceof QuotaExceededError) throw error
-        failure = error
+        if (!isWorthAnother(error, options)) throw doubt === undefined ? error : unknown(name, 'cannot be tried again', error)
       }
-      doubtful ||= failure instanceof RaftMeshError && failure.outcome === 'unknown'
-      if (!isWorthAnother(failure, options)) throw doubtful ? unknown(name, 'cannot be tried again', failure) : failure
-      const left = endsAt - clock.now()
-      if (left > 0 && signal?.aborted !== true) {
-        // An abort is handled below.
-        await pause(clock, Math.min(backoffMs(tries, RETRY, random), left), signal).catch(() => {})
-      }
-      if (signal?.aborted === true) throw doubtful ? unknown(name, 'was given up by its caller', signal.reason) : signal.reason
-      if (clock.now() >= endsAt) throw doubtful ? unknown(name, `was not answered within ${Math.round(requestMs)} ms`, failure) : failure
-    }
+    })
   }
 
   #over (doubtful: boolean): SessionExpiredError {

@@ -1,10 +1,10 @@
-import { MembershipError, NotAuthorizedError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
-import { backoffMs } from '../../base/async/backoff.js'
-import { pause } from '../../base/async/signals.js'
+import { MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
+import { retry } from '../../base/async/backoff.js'
 import { resolveTtl } from '../shared/lease-ttl.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
 import { endSoon } from './ticket.js'
+import type { RaftMeshError } from '../../errors.js'
 import type { LineView } from './ticket.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -56,8 +56,6 @@ class Join {
   readonly #claim: Uint8Array
   /** When the first attempt was sent that may have been applied. */
   #firstSentAt: number | undefined
-  /** Whether a response was lost. */
-  #isDoubtful = false
 
   constructor (private readonly context: RecipeContext, private readonly request: EntryRequest, private readonly ttl: number) {
     this.#claim = Buffer.from(context.newId() + context.newId(), 'hex')
@@ -66,12 +64,12 @@ class Join {
   get mayHaveTicket (): boolean { return this.#firstSentAt !== undefined }
 
   async run (signal: AbortSignal | undefined): Promise<NewTicket> {
-    const { answer, sentAt } = await this.#send(signal)
+    const { answer, sentAt, isDoubtful } = await this.#send(signal)
     const [own, ...others] = answer.type === 'txn' ? answer.results.flatMap(one => one.type === 'get' ? one.row ?? [] : []) : []
     if (answer.type !== 'txn' || own === undefined) {
       throw new UnknownOutcomeError('The result of joining a line has no ticket: the peer may run an incompatible version')
     }
-    const end = this.#isDoubtful ? async (options?: AbortOptions) => { await this.#cancelOnce(own.lease, options) } : undefined
+    const end = isDoubtful ? async (options?: AbortOptions) => { await this.#cancelOnce(own.lease, options) } : undefined
     const lease = await this.context.keepLease({ id: own.lease, ttl: this.ttl, sentAt }, { signal, end })
     const tickets = others.sort((a, b) => a.createRevision - b.createRevision)
     return { lease, own, ahead: answer.succeeded ? { tickets, revision: answer.revision } : undefined }
@@ -100,25 +98,23 @@ class Join {
   }
 
   /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the line for as long. */
-  async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer, sentAt: number }> {
+  async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer, sentAt: number, isDoubtful: boolean }> {
     const { context: { clock, random, log, run, self = '' }, ttl } = this
-    for (let tries = 1; ; tries++) {
-      const now = clock.now()
-      try {
-        const answer = await run({ type: 'line-join', claim: this.#claim, ttl, peer: self, ...this.request }, { signal })
-        return { answer, sentAt: this.#firstSentAt ??= now }
-      } catch (error) {
-        if (error instanceof RaftMeshError && error.outcome === 'unknown') {
-          this.#isDoubtful = true
-          this.#firstSentAt ??= now
-        }
-        const first = this.#firstSentAt
-        if (first === undefined || !isTransient(error) || signal?.aborted === true) throw error
-        if (tries >= TRIES && clock.now() - first >= ttl) throw unknownAfter(error)
+    let sentAt: number
+    return await retry(async ({ doubt }) => {
+      sentAt = clock.now()
+      const answer = await run({ type: 'line-join', claim: this.#claim, ttl, peer: self, ...this.request }, { signal })
+      return { answer, sentAt: this.#firstSentAt ??= sentAt, isDoubtful: doubt !== undefined }
+    }, {
+      clock, random, signal, backoff: RETRY,
+      check: (error, { count, doubt }) => {
+        if (doubt === undefined) throw error
+        this.#firstSentAt ??= sentAt
+        if (!isTransient(error) || signal?.aborted === true) throw error
+        if (count >= TRIES && clock.now() - this.#firstSentAt >= ttl) throw unknownAfter(error)
         log('joins the line again after: %s', error.message)
-        await pause(clock, backoffMs(tries - 1, RETRY, random), signal)
       }
-    }
+    })
   }
 }
 

@@ -1,6 +1,5 @@
-import { backoffMs } from '../../base/async/backoff.js'
-import { pause } from '../../base/async/signals.js'
-import { MembershipError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
+import { retry } from '../../base/async/backoff.js'
+import { MembershipError, UnknownOutcomeError } from '../../errors.js'
 import { workerName } from './queue-failures.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
@@ -77,20 +76,18 @@ async function sendClaimed (context: RecipeContext, request: TakeRequest): Promi
   const { clock, random, log, newId, signal } = context
   const claim = Buffer.from(newId() + newId(), 'hex')
   const sentAt = clock.now()
-  let lost: RaftMeshError | undefined
-  for (let tries = 1; ; tries++) {
-    try {
-      const taker = { claim, repeated: lost !== undefined, worker: workerName(context, worker) }
-      const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
-      const attemptMs = tries >= TRIES && !insists() ? undefined : attemptMsAfter(tries - 1)
-      const { items, revision, lease } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
-      return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0 }
-    } catch (error) {
-      if (error instanceof RaftMeshError && error.outcome === 'unknown') lost = error
-      if (lost === undefined || !isTransient(error)) throw error
-      if (tries >= TRIES && !insists()) throw lost
+  return await retry(async ({ count, doubt }) => {
+    const taker = { claim, repeated: doubt !== undefined, worker: workerName(context, worker) }
+    const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
+    const attemptMs = count + 1 >= TRIES && !insists() ? undefined : attemptMsAfter(count)
+    const { items, revision, lease } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
+    return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0 }
+  }, {
+    clock, random, signal, backoff: RETRY,
+    check: (error, { count, doubt }) => {
+      if (doubt === undefined || !isTransient(error)) throw error
+      if (count >= TRIES && !insists()) throw doubt
       log('repeats a take from queue %s after: %s', queue, error.message)
-      await pause(clock, backoffMs(tries - 1, RETRY, random), signal)
     }
-  }
+  })
 }
