@@ -1,9 +1,9 @@
 import { BackupError, InvalidArgumentError } from '../errors.js'
 import { checkOptions, describe } from '../base/arguments.js'
 import { pause } from '../base/async/signals.js'
-import { isTransient } from '../recipes/shared/waiting.js'
 import { BACKUP_REQUEST, BACKUP_RESULTS, backupTasksOf } from './backup-rows.js'
 import { PLACEMENTS, PRESENCE } from './directory.js'
+import { despiteOutage } from './wait.js'
 import type { BackupResult } from './backup-rows.js'
 import type { Directory, Placement, Presence } from './directory.js'
 import type { Lease, PoolBackupOptions, PoolBackupProgress, TxnOperation } from '../api/api.js'
@@ -11,8 +11,6 @@ import type { Clock } from '../base/async/clock.js'
 
 /** Time between two looks at the results, in ms. */
 const POLL_MS = 500
-/** How long the directory may be unavailable before the call fails, in ms. */
-const OUTAGE_MS = 30_000
 
 /** One call of `pool.backup`: asks the nodes for backups through the directory, and collects their results. */
 export class BackupRequest {
@@ -37,7 +35,7 @@ export class BackupRequest {
     try {
       let shown = ''
       for (;; await pause(this.clock, POLL_MS, signal)) {
-        const failures = await this.#lookPatiently(signal)
+        const failures = await despiteOutage(this.clock, POLL_MS, signal, async () => await this.#readFailures(signal))
         const total = this.#total
         const progress = { total, done: total - (this.#open?.size ?? 0), failed: failures.length }
         if (JSON.stringify(progress) !== shown) onProgress?.(progress)
@@ -47,16 +45,6 @@ export class BackupRequest {
       }
     } finally {
       await this.#cleanUp()
-    }
-  }
-
-  async #lookPatiently (signal: AbortSignal | undefined): Promise<Array<[name: string, failure: string]>> {
-    for (const endsAt = this.clock.now() + OUTAGE_MS; ; await pause(this.clock, POLL_MS, signal)) {
-      try {
-        return await this.#readFailures(signal)
-      } catch (error) {
-        if (!isTransient(error) || this.clock.now() >= endsAt) throw error
-      }
     }
   }
 

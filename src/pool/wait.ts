@@ -6,6 +6,8 @@ import type { Clock } from '../base/async/clock.js'
 
 /** Shortest pause between two looks, in ms. A look that takes longer is followed by a pause of its own length. */
 const POLL_MS = 250
+/** How long the directory may be unavailable before a call fails, in ms. */
+const OUTAGE_MS = 30_000
 
 export interface WaitOptions extends WhenReadyOptions {
   /** Begins the message after a timeout, such as "/raft/tenants is not ready". */
@@ -42,5 +44,17 @@ export async function waitUntil (
     if (missing !== reported) onProgress?.(missing)
     reported = missing
     await pause(clock, Math.max(POLL_MS, clock.now() - startedAt), limit.signal)
+  }
+}
+
+/** Repeats `task` every `pollMs` after transient errors, for at most {@link OUTAGE_MS}. */
+export async function despiteOutage<T> (clock: Clock, pollMs: number, signal: AbortSignal | undefined, task: () => Promise<T>): Promise<T> {
+  for (const endsAt = clock.now() + OUTAGE_MS; ; await pause(clock, pollMs, signal)) {
+    try {
+      return await task()
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (!isTransient(error) || clock.now() >= endsAt) throw error
+    }
   }
 }

@@ -1,7 +1,7 @@
 import { ConflictError, NotAuthorizedError, NotFoundError, ProtocolVersionError, UnavailableError } from '../../errors.js'
 import { pause } from '../../base/async/signals.js'
 import { majority } from '../../raft/quorum.js'
-import { isTransient } from '../../recipes/shared/waiting.js'
+import { despiteOutage } from '../wait.js'
 import { adoptionOf, deleted, isOldNode, NODES, PRESENCE, SETTINGS, without } from '../directory.js'
 import { DEFAULT_REPLICAS } from '../options.js'
 import { takesCopies } from '../planned-load.js'
@@ -18,8 +18,6 @@ import type { PoolPorts } from '../ports.js'
 import type { Contents } from '../status.js'
 import type { Client } from '../../api/api.js'
 
-/** Longest time in which a request to the directory or to a node is tried again, in ms. */
-const RETRY_FOR_MS = 30_000
 const POLL_MS = 100
 /** A node founds and copies at least this many bytes of a backup in a ms. */
 const SLOWEST_BYTES_PER_MS = 500
@@ -56,7 +54,7 @@ export class Adopter {
   static async create (init: AdopterInit, options: AdopterOptions): Promise<Adopter> {
     const { directory, caller } = init
     const { signal } = options
-    return await retried(init, signal, async () => {
+    return await despiteOutage(init.clock, POLL_MS, signal, async () => {
       // This deletes a rule that does not exist. So it changes nothing, but needs the role admin.
       await caller?.setRole('*', 'default', { prefix: 'pool/adoption/none', signal }).catch((cause: unknown) => {
         if (!(cause instanceof NotAuthorizedError)) throw cause
@@ -253,20 +251,9 @@ export class Adopter {
     }
   }
 
-  async #retried<T> (task: () => Promise<T>): Promise<T> { return await retried(this.init, this.options.signal, task) }
+  async #retried<T> (task: () => Promise<T>): Promise<T> { return await despiteOutage(this.init.clock, POLL_MS, this.options.signal, task) }
 
   #namespace (name: string): string { return this.init.directory.namespaceOf(name) }
-}
-
-async function retried<T> ({ clock }: AdopterInit, signal: AbortSignal | undefined, task: () => Promise<T>): Promise<T> {
-  for (const endsAt = clock.now() + RETRY_FOR_MS; ; await pause(clock, POLL_MS, signal)) {
-    try {
-      return await task()
-    } catch (error) {
-      signal?.throwIfAborted()
-      if (!isTransient(error) || clock.now() >= endsAt) throw error
-    }
-  }
 }
 
 /** Returns the placement of a name that has no group, and that `open` must not create. */

@@ -1,4 +1,4 @@
-import { ForeignClusterError, LeaseNotFoundError, LockLostError, RaftMeshError } from '../../errors.js'
+import { ForeignClusterError, LeaseNotFoundError, LockLostError, messageOf, RaftMeshError } from '../../errors.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
@@ -94,7 +94,7 @@ export class Ticket implements HeldPlace {
     if (this.#ended.aborted) return
     this.#lost = true
     const { reason } = this.lease.signal
-    this.#ended.abort(new LockLostError(`${this.what} is lost: ${describe(reason)}. Another process may hold it now`, { cause: reason }))
+    this.#ended.abort(new LockLostError(`${this.what} is lost: ${messageOf(reason)}. Another process may hold it now`, { cause: reason }))
   }
 }
 
@@ -120,7 +120,7 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
   // After a LockLostError a program joins the line again, which cannot succeed in this case.
   for (let cause: unknown = held.reason; cause instanceof Error; cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
   if (held.reason instanceof LockLostError) return held.reason
-  return new LockLostError(`${what}: the place in the line is lost: ${describe(held.reason)}`, { cause: held.reason })
+  return new LockLostError(`${what}: the place in the line is lost: ${messageOf(held.reason)}`, { cause: held.reason })
 }
 
 /** Revokes a lease. Waits for a second at most and never rejects. */
@@ -131,7 +131,7 @@ export async function revokeSoon (context: Pick<RecipeContext, 'clock' | 'log'>,
 /** Waits for the end of something that also ends after its ttl. Waits for a second at most and never rejects. */
 export async function endSoon ({ clock, log }: Pick<RecipeContext, 'clock' | 'log'>, what: string, ending: Promise<void>): Promise<void> {
   await untilSettled(clock, REVOKE_TIMEOUT_MS, ending.catch((error: unknown) => {
-    log('%s was not revoked and ends after its ttl: %s', what, describe(error))
+    log('%s was not revoked and ends after its ttl: %s', what, messageOf(error))
   }))
 }
 
@@ -157,8 +157,4 @@ export class HeldTicket implements Held {
       this.context.log('%s was not released and ends after its ttl: %s', this.ticket.what, error.message)
     }
   }
-}
-
-function describe (reason: unknown): string {
-  return reason instanceof Error ? reason.message : String(reason)
 }
