@@ -4,6 +4,7 @@ import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
 import { checkName } from '../shared/names.js'
+import { scanPages } from '../shared/follow-rows.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
 import type { ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -138,19 +139,10 @@ export class Config {
 
   async list ({ prefix = '', ...options }: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
     const entries: ConfigEntry[] = []
-    let revision: number | undefined
-    for (let after: Uint8Array | undefined; ;) {
-      const page = await this.#context.kv.scan({ ...options, prefix: this.#heads(prefix), after })
-      // Each page has its own revision, and stale reads may go to different members. Only changes after the lowest revision are certainly
-      // not included.
-      revision = Math.min(revision ?? page.revision, page.revision)
-      for (const row of page.rows) {
-        const entry = this.#entry(row)
-        if (entry !== undefined) entries.push(entry)
-      }
-      after = page.next
-      if (after === undefined) return { entries, revision }
-    }
+    const revision = await scanPages(this.#context.kv, { ...options, prefix: this.#heads(prefix) }, rows => {
+      entries.push(...rows.flatMap(row => this.#entry(row) ?? []))
+    })
+    return { entries, revision }
   }
 
   /** Returns the versions that are kept, newest first. Also works for deleted keys. */

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError } from '../../errors.js'
 import { JobStates } from './job-states.js'
-import { followRows } from './follow-rows.js'
+import { followRows } from '../shared/follow-rows.js'
 import { isIdle, plan } from './plan.js'
 import { aheadBy } from './rewind.js'
 import { encodeRecord, jobKey, progressKey, ROOT, runKey, workerKey } from './rows.js'

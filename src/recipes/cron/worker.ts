@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { retryTransient } from '../shared/waiting.js'
-import { followRows } from './follow-rows.js'
+import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
@@ -94,10 +94,12 @@ export class Worker implements Subscription {
     using until = new LinkedSignal([lease.signal, this.#aborting.signal])
     using watching = new LinkedSignal([until.signal, this.#closing.signal])
     const following = new AbortController()
-    const followed = this.#follow(lease, following.signal)
+    const followed = followRows(context, runsPrefix(job), following.signal, {
+      onChange: (key, row, revision) => { this.#onRunChange(lease, key, row, revision) }
+    })
     const failed = followed.then(() => {}, (error: unknown) => { if (!following.signal.aborted) throw error })
     try {
-      await Promise.race([failed, aborted(watching.signal)])
+      await Promise.race([failed, new Promise<void>(resolve => { whenAborted(watching.signal, resolve) })])
       if (!until.signal.aborted) await this.#stopClaims(lease)
     } finally {
       // Current runs continue to their end, while changes are still followed: a run must be aborted if its job is removed.
@@ -125,14 +127,6 @@ export class Worker implements Subscription {
       // The scheduler then notices the end of the lease.
       context.log('cron: the worker of "%s" could not sign off and ends with its lease: %s', job, (error as Error).message)
     }
-  }
-
-  async #follow (lease: Lease, signal: AbortSignal): Promise<void> {
-    await followRows(this.init.context, runsPrefix(this.init.job), signal, {
-      onReset: () => {},
-      onChange: (key, row, revision) => { this.#onRunChange(lease, key, row, revision) },
-      onCaughtUp: () => {}
-    })
   }
 
   #onRunChange (lease: Lease, bytes: Uint8Array, row: Row | undefined, revision: number): void {
@@ -192,9 +186,4 @@ async function register ({ context, job, concurrency, ttl }: WorkerInit, signal:
     await revokeSoon(context, lease)
     throw error
   }
-}
-
-async function aborted (signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
-  await new Promise<void>(resolve => { signal.addEventListener('abort', () => { resolve() }, { once: true }) })
 }

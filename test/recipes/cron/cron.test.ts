@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, InvalidArgumentError, NotFoundError, TooLargeError } from '../../../src/errors.js'
-import { followRows } from '../../../src/recipes/cron/follow-rows.js'
+import { followRows, scanThenWatch } from '../../../src/recipes/shared/follow-rows.js'
 import { newDefinition } from '../../../src/recipes/cron/job.js'
 import { plan } from '../../../src/recipes/cron/plan.js'
 import { encode, toDeleteRange } from '../../../src/node/handle/kv-operations.js'
@@ -447,6 +447,18 @@ describe('following rows', () => {
     const followed = followRows({ kv, clock: world.clock } as unknown as RecipeContext, 'p', stop.signal, { onReset: () => {}, onChange: () => {}, onCaughtUp: () => {} })
     await expect(followed).rejects.toThrow('enough')
     expect(asked).toEqual([51])
+  })
+
+  it('does not take a row of a later page back to an older value', async () => {
+    const key = Uint8Array.of(2)
+    const pages = [{ rows: [], revision: 5, next: Uint8Array.of(1) }, { rows: [{ key, modRevision: 7 }], revision: 7 }]
+    const batches = [[6, 7, 8].map(revision => ({ key, revision }))]
+    const watch = { nextBatch: async () => batches.shift() ?? await Promise.reject(new Error('enough')), [Symbol.asyncDispose]: async () => {} }
+    const kv = { scan: async () => pages.shift(), watch: async () => watch } as unknown as RecipeContext['kv']
+    const seen: number[] = []
+    const followed = scanThenWatch(kv, { prefix: 'p', signal: new AbortController().signal }, { onChange: (_key, _row, revision) => { seen.push(revision) } })
+    await expect(followed).rejects.toThrow('enough')
+    expect(seen).toEqual([7, 8])
   })
 })
 

@@ -1,0 +1,63 @@
+import { byteString } from '../../base/bytes.js'
+import { handleWatchError } from './waiting.js'
+import type { Key, KeyValue, ReadOptions, Row, ScanOptions } from '../key-value.js'
+import type { RecipeContext } from './context.js'
+
+export interface RowFollower {
+  /** Forget everything: all rows are reported again. */
+  onReset?: () => void
+  /** A row was read or has changed. `row` is undefined if it was deleted. */
+  onChange: (key: Uint8Array, row: Row | undefined, revision: number) => void
+  /** All rows and changes that are known so far have been reported. */
+  onCaughtUp?: () => void
+}
+
+/** A stale scan costs no round trip, and the watch then delivers what is missing. But the follower first sees rows that may be old. */
+interface FollowOptions extends Pick<ReadOptions, 'consistency'> { prefix: Key, signal: AbortSignal }
+
+/** Reports the rows of each page of a scan. Returns the revision after which a watch must start. */
+export async function scanPages (
+  kv: Pick<KeyValue, 'scan'>, options: ScanOptions, onPage: (rows: readonly Row[], isFirst: boolean) => void
+): Promise<number> {
+  let revision = Infinity
+  for (let after: Uint8Array | undefined; ;) {
+    const page = await kv.scan({ ...options, after })
+    onPage(page.rows, after === undefined)
+    // Each page has its own revision, and stale reads may go to different members. Only changes after the lowest one are certainly missing.
+    revision = Math.min(revision, page.revision)
+    if (page.next === undefined) return revision
+    after = page.next
+  }
+}
+
+/** Reports all rows under a prefix, then each change. Rejects when the signal aborts, a read fails, or the watch has a gap. */
+export async function scanThenWatch (kv: Pick<KeyValue, 'scan' | 'watch'>, options: FollowOptions, follower: RowFollower): Promise<never> {
+  const scanned = new Map<string, number>()
+  const start = await scanPages(kv, options, (rows, isFirst) => {
+    if (isFirst) follower.onReset?.()
+    for (const row of rows) {
+      scanned.set(byteString(row.key), row.modRevision)
+      follower.onChange(row.key, row, row.modRevision)
+    }
+  })
+  // Some pages may already have changes that the watch reports. These must not take a row back to an older value.
+  for (const [key, revision] of scanned) if (revision <= start) scanned.delete(key)
+  await using watch = await kv.watch({ prefix: options.prefix, revision: start + 1, signal: options.signal })
+  for (;;) {
+    follower.onCaughtUp?.()
+    for (const { key, row, revision } of await watch.nextBatch()) {
+      if (revision > (scanned.get(byteString(key)) ?? 0)) follower.onChange(key, row, revision)
+    }
+  }
+}
+
+/** Like {@link scanThenWatch} with stale reads, and starts again after a gap or a transient error. */
+export async function followRows (context: RecipeContext, prefix: Key, signal: AbortSignal, follower: RowFollower): Promise<never> {
+  for (;;) {
+    try {
+      await scanThenWatch(context.kv, { prefix, consistency: 'stale', signal }, follower)
+    } catch (error) {
+      await handleWatchError(context, error, signal)
+    }
+  }
+}
