@@ -85,7 +85,6 @@ export function bothRefused (first: readonly RefusedItem[], second: readonly Ref
 
 /** Returns a result or an error for each item. `results` has those of the items that were not refused, in order. */
 export function withRefused<T> (results: readonly T[], refused: readonly RefusedItem[] = []): Array<T | Error> {
-  if (refused.length === 0) return [...results]
   const all: Array<T | Error> = [...results]
   for (const item of refused) all.splice(item.position, 0, errorOf(item))
   return all

@@ -1,13 +1,49 @@
+import { Gatherer } from '../../../base/async/gatherer.js'
 import { UnknownOutcomeError } from '../../../errors.js'
+import { hasSmallResult, isPlainWrite, MAX_BUNDLE_COMMANDS } from '../../../machine/index.js'
 import { encodeKvCommand, grantsLease } from '../../../machine/kv/definitions/kv-command.js'
+import { givenUpError } from '../../protocol/kv-results.js'
+import { PendingWrite } from '../../protocol/pending-write.js'
 import { RoundPacer } from './round-pacer.js'
-import { hasSmallResults, SharedBundles } from './shared-bundles.js'
 import type { RoundPacerInit } from './round-pacer.js'
 import type { Clock } from '../../../base/async/clock.js'
+import type { GathererInit } from '../../../base/async/gatherer.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
-import type { PendingWrite } from '../../protocol/pending-write.js'
 import type { Proposed } from '../../protocol/proposed.js'
+
+/** A larger write travels alone, because copying it costs more than sharing saves. */
+const MAX_WRITE_BYTES = 16 << 10
+const MAX_SHARED_BYTES = 256 << 10
+/** Each command counts as at least this many bytes, so the limit on bytes also limits the number of commands. */
+const LEAST_COMMAND_BYTES = MAX_SHARED_BYTES / MAX_BUNDLE_COMMANDS
+/** The most bytes that a bundle adds to a write that may share it. */
+const LENGTH_BYTES = 3
+
+/** Sends a write that `callers` share, and resolves with its outcome. */
+type Send<K> = (write: PendingWrite, options: K, signal: AbortSignal | undefined, callers: number) => Promise<Proposed>
+
+/** Puts the checked writes of different callers into one bundle, in the order of their arrival. `clock` decides when it leaves. */
+function sharedBundles<K> (
+  namespace: string, clock: GathererInit<PendingWrite, K, Proposed>['clock'], maxBytes: number, send: Send<K>
+): Gatherer<PendingWrite, K, Proposed> {
+  return new Gatherer({
+    clock,
+    maxCalls: MAX_BUNDLE_COMMANDS,
+    maxBytes,
+    send: async (writes, options, signal) => {
+      if (writes.length === 1) return [await send(writes[0], options, signal, 1)]
+      return PendingWrite.split(writes, await send(PendingWrite.join(writes), options, signal, writes.length))
+    },
+    givenUp: (_write, reason) => givenUpError(`a write in ${namespace}`, reason)
+  })
+}
+
+/** Returns how many bytes a write counts for in a shared bundle. Infinity: it travels alone. */
+function sharedSize (write: PendingWrite): number {
+  const { byteLength } = write.bytes
+  return byteLength > MAX_WRITE_BYTES ? Infinity : Math.max(byteLength + LENGTH_BYTES, write.commands.length * LEAST_COMMAND_BYTES)
+}
 
 export interface SharedEntriesInit extends RoundPacerInit {
   readonly namespace: string
@@ -22,16 +58,14 @@ export interface SharedEntriesInit extends RoundPacerInit {
  * caller keeps its own deadline and signal, and tries again by itself.
  */
 export class SharedEntries {
-  readonly #bundles: SharedBundles<number | undefined>
+  readonly #bundles: Gatherer<PendingWrite, number | undefined, Proposed>
   readonly #pacer: RoundPacer
 
   constructor (readonly group: GroupHandle, { namespace, clock, nextTurn, maxBytes, stamp }: SharedEntriesInit) {
     const pacer = this.#pacer = new RoundPacer({ clock, nextTurn })
-    this.#bundles = new SharedBundles({
-      namespace,
-      maxBytes,
-      clock: { setImmediate: start => { pacer.whenFree(start) } },
-      send: async (write, { options: waitMs, writes }) => write.settle(await pacer.during(append(group, stamp(write), waitMs), writes))
+    const paced = { setImmediate: (start: () => void): void => { pacer.whenFree(start) } }
+    this.#bundles = sharedBundles(namespace, paced, Math.min(MAX_SHARED_BYTES, maxBytes), async (write, waitMs, _signal, callers) => {
+      return write.settle(await pacer.during(append(group, stamp(write), waitMs), callers))
     })
   }
 
@@ -40,7 +74,7 @@ export class SharedEntries {
     const owned = owner === undefined
       ? write
       : write.replace(({ bytes, decoded }) => grantsLease(decoded) ? encodeKvCommand({ type: 'owned', owner, command: bytes }) : undefined)
-    const done = this.#bundles.propose(owned, { kind: 'any', options: waitMs })
+    const done = this.#bundles.call(owned, { kind: 'any', options: waitMs, size: sharedSize(owned) })
     if (write.bytes.byteLength > WORTH_A_ROUND_BYTES) this.#pacer.release()
     return done
   }
@@ -67,12 +101,12 @@ export interface SharedForwardsInit {
  * checks again, and has one timeout. So writes that differ in these share only a frame, and then the leader's entry.
  */
 export class SharedForwards {
-  readonly #bundles: SharedBundles<Omit<RequestOptions, 'signal'>>
+  readonly #bundles: Gatherer<PendingWrite, Omit<RequestOptions, 'signal'>, Proposed>
   #unanswered = 0
 
   constructor (private readonly init: SharedForwardsInit) {
     const { namespace, clock, send } = init
-    this.#bundles = new SharedBundles({ namespace, clock, send: (write, { options, signal }) => send(write, { signal, ...options }) })
+    this.#bundles = sharedBundles(namespace, clock, MAX_SHARED_BYTES, (write, options, signal) => send(write, { signal, ...options }))
   }
 
   /** True: no write is under way, so none can be overtaken. */
@@ -84,10 +118,11 @@ export class SharedForwards {
       if (isLone) return await this.init.send(write, options)
       const { signal, ...shared } = options
       const { origin, leaseOwner, timeoutMs, attemptMs, forward, forwarded, relayed } = shared
-      const kind = hasSmallResults(write)
-        ? `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${relayed}`
-        : undefined
-      return await this.#bundles.propose(write, { kind, options: shared, signal })
+      const kind = `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${relayed}`
+      const size = sharedSize(write)
+      // All results must fit into one response.
+      const mayShare = size < Infinity && write.commands.every(one => isPlainWrite(one.bytes) || hasSmallResult(one.decoded))
+      return await this.#bundles.call(write, { kind, options: shared, size: mayShare ? size : Infinity, signal })
     } finally {
       this.#unanswered--
     }
