@@ -6,16 +6,14 @@ import { majority } from '../raft/quorum.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { adoptionAlarms } from './adoption-alarms.js'
 import { BackupRequest } from './backup-request.js'
-import {
-  adoptionOf, deleted, Directory, findNode, nameIn, NODES, PLACEMENTS, PLANNER, PRESENCE, SETTINGS, versioned, without
-} from './directory.js'
+import { adoptionOf, deleted, Directory, findNode, nameIn, NODES, PLACEMENTS, PLANNER, versioned, without } from './directory.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
 import { OVERDUE, overdueAlarms } from './overdue.js'
 import { takesCopies } from './planned-load.js'
 import { place } from './planner.js'
 import { plannedNodes, statusOf } from './status.js'
-import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
+import type { NodeRecord, Placement, Versioned } from './directory.js'
 import type { Overdue } from './overdue.js'
 import type { PlannedNode } from './planner.js'
 import type { PoolPorts } from './ports.js'
@@ -150,15 +148,13 @@ export class PoolAdmin {
   async status (options: AbortOptions = {}): Promise<PoolStatus> {
     checkSignal(options, 'status')
     const directory = this.#directory
-    const [settings, records, presence, placements, overdue, planner] = await Promise.all([
-      directory.read<Settings>(SETTINGS, options),
-      directory.readAll<NodeRecord>(NODES, options),
-      directory.readAll<Presence>(PRESENCE, options),
+    const [nodes, placements, overdue, planner] = await Promise.all([
+      directory.nodes(options),
       directory.readAll<Placement>(PLACEMENTS, options),
       directory.read<Overdue>(OVERDUE, options),
       this.init.directory.election(PLANNER).leader(options)
     ])
-    const contents = { settings: settings?.value, records, presence, placements }
+    const contents = { ...nodes, placements }
     const status = statusOf(contents)
     const alarms = [...status.alarms, ...adoptionAlarms({ placements }, this.init.clock.wall()), ...overdueAlarms(overdue?.value, contents)]
     return { name: directory.pool, planner: planner === undefined ? undefined : new TextDecoder().decode(planner.value), ...status, alarms }
@@ -268,19 +264,16 @@ export class PoolAdmin {
   async #readCandidates (signal: AbortSignal): Promise<Candidates> {
     const read = async (): Promise<Candidates> => {
       // These reads do not take the caller's signal, because other callers share the result.
-      const [settings, records, presence] = await Promise.all([
-        this.#directory.read<Settings>(SETTINGS, {}), this.#directory.readAll<NodeRecord>(NODES, {}),
-        this.#directory.readAll<Presence>(PRESENCE, {})
-      ])
+      const { settings, records, presence } = await this.#directory.nodes({})
       const nodes = plannedNodes({ records, presence }).map(node => {
         return { ...node, copies: presence.get(node.peer)?.value.copies ?? 0, addresses: records.get(node.peer)?.value.addresses ?? [] }
       })
       // While the first nodes start, each new name should get all that are there.
-      if (nodes.length < (settings?.value.replicas ?? Infinity)) this.#candidates = undefined
+      if (nodes.length < (settings?.replicas ?? Infinity)) this.#candidates = undefined
       if (settings === undefined) {
         throw new UnavailableError(`no node of ${this.#directory.pool} hosts namespaces yet. Start one that has a data directory`)
       }
-      return { replicas: settings.value.replicas, nodes }
+      return { replicas: settings.replicas, nodes }
     }
     const now = this.init.clock.now()
     if (this.#candidates === undefined || now - this.#candidates.at > NODES_MS) this.#candidates = { at: now, reading: read() }

@@ -123,6 +123,13 @@ export interface ChangeOptions extends AbortOptions {
   readonly keepsBackups?: boolean
 }
 
+/** The settings of a pool, and the rows of its nodes by peer id. */
+export interface NodeRows {
+  readonly settings: Settings | undefined
+  readonly records: ReadonlyMap<string, Versioned<NodeRecord>>
+  readonly presence: ReadonlyMap<string, Versioned<Presence>>
+}
+
 /** Reads and changes the rows of a pool's directory. */
 export class Directory {
   constructor (readonly kv: KeyValue) {}
@@ -149,6 +156,13 @@ export class Directory {
     const found = new Map<string, Versioned<T>>()
     for await (const row of this.kv.rows({ prefix, signal })) found.set(nameIn(row.key, prefix), versioned(row))
     return found
+  }
+
+  async nodes (options: AbortOptions): Promise<NodeRows> {
+    const [settings, records, presence] = await Promise.all([
+      this.read<Settings>(SETTINGS, options), this.readAll<NodeRecord>(NODES, options), this.readAll<Presence>(PRESENCE, options)
+    ])
+    return { settings: settings?.value, records, presence }
   }
 
   async placement (name: string, options: AbortOptions): Promise<Versioned<Placement> | undefined> {

@@ -3,10 +3,10 @@ import { pause } from '../base/async/signals.js'
 import { GROUP_READINESS } from '../api/options.js'
 import { majority } from '../raft/quorum.js'
 import { stepOf } from './adoption-alarms.js'
-import { NODES, PLACEMENTS, PRESENCE, SETTINGS, without } from './directory.js'
+import { PLACEMENTS, without } from './directory.js'
 import { takesCopies } from './planned-load.js'
 import { plannedNodes } from './status.js'
-import type { Directory, NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
+import type { Directory, NodeRows, Placement } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
 import type { Client, Cluster } from '../api/api.js'
@@ -39,10 +39,8 @@ export interface ReadinessInit {
   readonly options: ResolvedPoolOptions
 }
 
-interface Nodes {
+interface Nodes extends Omit<NodeRows, 'settings'> {
   readonly replicas: number
-  readonly records: ReadonlyMap<string, Versioned<NodeRecord>>
-  readonly presence: ReadonlyMap<string, Versioned<Presence>>
   /** Number of nodes that each group must be able to lose. */
   readonly tolerance: number
 }
@@ -62,16 +60,13 @@ export class PoolReadiness {
     const { directory, ports: { self }, options: { hosts } } = this.init
     const ofPool = (why: string): Shortfall[] => [{ namespace: directory.pool, why }]
     try {
-      const [settings, records, presence, placements] = await Promise.all([
-        directory.read<Settings>(SETTINGS, options),
-        directory.readAll<NodeRecord>(NODES, options),
-        directory.readAll<Presence>(PRESENCE, options),
-        directory.readAll<Placement>(PLACEMENTS, options)
+      const [{ settings, records, presence }, placements] = await Promise.all([
+        directory.nodes(options), directory.readAll<Placement>(PLACEMENTS, options)
       ])
       if (settings === undefined) return ofPool('no node has joined the pool yet')
       const { purpose, node = hosts ? self : undefined } = options
       if (purpose === 'ready' && node !== undefined && !presence.has(node)) return ofPool('this node has not joined the pool yet')
-      const { replicas } = settings.value
+      const { replicas } = settings
       const nodes = { replicas, records, presence, tolerance: toleranceFor(purpose, { replicas, records, presence }) }
       // The other groups are still empty, or their data is not wanted any more.
       const groups = [...placements].filter(([, { value: { state } }]) => !['creating', 'deleting', 'deleted'].includes(state))

@@ -5,7 +5,7 @@ import { without } from './directory.js'
 import { diskAlarms } from './disk-alarms.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { giversOf, plan } from './planner.js'
-import type { NodeRecord, Placement, Presence, Settings, Versioned } from './directory.js'
+import type { NodeRows, Placement, Presence, Versioned } from './directory.js'
 import type { PlannedNamespace, PlannedNode } from './planner.js'
 import type { PoolNode, PoolStatus } from '../api/api.js'
 import type { Absence, Shortage } from '../base/group-safety.js'
@@ -16,10 +16,7 @@ const MOVES_PER_NODE = 8
 const MAX_LISTED = 100
 
 /** The rows of a directory, by peer id or by name. */
-export interface Contents {
-  readonly settings: Settings | undefined
-  readonly records: ReadonlyMap<string, Versioned<NodeRecord>>
-  readonly presence: ReadonlyMap<string, Versioned<Presence>>
+export interface Contents extends NodeRows {
   readonly placements: ReadonlyMap<string, Versioned<Placement>>
 }
 

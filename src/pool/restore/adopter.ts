@@ -2,7 +2,7 @@ import { ConflictError, NotAuthorizedError, NotFoundError, ProtocolVersionError,
 import { pause } from '../../base/async/signals.js'
 import { majority } from '../../raft/quorum.js'
 import { despiteOutage } from '../wait.js'
-import { adoptionOf, deleted, isOldNode, NODES, PRESENCE, SETTINGS, without } from '../directory.js'
+import { adoptionOf, deleted, isOldNode, without } from '../directory.js'
 import { DEFAULT_REPLICAS } from '../options.js'
 import { takesCopies } from '../planned-load.js'
 import { place } from '../planner.js'
@@ -12,10 +12,9 @@ import { founderOf, hashOfTicket, leaseWaitOf } from '../adoption.js'
 import type { OpenedSource } from './backup-source.js'
 import type { AdoptionStep } from '../adoption-alarms.js'
 import type { Adoption } from '../adoption.js'
-import type { ChangeOptions, Directory, NodeRecord, Placement, Presence, Settings, Versioned } from '../directory.js'
+import type { ChangeOptions, Directory, NodeRows, Placement, Versioned } from '../directory.js'
 import type { PlannedNode } from '../planner.js'
 import type { PoolPorts } from '../ports.js'
-import type { Contents } from '../status.js'
 import type { Client } from '../../api/api.js'
 
 const POLL_MS = 100
@@ -44,7 +43,7 @@ export class Adopter {
   readonly #replicas: number
 
   private constructor (
-    private readonly init: AdopterInit, private readonly options: AdopterOptions, private readonly nodes: Omit<Contents, 'placements'>
+    private readonly init: AdopterInit, private readonly options: AdopterOptions, private readonly nodes: NodeRows
   ) {
     this.#replicas = nodes.settings?.replicas ?? DEFAULT_REPLICAS
     this.#candidates = plannedNodes(nodes).map(node => ({ ...node, copies: nodes.presence.get(node.peer)?.value.copies ?? 0 }))
@@ -61,12 +60,9 @@ export class Adopter {
         throw new NotAuthorizedError(`Only an administrator of ${directory.pool} may restore or recover its namespaces: ` +
           'do it on a node that is a member of its directory, or get the role admin there', { cause })
       })
-      const [settings, records, presence] = await Promise.all([
-        directory.read<Settings>(SETTINGS, { signal }), directory.readAll<NodeRecord>(NODES, { signal }),
-        directory.readAll<Presence>(PRESENCE, { signal })
-      ])
-      if (settings === undefined) throw new UnavailableError(`The pool ${directory.pool} has no nodes yet: start them`)
-      return new Adopter(init, options, { settings: settings.value, records, presence })
+      const nodes = await directory.nodes({ signal })
+      if (nodes.settings === undefined) throw new UnavailableError(`The pool ${directory.pool} has no nodes yet: start them`)
+      return new Adopter(init, options, nodes)
     })
   }
 
