@@ -189,11 +189,25 @@ export const storage = [
       caughtBy: 'test/storage/node/ordered-store.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/machine/kv/store/write-buffer.ts', [
+    {
+      name: 'write-during-a-restore',
+      bug: 'Old rows are written while a restore is ready, and can overwrite the switch to the new state',
+      find: 'this.#writing !== undefined || this.#isHeld || ',
+      replace: 'this.#writing !== undefined || ',
+      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+    },
+    {
+      name: 'durable-index-covers-later-entries',
+      bug: 'Entries that were applied during a write count as durable when it ends',
+      find: 'this.#durable = write.meta.applied',
+      replace: 'this.#durable = this.#ports.applied()',
+      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+    },
     {
       name: 'bundle-written-in-part',
       bug: 'Rows are written while only some commands of a bundle are applied, so a restart runs these twice',
-      find: 'this.#isHeld || this.#incomplete !== undefined || ',
+      find: 'this.#isHeld || this.#ports.isWithinEntry() || ',
       replace: 'this.#isHeld || ',
       caughtBy: 'test/machine/kv/commands/bundle.test.ts'
     },
@@ -203,7 +217,9 @@ export const storage = [
       find: ' && this.#landing?.has(name) !== true',
       replace: '',
       caughtBy: 'test/machine/kv/kv-machine.test.ts'
-    },
+    }
+  ]),
+  ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'deletion-dropped-although-stored',
       bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
@@ -221,7 +237,7 @@ export const storage = [
     {
       name: 'applied-index-runs-ahead',
       bug: 'The state machine reports rows as durable before they are on disk',
-      find: 'get durableIndex (): number { return this.#durable }',
+      find: 'get durableIndex (): number { return this.#buffer.durable }',
       replace: 'get durableIndex (): number { return this.#applied }',
       caughtBy: 'test/machine/kv/kv-machine.test.ts'
     }

@@ -20,7 +20,7 @@ export class KvBudgets {
   constructor (limits: KvBudgetLimits = {}) {
     const { pendingBytes = 32 * 1024 * 1024, cachedBytes = 32 * 1024 * 1024, historyBatchBytes = HISTORY_BATCH_BYTES } = limits
     this.historyBatchBytes = historyBatchBytes
-    this.pending = new SharedBudget(pendingBytes, machine => { machine.startWrite() })
+    this.pending = new SharedBudget(pendingBytes, buffer => { buffer.startWrite() })
     this.caches = new SharedBudget(cachedBytes, machine => { machine.dropCache() })
   }
 }

@@ -14,7 +14,7 @@ import { decodeKvCommand, KvCommandError, runAndEncode } from './definitions/kv-
 import { encodeKvRefused } from './definitions/kv-result.js'
 import { BufferedView, LoadedRanges, Pause, RangeNotLoaded } from './rows/buffered-view.js'
 import { ChangeList } from './history/change-list.js'
-import { cellName, isDeleted, Overlay } from './rows/overlay.js'
+import { cellName, isDeleted } from './rows/overlay.js'
 import { History, selectChanges } from './history/history.js'
 import { HISTORY_BATCH_BYTES } from './kv-budgets.js'
 import { pendingChunks, readPendingChunks, readStoredChunks } from './store/read-history.js'
@@ -32,13 +32,13 @@ import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
 import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
-import { FlushPlan } from './store/flush-plan.js'
-import { writeOverlay } from './store/write-overlay.js'
+import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
 import type { TableSnapshot } from './store/kv-tables.js'
 import type { HistoryPart } from './store/read-history.js'
 import type { FlushOptions } from './store/flush-plan.js'
+import type { OverlayWrite } from './store/write-overlay.js'
 import type { Changes, ChangesOptions, HistoryChunk } from './history/history.js'
 import type { LoggedCommand } from './history/kv-change.js'
 import type { KvBudgets } from './kv-budgets.js'
@@ -50,7 +50,7 @@ import type { ReadableLog } from './history/logged-values.js'
 import type { KvChange, KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell } from './rows/overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
-import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
 
@@ -116,10 +116,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #namespace: string
   readonly #vault: Vault
   readonly #log: ReadableLog | undefined
-  readonly #plan: FlushPlan
-  readonly #pendingBudget: KvBudgets['pending'] | undefined
+  readonly #buffer: WriteBuffer
   readonly #cacheBudget: KvBudgets['caches'] | undefined
-  readonly #historyBatchBytes: number
   readonly #clock: MachineClock
   readonly #closing = new LazyAbortController()
   readonly #history: History
@@ -147,10 +145,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #revision = 0
   /** The group's command set at the applied index. It never falls, and is the newest one unless `setCommandSet` names another. */
   #commandSet = COMMAND_SET
-  /**
-   * The index of an entry of which some commands are applied, and others wait. Nothing may be written then, because a restart would run the
-   * first ones again.
-   */
+  /** The index of an entry of which some commands are applied, and others wait. */
   #incomplete: number | undefined
   /** Resolves when the entries that are being applied are. */
   #applying: Promise<unknown> = Promise.resolve()
@@ -166,20 +161,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** The compacted revision that observers know. */
   #reportedCompacted = 0
 
-  /** Last index whose changes are in the store. */
-  #durable = 0
-  /** The changes that commands are adding to. */
-  #newest = new Overlay()
-  /** Changes that are being written. Reads use them until they are in the store. */
-  #landing: Overlay | undefined
-  #writing: Promise<void> | undefined
-  #timer: Timer | undefined
-  #timerMs = 0
-  /** Whether a restore is ready but not in force. Nothing is written then, because that could overwrite the switch to the new state. */
-  #isHeld = false
-  /** The error of a failed write or deletion, or damage that a read has found. Nothing is written after it. */
-  #ownFailure: Error | undefined
-
   constructor (options: KvMachineOptions) {
     this.#store = options.store
     this.#namespace = options.namespace
@@ -191,15 +172,25 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
-    this.#plan = new FlushPlan(options)
-    this.#pendingBudget = options.budgets?.pending
     this.#cacheBudget = options.budgets?.caches
-    this.#historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
+    const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
+    this.#buffer = new WriteBuffer({
+      clock: this.#clock,
+      budget: options.budgets?.pending,
+      applied: () => this.#applied,
+      isWithinEntry: () => this.#incomplete !== undefined,
+      // Only history that is in the store can be compacted, so a small quota needs earlier writes.
+      dueBytes: () => (quotaBudget(this.quota) ?? Infinity) / 2,
+      describe: () => ({
+        store, tables: this.#tables, meta: this.#meta, compactedChunks: this.#history.compactedChunks(), historyBatchBytes
+      }),
+      onLanded: write => { this.#landed(write) }
+    }, options)
   }
 
   get isInStore (): boolean { return true }
   get appliedIndex (): number { return this.#applied }
-  get durableIndex (): number { return this.#durable }
+  get durableIndex (): number { return this.#buffer.durable }
   get revision (): number { return this.#revision }
   /** Only for the migration, which replays an old log with the revisions that it had. */
   set revision (revision: number) { this.#revision = revision }
@@ -235,7 +226,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async #load ({ generation, applied, revision, compacted, contents }: KvMeta): Promise<void> {
     this.#tables = this.#tables.of(generation)
     this.#applied = applied
-    this.#durable = applied
+    this.#buffer.reset(applied)
     this.#revision = revision
     this.#tally = new Tally(contents)
     this.#isTallied = contents !== undefined
@@ -373,8 +364,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const existed = before?.row !== undefined || before?.value !== undefined
     if (existed === isDeleted(cell)) this.#names.changed(name, !existed)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
-    if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#newest.forget(name)
-    else this.#newest.set(name, cell)
+    if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#buffer.newest.forget(name)
+    else this.#buffer.newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
     else if (cell.table === 'answer' && name === QUOTA_NAME) {
       this.#isQuotaNew ||= this.#quota === undefined
@@ -385,8 +376,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Returns whether a cell has changed since the last write began, and is neither in the store nor on its way there. */
   #isUnstored (name: string, cell: Cell): boolean {
-    const isOnlyInNewest = this.#newest.has(name) && this.#landing?.has(name) !== true
-    return isOnlyInNewest && this.#store.getNow(this.#tables.storeKey(cell)) === undefined
+    return this.#buffer.isOnlyInNewest(name) && this.#store.getNow(this.#tables.storeKey(cell)) === undefined
   }
 
   #addToHistory (open: OpenEntry, entry: Entry): void {
@@ -396,7 +386,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const refersToLog = this.#log !== undefined && entry.data.length >= REFERRED_ENTRY_BYTES
     const part = takePart(open, entry)
     const list = changes.length === 0 ? undefined : new ChangeList(changes, refersToLog ? part : undefined)
-    this.#newest.change(list, part.data.length, this.#history.lastChange)
+    this.#buffer.newest.change(list, part.data.length, this.#history.lastChange)
     if (list !== undefined) this.#history.add(list)
   }
 
@@ -430,9 +420,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     }
     this.#isQuotaNew = this.#isQuotaChanged = false
     if (this.#history.windowBytes > 0) this.#reportCaches()
-    this.#planWrite()
-    this.#pendingBudget?.set(this, this.#newest.bytes)
-    return this.#mustWait ? this.#waitForRoom(results) : results
+    this.#buffer.noteApplied()
+    return this.#buffer.mustWait ? this.#waitForRoom(results) : results
   }
 
   // Writing to the store.
@@ -440,13 +429,15 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async flush (): Promise<void> {
     if (this.#incomplete !== undefined) await this.#assertWhole()
     const target = this.#applied
-    while (this.#durable < target) {
+    while (this.#buffer.durable < target) {
       // Nothing can be written while a later entry is applied in part. Without this wait, the loop would block the process.
       if (this.#incomplete !== undefined) await this.#assertWhole()
       this.#assertUsable()
-      if (this.#isHeld) throw new Error(`Cannot flush ${this.#namespace} while a restore is ready: commit or abort the restore first`)
-      this.startWrite()
-      await this.#writing
+      if (this.#buffer.isHeld) {
+        throw new Error(`Cannot flush ${this.#namespace} while a restore is ready: commit or abort the restore first`)
+      }
+      this.#buffer.startWrite()
+      await this.#buffer.writing
     }
   }
 
@@ -460,85 +451,28 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return this.#incomplete === undefined
   }
 
-  /** Begins to write everything that is applied, unless a write is running or nothing may be written now. */
-  startWrite (): void {
-    this.#stopTimer()
-    if (this.#writing !== undefined || this.#isHeld || this.#incomplete !== undefined || this.#ownFailure !== undefined) return
-    if (this.#durable === this.#applied) return
-    const changes = this.#newest
-    this.#newest = new Overlay()
-    this.#landing = changes
-    this.#pendingBudget?.set(this, 0)
-    this.#plan.next()
+  get #meta (): OverlayWrite['meta'] {
     const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
-    const meta = { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
-    const compactedChunks = this.#history.compactedChunks()
-    const target = { store: this.#store, tables: this.#tables, clock: this.#clock, historyBatchBytes: this.#historyBatchBytes }
-    this.#writing = writeOverlay({ changes, meta, compactedChunks, ...target }).then(
-      () => {
-        this.#durable = meta.applied
-        this.#landing = undefined
-        this.#writing = undefined
-        this.#landed(changes, meta.compacted, compactedChunks)
-        this.#planWrite()
-      },
-      (error: Error) => {
-        // The changes stay in `#landing`, so that reads still see them.
-        this.#ownFailure = error
-        this.#writing = undefined
-      })
+    return { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
   }
 
-  #landed (changes: Overlay, compacted: number, deleted: readonly HistoryChunk[]): void {
+  #landed ({ changes, meta, compactedChunks }: OverlayWrite): void {
     this.#deleteUnclaimed()
-    this.#history.forget(deleted)
-    this.#history.landed(changes.history.list(), compacted)
+    this.#history.forget(compactedChunks)
+    this.#history.landed(changes.history.list(), meta.compacted)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
     if (this.hasQuota) for (const observer of this.#observers) observer.resized?.()
   }
 
-  /** Whether there are so many changes that nothing more must be applied until they are written. */
-  get #mustWait (): boolean { return !this.#isHeld && (this.#plan.isFull(this.#newest) || this.#isStoreBehind) }
-
-  /** Whether the store is so slow that the changes of all namespaces are far over their budget, and this one cannot write its part yet. */
-  get #isStoreBehind (): boolean {
-    const budget = this.#pendingBudget
-    return this.#writing !== undefined && budget !== undefined && budget.total > 2 * budget.limit
-  }
-
   async #waitForRoom (results: Uint8Array[]): Promise<Uint8Array[]> {
-    while (this.#mustWait && this.#ownFailure === undefined) {
-      this.startWrite()
-      await this.#writing
+    while (this.#buffer.mustWait && this.#buffer.failure === undefined) {
+      this.#buffer.startWrite()
+      await this.#buffer.writing
     }
     this.#assertUsable()
     return results
-  }
-
-  #planWrite (): void {
-    // Only history that is in the store can be compacted, so a small quota needs earlier writes.
-    if (this.#plan.isDue(this.#newest) || this.#newest.bytes >= (quotaBudget(this.quota) ?? Infinity) / 2) this.startWrite()
-    else if (this.#writing === undefined && !this.#isHeld && this.#durable < this.#applied) this.#scheduleWrite()
-  }
-
-  #scheduleWrite (): void {
-    const ms = this.#plan.delay(this.#newest)
-    if (this.#timer !== undefined && this.#timerMs <= ms) return
-    this.#stopTimer()
-    this.#timerMs = ms
-    const before = this.#applied
-    this.#timer = this.#clock.setTimer(ms, () => {
-      this.#timer = undefined
-      if (this.#applied !== before && this.#plan.mayWait()) this.#scheduleWrite()
-      else this.startWrite()
-    })
-  }
-
-  #stopTimer (): void {
-    this.#timer?.cancel()
-    this.#timer = undefined
   }
 
   // The state that the views of commands read.
@@ -552,7 +486,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   leaseOfClaim (claim: string): number | undefined { return this.#leases.withClaim(claim) }
 
   cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
-    const pending = this.#pendingCell(name, key)
+    const pending = this.#buffer.cell(name, key)
     if (pending !== undefined) return pending
     const at = this.#tables.storeKey({ table, key })
     const stored = this.#store.getNow(at)
@@ -560,8 +494,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
-    const pending = this.#newest.metadata(name) ?? this.#landing?.metadata(name)
-    return (pending ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
+    return (this.#buffer.metadata(name) ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
   }
 
   rangeNow (request: RangeRequest): NamedCell[] | undefined {
@@ -590,7 +523,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   rowNow (key: Uint8Array): KvRow | undefined {
     const name = cellName('row', key)
-    const known = this.#pendingCell(name, key) ?? this.#rows.whole(name, key)
+    const known = this.#buffer.cell(name, key) ?? this.#rows.whole(name, key)
     if (known !== undefined) return known.row
     try {
       const row = this.cell(name, 'row', key)?.row
@@ -634,7 +567,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   async #readRow (key: Uint8Array): Promise<KvRow | undefined> {
-    const pending = this.#pendingCell(cellName('row', key), key)
+    const pending = this.#buffer.cell(cellName('row', key), key)
     if (pending !== undefined) return pending.row
     const tables = this.#tables
     const at = tables.storeKey({ table: 'row', key })
@@ -655,7 +588,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     let found: HistoryPart
     try {
       found = from > history.stored
-        ? await readPendingChunks(tables, pendingChunks(this.#layers, from))
+        ? await readPendingChunks(tables, pendingChunks(this.#buffer.layers, from))
         : await readStoredChunks(tables, from, history.stored + 1)
     } catch (error) {
       if (tables === this.#tables) throw error
@@ -701,7 +634,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async #withSnapshot (read: (snapshot: TableSnapshot) => Promise<void>): Promise<void> {
     const snapshot = this.#store.snapshot()
     try {
-      await read({ snapshot, layers: this.#layers })
+      await read({ snapshot, layers: this.#buffer.layers })
     } finally {
       await snapshot.close()
     }
@@ -736,11 +669,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     })
     return { rows, more, revision }
   }
-
-  /** All changes that are not in the store, oldest first. Read them at once, because later commands change the newest. */
-  get #layers (): Overlay[] { return this.#landing !== undefined ? [this.#landing, this.#newest] : [this.#newest] }
-
-  #pendingCell (name: string, key: Uint8Array): Cell | undefined { return this.#newest.get(name, key) ?? this.#landing?.get(name, key) }
 
   dropCache (): void {
     this.#isCold = true
@@ -797,7 +725,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #view (): StateView & { readonly snapshot: StoreSnapshot } {
     // After the loss of the directory, the state can still be read for a backup.
     if (!(this.#failure instanceof DirectoryLostError) || this.#incomplete !== undefined || this.#closing.aborted) this.#assertUsable()
-    const layers = this.#layers
+    const layers = this.#buffer.layers
     return {
       tables: this.#tables,
       snapshot: this.#store.snapshot(),
@@ -813,7 +741,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Throws the error of a read. Reports it first, if it is damage. */
   #report (error: unknown): never {
     if (error instanceof StoreCorruptError && !this.#closing.aborted) {
-      this.#ownFailure ??= error
+      this.#buffer.failure ??= error
       this.#onDamage?.(error)
     }
     throw error
@@ -843,7 +771,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Keeps the entries that a read which begins now may need, until the returned function is called. */
   #holdLog (): () => void {
-    const hold = { from: Math.min(this.#history.firstLogged, this.#durable + 1) }
+    const hold = { from: Math.min(this.#history.firstLogged, this.#buffer.durable + 1) }
     this.#logHolds.add(hold)
     return () => { this.#logHolds.delete(hold) }
   }
@@ -874,10 +802,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
       restored = await pipe(source, decodeKvSnapshot, async items => await restoreInto(tables, this.#store, items, this.#closing.signal))
-      if (this.#isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
-      this.#isHeld = true
-      this.#stopTimer()
-      await this.#writing
+      if (this.#buffer.isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
+      this.#buffer.hold()
+      await this.#buffer.writing
       this.#assertUsable()
     } catch (error) {
       this.#deleteGenerations([generation])
@@ -894,10 +821,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#applied = meta.index
         this.#revision = restored.revision
         this.#commandSet = Math.max(this.#commandSet, commandSetOf(meta.configuration))
-        this.#durable = meta.index
-        this.#newest = new Overlay()
-        this.#pendingBudget?.set(this, 0)
-        this.#isHeld = false
+        this.#buffer.reset(meta.index)
         this.#history.reset(restored.chunks, restored.revision, restored.compacted)
         this.#leases = restored.leases
         this.#loadQuota()
@@ -908,10 +832,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         for (const observer of this.#observers) observer.replaced?.()
       },
       abort: async () => {
-        this.#isHeld = false
+        this.#buffer.release()
         this.#deleteGenerations([generation])
         await this.cleaned()
-        this.startWrite()
+        this.#buffer.startWrite()
       }
     }
   }
@@ -919,14 +843,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async close (): Promise<void> {
     if (this.#closing.aborted) return
     try {
-      const canFlush = await this.#isWhole() && this.#failure === undefined && !this.#isHeld
+      const canFlush = await this.#isWhole() && this.#failure === undefined && !this.#buffer.isHeld
       if (canFlush) await this.flush()
     } finally {
       this.#closing.abort()
       // A large write that has paused could otherwise land after the namespace's data is deleted.
-      await this.#writing
-      this.#stopTimer()
-      this.#pendingBudget?.set(this, 0)
+      await this.#buffer.writing
+      this.#buffer.close()
       this.#reportCaches()
       await this.cleaned()
     }
@@ -947,11 +870,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#deleting = this.#deleting.then(async () => {
       for (const range of ranges) await deleteRange(this.#store, range, { sync: false, signal: this.#closing.signal })
     }).catch((error: unknown) => {
-      if (!this.#closing.aborted) this.#ownFailure ??= error as Error
+      if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
     })
   }
 
-  get #failure (): Error | undefined { return this.#ownFailure ?? this.#store.failure }
+  get #failure (): Error | undefined { return this.#buffer.failure ?? this.#store.failure }
 
   #assertUsable (): void {
     if (this.#failure !== undefined) throw this.#failure
