@@ -238,3 +238,6 @@ export interface GroupStorage {
   /** Stops all background work, and resolves when it has ended. */
   close: () => Promise<void>
 }
+
+/** The part of a group's storage that reads its snapshots as they are stored. */
+export type SnapshotStorage = Pick<GroupStorage, 'chunks' | 'holdSnapshot' | 'snapshots'>

@@ -57,11 +57,11 @@ type Item = MergedWrite | { readonly compactTo: { readonly index: number, readon
 
 /** The writes of one group that wait for the next batch, in order. */
 export class PendingWrites {
-  readonly #storage: GroupStorage
+  readonly #storage: Pick<GroupStorage, 'append' | 'compact'>
   readonly #items: Item[] = []
   #urgent = false
 
-  constructor (storage: GroupStorage) {
+  constructor (storage: Pick<GroupStorage, 'append' | 'compact'>) {
     this.#storage = storage
   }
 

@@ -7,6 +7,8 @@ import type { InstallSnapshot, MemberId, SnapshotMeta } from '../../raft/types.j
 import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types.js'
 import type { SnapshotOffer } from '../../wire/link/types.js'
 
+type StagingStorage = Pick<GroupStorage, 'discardStaged' | 'openStaged' | 'promoteStaged' | 'stage'>
+
 /**
  * - `preparing`: the state machine reads the snapshot. Its present state stays in use.
  * - `prepared`: the snapshot waits until the apply queue is idle. Then it is offered to the core.
@@ -24,7 +26,7 @@ class Install implements SnapshotInstall {
   readonly ended = defer()
   promoted: () => void = () => {}
 
-  constructor (readonly offer: SnapshotOffer, readonly storage: GroupStorage) {}
+  constructor (readonly offer: SnapshotOffer, readonly storage: StagingStorage) {}
 
   get meta (): SnapshotMeta { return this.offer.manifest.meta }
 
@@ -40,7 +42,7 @@ class Install implements SnapshotInstall {
  * entry is being applied.
  */
 export class SnapshotInstalls {
-  readonly #storage: GroupStorage
+  readonly #storage: StagingStorage
   readonly #machine: HostedMachine
   readonly #self: MemberId
   readonly #wake: () => void
@@ -50,7 +52,7 @@ export class SnapshotInstalls {
 
   /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
   constructor (
-    storage: GroupStorage, machine: HostedMachine, self: MemberId, counters: Pick<GroupCounters, 'snapshotProgress'>, wake: () => void
+    storage: StagingStorage, machine: HostedMachine, self: MemberId, counters: Pick<GroupCounters, 'snapshotProgress'>, wake: () => void
   ) {
     this.#counters = counters
     this.#storage = storage

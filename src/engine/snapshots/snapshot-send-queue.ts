@@ -11,7 +11,7 @@ export interface SendingGroup {
   readonly namespace: string
   readonly clusterId: Uint8Array
   readonly self: MemberId
-  readonly storage: GroupStorage
+  readonly storage: Pick<GroupStorage, 'chunks'>
   readonly term: number
   /** Pause before a failed transfer is tried again. */
   readonly retryMs: number

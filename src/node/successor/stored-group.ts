@@ -53,7 +53,7 @@ export async function openAsStored (store: NodeStore['store'], namespace: string
 }
 
 /** Returns the entries of the log from `from` on, in pages. */
-export async function * storedEntries (storage: GroupStorage, from: number, last: number): AsyncGenerator<Entry> {
+export async function * storedEntries (storage: Pick<GroupStorage, 'read'>, from: number, last: number): AsyncGenerator<Entry> {
   for (let index = from; index <= last;) {
     const page = await storage.read(index, PAGE_BYTES)
     if (page.length === 0) return

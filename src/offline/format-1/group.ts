@@ -90,7 +90,7 @@ async function machineWithoutRows (storage: GroupStorage, log: AsyncIterable<Ent
   return hasCommands ? undefined : 'own'
 }
 
-async function * pagesOf (storage: GroupStorage, from: number, last: number): AsyncGenerator<Entry[]> {
+async function * pagesOf (storage: Pick<GroupStorage, 'namespace' | 'read'>, from: number, last: number): AsyncGenerator<Entry[]> {
   for (let index = from; index <= last;) {
     const page = await storage.read(index, PAGE_BYTES)
     if (page.length === 0) throw corruptError(storage.namespace, `entry ${index} is missing from its log`)

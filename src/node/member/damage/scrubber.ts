@@ -13,12 +13,12 @@ import type { Log } from '../../../base/log.js'
 import type { Visited } from '../../../base/async/periodic-sweep.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { MachineAdapter } from '../../../machine/index.js'
-import type { GroupStorage } from '../../../storage/index.js'
+import type { SnapshotStorage } from '../../../storage/index.js'
 
 export interface ScrubberInit {
   readonly group: GroupHandle
   readonly machine: KvMachine | MachineAdapter
-  readonly storage: Pick<GroupStorage, 'chunks' | 'holdSnapshot' | 'snapshots'>
+  readonly storage: SnapshotStorage
   readonly member: Pick<MemberState, 'leading'>
   readonly peers: Pick<NamespacePeers, 'request'>
   readonly node: Pick<NodeContext, 'clock' | 'scrubs' | 'warn'>

@@ -175,7 +175,7 @@ export class Membership {
   }
 
   /** Goes on with an empty storage, after the data of the old membership was set aside. */
-  async restart (storage: GroupStorage): Promise<void> {
+  async restart (storage: MembershipStorage): Promise<void> {
     await this.#endIncarnation()
     this.#storage = storage
     if (storage.identity === undefined) return

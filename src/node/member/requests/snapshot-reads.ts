@@ -10,14 +10,14 @@ import type { MemberState } from '../member-state.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
-import type { GroupStorage, SnapshotManifest } from '../../../storage/index.js'
+import type { SnapshotManifest, SnapshotStorage } from '../../../storage/index.js'
 
 export interface SnapshotReadsInit {
   readonly member: MemberState
   readonly makeSalvage: (group: GroupHandle) => Salvage
   readonly operations: Pick<MemberOperations, 'barrier'>
   readonly clock: Clock
-  readonly storage: () => GroupStorage | undefined
+  readonly storage: () => SnapshotStorage | undefined
 }
 
 /** `readers`: number of backups that have not closed it. Idle groups give the same snapshot to several backups. */
@@ -75,7 +75,7 @@ export class SnapshotReads {
     this.#keep(held)
     const { group } = this.init.member
     try {
-      for await (const { data } of (this.init.storage() as GroupStorage).chunks(held.manifest, position)) return data
+      for await (const { data } of (this.init.storage() as SnapshotStorage).chunks(held.manifest, position)) return data
     } catch (error) {
       if (error instanceof StoreCorruptError) group?.stopDamaged(error)
       throw error
