@@ -44,7 +44,6 @@ export class ApplyQueue {
   get applied (): number { return this.#applied }
   /** Size of the entries that are not applied yet. */
   get bytes (): number { return this.#bytes }
-  get busy (): boolean { return this.#busy }
   /** Whether nothing is queued or being applied, and applying is not paused. */
   get idle (): boolean { return !this.#busy && this.#holds === 0 && this.#batches.length === 0 }
 

@@ -4,6 +4,7 @@ import { RecentAmount } from '../../base/recent-amount.js'
 import { refusalError } from './refusals.js'
 import { abortReason } from '../../base/async/signals.js'
 import { dataBytes } from '../../raft/window.js'
+import { WaitingCall } from './waiting-call.js'
 import type { Core, Entry } from '../../raft/types.js'
 
 /** The log index of one command, and what the state machine returned for it. */
@@ -20,16 +21,12 @@ const WINDOW_BYTES = 4 << 20
 /** Largest window, if the majority is far away. The additional entries are on their way, and keep nothing busy. */
 const MAX_WINDOW_BYTES = 16 << 20
 
-/**
- * One write of a caller. It is queued, then appended to the log at the indexes `first` to `last` in `term`, then settled exactly once. It
- * is itself the listener of its abort signal, so that a write costs one promise and no closure.
- */
-class Proposal {
+/** One write of a caller. It is queued, then appended to the log at the indexes `first` to `last` in `term`, then settled. */
+class Proposal extends WaitingCall<ProposalResult[]> {
   first = 0
   last = 0
   /** 0 until it is appended. */
   term = 0
-  settled = false
   /** Size of its commands, as the core counts it. */
   bytes = 0
   /** Monotonic time after which it is refused if it is still queued. */
@@ -37,13 +34,10 @@ class Proposal {
   readonly results: ProposalResult[] = []
 
   constructor (
-    readonly commands: readonly Uint8Array[],
-    readonly signal: AbortSignal | undefined,
-    readonly namespace: string,
-    readonly resolve: (answers: ProposalResult[]) => void,
-    readonly reject: (error: Error) => void
+    readonly commands: readonly Uint8Array[], signal: AbortSignal | undefined, readonly namespace: string,
+    resolve: (answers: ProposalResult[]) => void, reject: (error: Error) => void
   ) {
-    signal?.addEventListener('abort', this)
+    super(signal, resolve, reject)
   }
 
   handleEvent (): void {
@@ -55,23 +49,6 @@ class Proposal {
         `the write at index ${this.first} of ${this.namespace} was aborted while it was waiting for commit (${reason.message}): ` +
         'it may still be committed, so read before trying again', { cause: reason }))
     }
-  }
-
-  done (): void {
-    if (this.settled) return
-    this.#settle()
-    this.resolve(this.results)
-  }
-
-  fail (error: Error): void {
-    if (this.settled) return
-    this.#settle()
-    this.reject(error)
-  }
-
-  #settle (): void {
-    this.settled = true
-    this.signal?.removeEventListener('abort', this)
   }
 }
 
@@ -280,7 +257,7 @@ export class Proposals {
       }
       proposal.results.push({ index, result: results[index - base] })
     }
-    if (to === proposal.last) proposal.done()
+    if (to === proposal.last) proposal.done(proposal.results)
   }
 
   /** Fails the waiting writes of earlier terms, because an entry of `term` is committed. */

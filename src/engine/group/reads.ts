@@ -1,43 +1,23 @@
 import { UnavailableError } from '../../errors.js'
 import { abortReason } from '../../base/async/signals.js'
 import { LazyMap } from '../../base/memory/lazy-collections.js'
+import { WaitingCall } from './waiting-call.js'
 import type { Core, ReadResult } from '../../raft/types.js'
 
 /** Maximum number of rounds in progress. Later reads wait, and share the next round. */
 const MAX_ROUNDS = 64
 
-class Read {
-  settled = false
+class Read extends WaitingCall<number> {
   index = 0
 
   constructor (
-    readonly lease: boolean,
-    readonly deadline: number,
-    readonly signal: AbortSignal | undefined,
-    readonly resolve: (index: number) => void,
-    readonly reject: (error: Error) => void
+    readonly lease: boolean, readonly deadline: number, signal: AbortSignal | undefined,
+    resolve: (index: number) => void, reject: (error: Error) => void
   ) {
-    signal?.addEventListener('abort', this)
+    super(signal, resolve, reject)
   }
 
   handleEvent (): void { this.fail(abortReason(this.signal as AbortSignal)) }
-
-  done (): void {
-    if (this.settled) return
-    this.#settle()
-    this.resolve(this.index)
-  }
-
-  fail (error: Error): void {
-    if (this.settled) return
-    this.#settle()
-    this.reject(error)
-  }
-
-  #settle (): void {
-    this.settled = true
-    this.signal?.removeEventListener('abort', this)
-  }
 }
 
 /**
@@ -105,7 +85,7 @@ export class Reads {
       for (const read of reads) {
         read.index = result.index
         if (result.index <= applied) {
-          read.done()
+          read.done(read.index)
           answered++
         } else {
           this.#confirmed.push(read)
@@ -121,7 +101,7 @@ export class Reads {
     const ready = this.#confirmed.filter(read => read.index <= index)
     if (ready.length === 0) return 0
     this.#confirmed = this.#confirmed.filter(read => read.index > index)
-    for (const read of ready) read.done()
+    for (const read of ready) read.done(read.index)
     return ready.length
   }
 
