@@ -3,7 +3,8 @@ import { promisify } from 'node:util'
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
 import { MalformedFrameError } from '../../errors.js'
 import { CodecError } from '../../base/codec.js'
-import { equalBytes } from '../../base/bytes.js'
+import { concat, equalBytes } from '../../base/bytes.js'
+import { isId } from './records.js'
 import type { SnapshotChunk, SnapshotManifest } from '../types.js'
 
 /**
@@ -64,13 +65,7 @@ export async function * compressChunks (pieces: AsyncIterable<Uint8Array>): Asyn
   }
 }
 
-export function encodeChunk ({ hash, data }: { hash: Uint8Array, data: Uint8Array }): Uint8Array {
-  const out = new Uint8Array(1 + HASH_BYTES + data.length)
-  out[0] = FORMAT
-  out.set(hash, 1)
-  out.set(data, 1 + HASH_BYTES)
-  return out
-}
+export const encodeChunk = ({ hash, data }: { hash: Uint8Array, data: Uint8Array }): Uint8Array => concat(Uint8Array.of(FORMAT), hash, data)
 
 export function decodeChunk (seq: number, bytes: Uint8Array): SnapshotChunk {
   if (bytes.length < 1 + HASH_BYTES) throw new CodecError(`chunk ${seq} has ${bytes.length} bytes`)
@@ -109,7 +104,7 @@ export function checkManifest (manifest: SnapshotManifest): void {
   const { id, chunks, bytes, storedBytes, digest, meta } = manifest
   const whole = [chunks, bytes, storedBytes, meta.index, meta.term, meta.time, meta.configurationIndex].every(
     n => Number.isSafeInteger(n) && n >= 0)
-  if (!whole || !/^[0-9a-f]{16}$/.test(id) || digest.length !== HASH_BYTES || meta.index === 0 || meta.configurationIndex > meta.index) {
+  if (!whole || !isId(id) || digest.length !== HASH_BYTES || meta.index === 0 || meta.configurationIndex > meta.index) {
     throw new MalformedFrameError('A snapshot manifest has invalid fields: request another snapshot')
   }
   if (chunks > MAX_CHUNKS || chunks !== Math.ceil(bytes / CHUNK_BYTES) || storedBytes > chunks * MAX_STORED_CHUNK) {

@@ -1,5 +1,6 @@
 import { ClosedError } from '../../errors.js'
-import { isBefore, keyAfter } from '../../base/bytes.js'
+import { defer } from '../../base/async/deferred.js'
+import { asPlainBytes, isBefore, keyAfter } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
 import { corruptError } from '../damage.js'
 import { describe, DirectoryLostError, diskError, levelCode, poisonedError } from '../directory/disk-errors.js'
@@ -119,11 +120,9 @@ export class LevelOrderedStore implements OrderedStore {
       const gathered = this.#gather()
       gathered.chain.add(ops)
       gathered.isOpen = gathered.chain.bytes < GATHER_BYTES
-      gathered.sync ||= sync
       // An empty batch has nothing that LevelDB could sync, so this adds the deletion of a key that never exists.
-      if (gathered.sync && gathered.chain.bytes === 0) gathered.chain.del(SYNC_MARK)
-      if (!this.#writing) void this.#writeAll()
-      return gathered.done
+      if (sync && gathered.chain.bytes === 0) gathered.chain.del(SYNC_MARK)
+      return this.#submit(gathered, sync)
     } catch (error) {
       return Promise.reject(error as Error)
     }
@@ -150,10 +149,7 @@ export class LevelOrderedStore implements OrderedStore {
     }
     // Cheaper than to remember all keys of the batch.
     this.#preloads.clear()
-    const gathered = this.#push(chain)
-    gathered.sync = sync
-    if (!this.#writing) void this.#writeAll()
-    await gathered.done
+    await this.#submit(this.#push(chain), sync)
   }
 
   rewrite (
@@ -163,30 +159,25 @@ export class LevelOrderedStore implements OrderedStore {
     return this.#inTurn(chain => {
       for (const key of keys) {
         const value = this.#level.getSync(key)
-        const changed = value === undefined ? undefined : change(key, asUint8Array(value))
+        const changed = value === undefined ? undefined : change(key, asPlainBytes(value))
         if (changed !== undefined) chain.put(key, changed)
       }
     }, { sync })
   }
 
   async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
-    this.#assertReadable(key)
-    try {
-      // Synchronous on purpose: it takes 3 µs instead of 24 µs, and most values are in LevelDB's or the operating system's cache.
-      const value = options?.snapshot !== undefined
-        ? this.#level.getSync(key, { snapshot: levelSnapshotOf(options.snapshot), ...VIEWS })
-        : this.#level.getSync(key)
-      return value === undefined ? undefined : asUint8Array(value)
-    } catch (error) {
-      throw this.#readError(error, rangeOf(key))
-    }
+    // Synchronous on purpose: it takes 3 µs instead of 24 µs, and most values are in LevelDB's or the operating system's cache.
+    return this.getNow(key, options?.snapshot)
   }
 
-  getNow (key: Uint8Array): Uint8Array | undefined {
-    this.#assertReadable(key)
+  getNow (key: Uint8Array, snapshot?: StoreSnapshot): Uint8Array | undefined {
+    this.#assertOpen()
+    if (this.damage?.isEmpty === false) this.#assertIntact(rangeOf(key))
     try {
-      const value = this.#level.getSync(key)
-      return value === undefined ? undefined : asUint8Array(value)
+      const value = snapshot !== undefined
+        ? this.#level.getSync(key, { snapshot: levelSnapshotOf(snapshot), ...VIEWS })
+        : this.#level.getSync(key)
+      return value === undefined ? undefined : asPlainBytes(value)
     } catch (error) {
       throw this.#readError(error, rangeOf(key))
     }
@@ -238,7 +229,7 @@ export class LevelOrderedStore implements OrderedStore {
         // A block may have been emptied since this read began.
         if (options.skipDamaged !== true) this.#assertIntact(options)
         if (page.length === 0) return
-        yield page.map(([key, value]) => [asUint8Array(key), keysOnly === true ? EMPTY : asUint8Array(value)])
+        yield page.map(([key, value]) => [asPlainBytes(key), keysOnly === true ? EMPTY : asPlainBytes(value)])
         signal?.throwIfAborted()
         this.#assertOpen()
       }
@@ -359,13 +350,17 @@ export class LevelOrderedStore implements OrderedStore {
   #inTurn (fill: (chain: LevelBatch) => void, { sync }: { sync: boolean }): Promise<void> {
     try {
       this.#assertUsable()
-      const gathered = this.#push(undefined, fill)
-      gathered.sync = sync
-      if (!this.#writing) void this.#writeAll()
-      return gathered.done
+      return this.#submit(this.#push(undefined, fill), sync)
     } catch (error) {
       return Promise.reject(error as Error)
     }
+  }
+
+  /** Resolves when a write of the queue has landed. Starts to write, unless that is running. */
+  #submit (gathered: Gathered, sync: boolean): Promise<void> {
+    gathered.sync ||= sync
+    if (!this.#writing) void this.#writeAll()
+    return gathered.done
   }
 
   #gather (): Gathered {
@@ -375,9 +370,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   #push (chain = this.#batches.take(), fill?: (chain: LevelBatch) => void): Gathered {
-    let resolve: () => void = () => {}
-    let reject: (error: Error) => void = () => {}
-    const done = new Promise<void>((_resolve, _reject) => { resolve = _resolve; reject = _reject })
+    const { promise: done, resolve, reject } = defer()
     const gathered: Gathered = {
       chain, isOpen: false, sync: false, done, resolve, reject, ...(fill !== undefined ? { fill: () => { fill(chain) } } : {})
     }
@@ -447,11 +440,6 @@ export class LevelOrderedStore implements OrderedStore {
     }
   }
 
-  #assertReadable (key: Uint8Array): void {
-    this.#assertOpen()
-    if (this.damage?.isEmpty === false) this.#assertIntact(rangeOf(key))
-  }
-
   #assertIntact (range: ByteRange): void {
     const lost = this.damage?.overlapping(range).at(0)
     if (lost !== undefined) throw lostError(lost)
@@ -492,9 +480,6 @@ const levelSnapshotOf = (snapshot: StoreSnapshot): LevelSnapshot => {
   if (!(snapshot instanceof LevelStoreSnapshot)) throw new TypeError('This snapshot belongs to another kind of store')
   return snapshot.inner
 }
-
-/** Converts a Buffer from LevelDB without copying. A Buffer's `slice` returns a view, where a Uint8Array's returns a copy. */
-const asUint8Array = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 function readError (path: string, error: unknown): unknown {
   if (levelCode(error) === 'LEVEL_DATABASE_NOT_OPEN') return new ClosedError('The store is closed: open the node again', { cause: error })

@@ -1,12 +1,10 @@
 import { crc32 } from 'node:zlib'
-import { allocateShared, concat, prefixEnd } from '../../../base/bytes.js'
-import { CodecError, Reader, readU32, withChecksum, verifyChecksum, Writer, writeU32, writeU64 } from '../../../base/codec.js'
+import { allocateShared, concat, prefixRange } from '../../../base/bytes.js'
+import { CodecError, Reader, readU32, u32, withChecksum, verifyChecksum, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { decodeStored, machinePrefix } from '../../../storage/index.js'
 import type { ByteRange } from '../../../base/bytes.js'
 import type { KvRow, RecordTable } from '../commands/kv-types.js'
 import type { TallyValue } from './tally.js'
-
-export type { KvRow } from '../commands/kv-types.js'
 
 const ROW = 2
 const RECORD = 3
@@ -65,10 +63,8 @@ export function decodeRecord (namespace: string, at: Uint8Array, stored: Uint8Ar
 export const encodeHistoryChunk = (at: Uint8Array, body: Uint8Array): Uint8Array => withChecksum(HISTORY_CHUNK, at, body)
 
 /** @throws StoreCorruptError */
-export function decodeHistoryChunk<T> (
-  namespace: string, at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array) => T, open = asStored
-): T {
-  return decodeStored(namespace, 'a part of its history', () => read(verifyChecksum(HISTORY_CHUNK, at, open(stored))))
+export function decodeHistoryChunk (namespace: string, at: Uint8Array, stored: Uint8Array, open: OpenRecord): Uint8Array {
+  return decodeStored(namespace, 'a part of its history', () => verifyChecksum(HISTORY_CHUNK, at, open(stored)))
 }
 
 /** State of the tables in the store. */
@@ -130,15 +126,10 @@ export class KvKeys {
   }
 
   /** Range of all tables of all generations. */
-  get all (): ByteRange { return { gte: this.#generations, lt: prefixEnd(this.#generations) } }
+  get all (): ByteRange { return prefixRange(this.#generations) }
 
   /** Returns the prefix of all keys of a generation. */
-  generation (generation: number): Uint8Array {
-    const prefix = new Uint8Array(this.#generations.length + 4)
-    prefix.set(this.#generations)
-    writeU32(prefix, this.#generations.length, generation)
-    return prefix
-  }
+  generation (generation: number): Uint8Array { return concat(this.#generations, u32(generation)) }
 
   /** Returns the prefix of all keys of a table. */
   table (generation: number, table: Table): Uint8Array { return concat(this.generation(generation), Uint8Array.of(LETTERS[table])) }

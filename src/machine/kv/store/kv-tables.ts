@@ -170,10 +170,7 @@ export class KvTables {
   /** Checks the checksum of each chunk that ends at or after `revision`. Returns the chunks in lists, with the bytes that were read. */
   async * checkedChunks (revision: number, { snapshot }: TableSnapshot): AsyncGenerator<{ chunks: HistoryChunk[], bytes: number }> {
     for await (const page of this.#chunkPages(revision, snapshot)) {
-      let bytes = 0
-      for (const [at, stored] of page) {
-        bytes += decodeHistoryChunk(this.#namespace, at, stored, body => body.length, sealed => this.#vault.open(at, sealed))
-      }
+      const bytes = page.reduce((sum, [at, stored]) => sum + this.#chunkBody(at, stored).length, 0)
       yield { chunks: page.map(([at]) => this.#chunkOf(at)), bytes }
     }
   }
@@ -189,9 +186,13 @@ export class KvTables {
     return logged === undefined || log === undefined ? undefined : await loadValues(log, this.#namespace, logged)
   }
 
+  #chunkBody (at: Uint8Array, stored: Uint8Array): Uint8Array {
+    return decodeHistoryChunk(this.#namespace, at, stored, bytes => this.#vault.open(at, bytes))
+  }
+
   async #readChunk (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
     // The checksum first, because a damaged key may name any entries of the log.
-    const body = decodeHistoryChunk(this.#namespace, at, stored, checked => checked, bytes => this.#vault.open(at, bytes))
+    const body = this.#chunkBody(at, stored)
     const readValue = await this.#valuesOf(this.#chunkOf(at))
     return decodeStored(this.#namespace, 'a part of its history', () => decodeChanges(body, readValue))
   }
