@@ -98,13 +98,6 @@ export interface HostedMachine {
   close: () => Promise<void>
 }
 
-/** Reads the built-in KV, as of everything that is applied at the call. */
-export interface KvReader {
-  get: (key: Uint8Array) => Promise<Uint8Array | undefined>
-  /** Returns keys with the prefix in ascending order, at most `limit`. For the next page, pass the last key as `after`. */
-  keys: (prefix: Uint8Array, options: { limit: number, after?: Uint8Array }) => Promise<Uint8Array[]>
-}
-
 /** The keys from `from` (inclusive) to `to` (exclusive). Without `to`: to the end. */
 export interface KeySpan { readonly from: Uint8Array, readonly to?: Uint8Array }
 
@@ -138,8 +131,8 @@ export interface KvObserver {
   replaced?: () => void
 }
 
-/** All reads of the KV state on this member. */
-export interface KvState extends KvReader {
+/** All reads of the KV state on this member, as of everything that is applied at the call. */
+export interface KvState {
   /** The last applied revision. */
   readonly revision: number
   /** The last applied log index. */

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { memberId } from '../../src/wire/link/member-id.js'
+import { keysIn } from '../machine/support.js'
 import { command, incarnation, World } from './support/world.js'
 import type { Member, Node } from './support/world.js'
 
@@ -29,7 +30,7 @@ async function writeAndCompact (world: World, prefix: string, bytes = 1): Promis
   expect((await world.leader()).handle.stats().logBytes).toBe(0)
 }
 
-const countKeys = async (machine: KvMachine): Promise<number> => (await machine.keys(new Uint8Array(0), { limit: 100 })).length
+const countKeys = async (machine: KvMachine): Promise<number> => (await keysIn(machine)).length
 
 async function storedSnapshots ({ store }: Node): Promise<number[]> {
   return (await openGroupStorage(store, NAMESPACE)).snapshots().map(({ meta }) => meta.index)

@@ -193,9 +193,9 @@ describe('strangers', () => {
   it('are accepted after another member has vouched for them', async () => {
     const world = await World.group(three)
     const [follower] = world.followers()
-    expect(follower.handle.accepts('x.1')).toBe(false)
+    expect(follower.handle.trustedPeers().has('x')).toBe(false)
     follower.handle.vouch(['x.1'], 1_000)
-    expect([follower.handle.accepts('x.1'), follower.handle.trustedPeers().has('x')]).toEqual([true, true])
+    expect(follower.handle.trustedPeers().has('x')).toBe(true)
     await world.until(() => follower.node.network.peers.has('x'))
     const { term } = follower.handle.status()
     say('x.1', follower, { type: 'heartbeat', term: term + 5, commit: 0, read: 0 })

@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { encodeKvCommand, KvMachine, MachineAdapter } from '../../src/machine/index.js'
+import { keysIn } from '../machine/support.js'
 import { Journal } from './support/machine.js'
 import { command, noSnapshots, timings, World } from './support/world.js'
 import type { Member } from './support/world.js'
@@ -178,7 +179,7 @@ describe('taking snapshots', () => {
     const reopened = new KvMachine({ store, namespace: '/raft/a', clock: world.clock })
     await world.add('a', store).open('/raft/a', ['a'], { hosted: reopened, snapshots: tight })
     await world.leader()
-    expect((await reopened.keys(new Uint8Array(0), { limit: 10 })).length).toBe(5)
+    expect((await keysIn(reopened)).length).toBe(5)
   })
 })
 

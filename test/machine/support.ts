@@ -1,12 +1,12 @@
 import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
 import { KvKeys } from '../../src/machine/kv/rows/kv-rows.js'
-import { prefixRange } from '../../src/base/bytes.js'
+import { prefixEnd, prefixRange } from '../../src/base/bytes.js'
 import { bytes, collect, random } from '../storage/support.js'
 import type { KvCommand, KvOp } from '../../src/machine/kv/definitions/kv-command.js'
 import type { Clock, Timer } from '../../src/base/async/clock.js'
 import type { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import type { ReadableLog } from '../../src/machine/kv/history/logged-values.js'
-import type { HostedMachine, KvReader } from '../../src/machine/types.js'
+import type { HostedMachine } from '../../src/machine/types.js'
 import type { Entry, SnapshotMeta } from '../../src/raft/types.js'
 import type { OrderedStore } from '../../src/storage/types.js'
 
@@ -74,10 +74,18 @@ export function randomLog (seed: number, length: number): Entry[] {
   })
 }
 
+/** Returns all keys, or those with a prefix, in order. */
+export async function keysIn (machine: KvMachine, prefix = ''): Promise<Uint8Array[]> {
+  const from = bytes(prefix)
+  const { rows, more } = await machine.rows({ from, to: prefix === '' ? undefined : prefixEnd(from), limit: 1e6, maxBytes: Infinity, keysOnly: true })
+  if (more) throw new Error('The keys do not fit into one page')
+  return rows.map(({ key }) => key)
+}
+
 /** Returns all keys and values as `[key, value]`, in key order. */
-export async function contents (machine: KvReader): Promise<Array<[string, string]>> {
+export async function contents (machine: KvMachine): Promise<Array<[string, string]>> {
   const out: Array<[string, string]> = []
-  for (const key of await machine.keys(new Uint8Array(0), { limit: 1e6 })) {
+  for (const key of await keysIn(machine)) {
     out.push([Buffer.from(key).toString(), Buffer.from(await machine.get(key) ?? bytes('?')).toString()])
   }
   return out

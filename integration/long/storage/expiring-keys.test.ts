@@ -3,7 +3,7 @@ import { decodeKvResult, encodeKvCommand, KvMachine } from '../../../src/machine
 import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { HEAD_KEY, NOW_KEY } from '../../../src/machine/kv/rules/clock.js'
 import { MAX_TICK_ENTRIES } from '../../../src/machine/kv/rules/tick.js'
-import { entry } from '../../../test/machine/support.js'
+import { entry, keysIn } from '../../../test/machine/support.js'
 import { bytes, diskStore } from '../../../test/storage/support.js'
 import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { KvCommand, KvResult } from '../../../src/machine/index.js'
@@ -64,7 +64,7 @@ it('a million keys with a ttl need no lease, and make a set or an expiry less th
   })
   try {
     const few = await costsAt(0)
-    expect((await machine.keys(new Uint8Array(0), { limit: 10 })).map(key => new Uint8Array(key))).toEqual([HEAD_KEY, NOW_KEY])
+    expect((await keysIn(machine)).map(key => new Uint8Array(key))).toEqual([HEAD_KEY, NOW_KEY])
     for (let part = 0; part < KEYS; part += PART) await setPart(3 * DAY + part)
     expect(machine.leaseCount).toBe(0)
     expect(await apply(4 * DAY, { type: 'tick' })).toMatchObject({ count: 0 })

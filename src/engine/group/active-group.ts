@@ -307,8 +307,6 @@ export class ActiveGroup {
     return false
   }
 
-  accepts (member: MemberId): boolean { return this.#members.accepts(member) }
-
   get trustedPeers (): ReadonlySet<string> { return this.#members.trusted }
 
   vouch (members: Iterable<MemberId>, index: number): void {

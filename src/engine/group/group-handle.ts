@@ -55,11 +55,9 @@ export interface GroupHandle {
   /** Stops the group on this node at once, because its data is damaged. It votes, leads and responds no more. Close it afterwards. */
   stopDamaged: (damage: StoreCorruptError) => void
   /**
-   * Whether Raft messages from `member` are processed. It must be in the committed configuration or a later one in the log, or
-   * be named by {@link vouch}.
+   * Peer ids of all members whose Raft messages are processed, without this node's own. Such a member is in the committed configuration or
+   * a later one in the log, or is named by {@link vouch}.
    */
-  accepts: (member: MemberId) => boolean
-  /** Peer ids of all members whose messages are processed, without this node's own. */
   trustedPeers: () => ReadonlySet<string>
   /**
    * Accepts messages from `members` although this node does not know them as members yet. They are named by the configuration at `index`.

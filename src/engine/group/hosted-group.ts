@@ -80,7 +80,6 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   stopDamaged (damage: StoreCorruptError): void { this.wake().fail(damage) }
 
-  accepts (member: MemberId): boolean { return this.wake().accepts(member) }
   trustedPeers (): ReadonlySet<string> { return this.wake().trustedPeers }
   vouch (members: Iterable<MemberId>, index: number): void { this.wake().vouch(members, index) }
 

@@ -5,7 +5,7 @@ import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
 import { corruptError } from '../../storage/damage.js'
-import { keyAfter, prefixEnd, prefixRange } from '../../base/bytes.js'
+import { prefixEnd, prefixRange } from '../../base/bytes.js'
 import { u64 } from '../../base/codec.js'
 import { deleteRange, plainVault } from '../../storage/index.js'
 import { AppliedContext } from './commands/applied-change.js'
@@ -539,14 +539,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   rows (options: RowsOptions): Promise<RowsPage> { return this.#reported(this.#page(options)) }
 
-  async keys (prefix: Uint8Array, { limit, after }: { limit: number, after?: Uint8Array }): Promise<Uint8Array[]> {
-    const from = after !== undefined && Buffer.compare(after, prefix) >= 0 ? keyAfter(after) : prefix
-    const to = prefix.every(byte => byte === 0xff) ? undefined : prefixEnd(prefix)
-    if (to !== undefined && Buffer.compare(from, to) >= 0) return []
-    const { rows } = await this.#reported(this.#page({ from: new Uint8Array(from), to, limit, keysOnly: true, maxBytes: Infinity }, true))
-    return rows.map(({ key }) => key)
-  }
-
   changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#readChanges(options)) }
 
   async leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> {
@@ -640,8 +632,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     }
   }
 
-  /** `bare`: the caller uses only the keys. All other fields of the rows then have no meaning. */
-  async #page ({ limit, maxBytes = DEFAULT_PAGE_BYTES, keysOnly, ...span }: RowsOptions, bare = false): Promise<RowsPage> {
+  async #page ({ limit, maxBytes = DEFAULT_PAGE_BYTES, keysOnly, ...span }: RowsOptions): Promise<RowsPage> {
     const rows: KvRow[] = []
     const revision = this.#revision
     let more = false
@@ -651,7 +642,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const add = ({ cell }: NamedCell): boolean => {
       const row = cell.row as KvRow
       bytes += row.key.length + (keysOnly === true ? 0 : row.value.length)
-      if (!bare) read += row.value.length
+      read += row.value.length
       more = rows.length >= limit || (rows.length > 0 && (bytes > maxBytes || read > MAX_READ_BYTES))
       if (!more) rows.push(keysOnly === true ? rowWithoutValue(row) : row)
       return !more
@@ -659,11 +650,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
     const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
     if (known !== undefined) {
-      for (const key of known) if (!add(this.#indexedCell('row', key, bare))) break
+      for (const key of known) if (!add(this.#indexedCell('row', key))) break
       return { rows, more, revision }
     }
     await this.#withSnapshot(async snapshot => {
-      for await (const cell of this.#tables.scan(snapshot, { table: 'row', limit: limit + 1, ...span, keysOnly: bare })) {
+      for await (const cell of this.#tables.scan(snapshot, { table: 'row', limit: limit + 1, ...span })) {
         if (!add(cell)) break
       }
     })

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { defer } from '../../../src/base/async/deferred.js'
+import { keyAfter } from '../../../src/base/bytes.js'
 import { ClosedError, MalformedFrameError, ProtocolVersionError, StoreCorruptError, StorePoisonedError } from '../../../src/errors.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
@@ -9,7 +10,7 @@ import { RowCache } from '../../../src/machine/kv/rows/row-cache.js'
 import { KvKeys } from '../../../src/machine/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
 import { bytes, collect, gated, diskStore, random, settled, text } from '../../storage/support.js'
-import { contents, entry, kvDelete, kvPut, ManualTimers, metaAt, noop, pieces, randomLog, stateOf } from '../support.js'
+import { contents, entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, noop, pieces, randomLog, stateOf } from '../support.js'
 import type { KvMachineOptions } from '../../../src/machine/kv/kv-machine.js'
 import type { Entry } from '../../../src/raft/types.js'
 import type { OrderedStore } from '../../../src/storage/types.js'
@@ -296,21 +297,6 @@ describe.each([['memory', async () => new MemoryOrderedStore({ pageEntries: 3 })
     expect(await contents(machine)).toEqual([['a', '1'], ['d', 'new'], ['e', '1'], ['f', 'old'], ['h', 'old'], ['k', '1']])
   })
 
-  it('selects keys by prefix, also by one that ends with 0xff', async () => {
-    const machine = await open(await create())
-    const raw = [[1], [1, 0], [1, 0xff], [1, 0xff, 0xff, 3], [2], [0xff], [0xff, 0xff], [0xff, 0xff, 1]].map(key => Uint8Array.from(key))
-    await machine.apply(raw.map((key, i) => entry(i + 1, { type: 'put', key, value: bytes('v') })))
-    for (let flushed = 0; flushed < 2; flushed++) {
-      const find = async (...prefix: number[]): Promise<number[][]> => (await machine.keys(Uint8Array.from(prefix), { limit: 100 })).map(key => [...key])
-      expect(await find()).toEqual(raw.map(key => [...key]))
-      expect(await find(1)).toEqual([[1], [1, 0], [1, 0xff], [1, 0xff, 0xff, 3]])
-      expect(await find(1, 0xff)).toEqual([[1, 0xff], [1, 0xff, 0xff, 3]])
-      expect(await find(0xff)).toEqual([[0xff], [0xff, 0xff], [0xff, 0xff, 1]])
-      expect(await find(3)).toEqual([])
-      await machine.flush()
-    }
-  })
-
   it('returns pages of any size, with stored, pending and deleted rows', async () => {
     const seed = 42
     const next = random(seed)
@@ -328,29 +314,27 @@ describe.each([['memory', async () => new MemoryOrderedStore({ pageEntries: 3 })
       if (next() < 0.5) await machine.flush()
       const limit = 1 + Math.floor(next() * 9)
       const paged: string[] = []
-      for (let after: Uint8Array | undefined; ;) {
-        const page = await machine.keys(bytes('p/'), { limit, after })
-        expect(page.length).toBeLessThanOrEqual(limit)
-        paged.push(...names(page))
-        if (page.length < limit) break
-        after = page.at(-1)
+      for (let from = bytes('p/'); ;) {
+        const { rows, more } = await machine.rows({ from, to: bytes('p0'), limit })
+        expect(rows.length).toBeLessThanOrEqual(limit)
+        paged.push(...names(rows.map(({ key }) => key)))
+        if (!more) break
+        from = keyAfter(rows[rows.length - 1].key)
       }
       expect(paged, `seed ${seed}, round ${round}`).toEqual([...model].filter(key => key.startsWith('p/')).sort())
     }
-    expect(await machine.keys(bytes('p/'), { limit: 0 })).toEqual([])
-    expect(names(await machine.keys(bytes('p/'), { limit: 5, after: bytes('a') }))).toEqual([...model].filter(key => key.startsWith('p/')).sort().slice(0, 5))
-    expect(await machine.keys(bytes('p/'), { limit: 5, after: bytes('q') })).toEqual([])
+    expect((await machine.rows({ from: bytes('p/'), limit: 0 })).rows).toEqual([])
   })
 
   it('returns the state of one moment, despite later changes', async () => {
     const machine = await open(await create(), { flushRows: 1e6 })
     await machine.apply(fill(1, 200))
     await machine.flush()
-    const reading = machine.keys(new Uint8Array(0), { limit: 1000 })
+    const reading = keysIn(machine)
     await machine.apply(Array.from({ length: 200 }, (_, i) => entry(201 + i, kvDelete(`k${String(i + 1).padStart(4, '0')}`))))
     await machine.flush()
     expect(await reading).toHaveLength(200)
-    expect(await machine.keys(new Uint8Array(0), { limit: 1000 })).toEqual([])
+    expect(await keysIn(machine)).toEqual([])
   })
 })
 
@@ -508,7 +492,7 @@ describe('a restore of the KV', () => {
     const restore = await machine.prepareRestore(pieces(await stateOf(leader), 100), metaAt(30))
     await store.batch(restore.ops, { sync: true })
     const reads = Array.from({ length: 30 }, async (_, i) => await get(machine, `k${String(i + 1).padStart(4, '0')}`))
-    const listed = machine.keys(new Uint8Array(0), { limit: 100 })
+    const listed = keysIn(machine)
     await restore.commit()
     await machine.cleaned()
     for (const value of await Promise.all(reads)) expect(['old', 'new']).toContain(value)

@@ -23,7 +23,6 @@ import type { StateCheck } from '../rows/state-check.js'
 import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../../../storage/index.js'
 
 interface ScanOptions extends SpanRead {
-  readonly keysOnly?: boolean
   readonly withoutValues?: boolean
   /** Whether to look each cell up by its key, too. LevelDB uses other parts of its files for that than for a scan. */
   readonly probe?: boolean
@@ -235,7 +234,7 @@ export class KvTables {
 
   /** Like {@link scan}, with the cells in lists. Use it for large parts, because each step of an asynchronous iteration takes time. */
   async * pages ({ snapshot, layers }: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell[]> {
-    const { table, from, to, reverse, limit, keysOnly, withoutValues, probe } = options
+    const { table, from, to, reverse, limit, withoutValues, probe } = options
     const pending = pendingCells(layers, options)
     const prefix = this.#prefix(table)
     const range = { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
@@ -244,7 +243,7 @@ export class KvTables {
     let next = 0
     // Every pending cell may replace a stored one.
     const most = limit === undefined ? undefined : limit + pending.length
-    for await (const page of this.#store.range({ ...range, snapshot, reverse, keysOnly, limit: most })) {
+    for await (const page of this.#store.range({ ...range, snapshot, reverse, limit: most })) {
       const cells: NamedCell[] = []
       for (const [at, stored] of page) {
         const key = at.subarray(prefix.length)
@@ -252,7 +251,6 @@ export class KvTables {
         const name = cellName(table, key)
         while (next < pending.length && before(pending[next].name, name)) addUnlessDeleted(cells, pending[next++])
         if (next < pending.length && pending[next].name === name) addUnlessDeleted(cells, pending[next++])
-        else if (keysOnly === true) cells.push({ name, cell: keyOnlyCell(table, key) })
         else {
           const cell = this.decode(table, key, at, stored)
           if (probe === true) this.#checkFound(at, stored, await this.#store.get(at, { snapshot }))
@@ -330,12 +328,6 @@ function completeLists (changes: readonly KvChange[]): ChangeList[] {
 }
 
 const NOTHING = new Uint8Array(0)
-
-/** Returns a cell with nothing but its key. The other fields have no meaning. */
-function keyOnlyCell (table: Cell['table'], key: Uint8Array): Cell {
-  if (table !== 'row') return { table, key, value: NOTHING }
-  return { table, key, row: { key, value: NOTHING, createRevision: 0, modRevision: 0, version: 0, lease: 0 } }
-}
 
 /** Returns a row without its value. The key is copied, because a view of the page that was read would keep all its values in memory. */
 export function rowWithoutValue (row: KvRow): KvRow { return { ...row, key: row.key.slice(), value: NOTHING } }

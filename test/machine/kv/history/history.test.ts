@@ -5,7 +5,7 @@ import { decodeKvResult } from '../../../../src/machine/kv/definitions/kv-result
 import { KvKeys } from '../../../../src/machine/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
 import { bytes, collect, diskStore, random, text } from '../../../storage/support.js'
-import { entry, kvDelete, kvPut, ManualTimers, metaAt, pieces, randomLog, stateOf } from '../../support.js'
+import { entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, pieces, randomLog, stateOf } from '../../support.js'
 import type { KvMachineOptions } from '../../../../src/machine/kv/kv-machine.js'
 import type { KvChange, KvCommand, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../../../src/machine/types.js'
@@ -234,7 +234,7 @@ describe('applying', () => {
         then: [...keys.map(key => ({ type: 'put' as const, key, value: bytes('v') })), ...Array.from({ length: ranges }, (_, i) => ({ type: 'delete-range' as const, from: bytes(`r${i}`), to: bytes(`r${i}x`) }))],
         else: []
       })])
-      expect((await machine.keys(bytes('c'), { limit: 1_000 })).length).toBe(200)
+      expect((await keysIn(machine, 'c')).length).toBe(200)
       return store.reads
     }
     expect(await reads(32)).toBeLessThan(2 * await reads(2))
@@ -247,7 +247,7 @@ describe('applying', () => {
     const range = (from: string, limit?: number): TxnOp => ({ type: 'delete-range', from: bytes(from), to: bytes('l'), ...(limit === undefined ? {} : { limit }) })
     const [result] = await machine.apply([entry(2, { type: 'txn', compare: [], then: [kvDelete('k101'), kvPut('k1005', ''), range('k', 3), kvPut('k100', ''), range('k', 4), range('k150', 10), range('k140', 15)], else: [] })])
     expect(decodeKvResult(result)).toMatchObject({ ok: true, results: [{ deleted: 1 }, {}, { deleted: 3 }, {}, { deleted: 4 }, { deleted: 10 }, { deleted: 15 }] })
-    expect((await machine.keys(bytes('k'), { limit: 1_000 })).map(text)).toEqual([...Array.from({ length: 34 }, (_, i) => `k${106 + i}`), ...Array.from({ length: 35 }, (_, i) => `k${165 + i}`)])
+    expect((await keysIn(machine, 'k')).map(text)).toEqual([...Array.from({ length: 34 }, (_, i) => `k${106 + i}`), ...Array.from({ length: 35 }, (_, i) => `k${165 + i}`)])
   })
 
   it('sees earlier entries that are written to the store during a read', async () => {
@@ -310,7 +310,7 @@ describe('applying', () => {
       const whole = await machine.rows({ from: new Uint8Array(0), limit: 100 })
       expect(bare.rows).toEqual(whole.rows.map(row => ({ ...row, value: new Uint8Array(0) })))
       expect(bare.rows.every(({ version, modRevision }) => version === 1 && modRevision > 0)).toBe(true)
-      expect(await machine.keys(bytes('k'), { limit: 100 })).toEqual(whole.rows.map(({ key }) => key))
+      expect(await keysIn(machine, 'k')).toEqual(whole.rows.map(({ key }) => key))
       const small = await machine.rows({ from: bytes('k'), limit: 100, maxBytes: 9 })
       expect(small).toMatchObject({ more: true })
       expect(small.rows).toHaveLength(2)
@@ -327,8 +327,6 @@ describe('applying', () => {
       const rest = await machine.rows({ from: bytes('k4'), limit: 100, keysOnly: true })
       expect([...first.rows, ...rest.rows].map(({ key, modRevision }) => [text(key), modRevision])).toEqual(Array.from({ length: 8 }, (_, i) => [`k${i}`, i + 1]))
       expect(first.rows.every(({ key, value }) => key.buffer.byteLength < 100 && value.buffer.byteLength === 0)).toBe(true)
-      // A list of key names reads no values.
-      expect(await machine.keys(bytes('k'), { limit: 100 })).toHaveLength(10)
     }
   })
 })
