@@ -79,27 +79,29 @@ function toComparison (given: z.output<typeof comparison>): Comparison {
   // Only the given conditions, because an undefined one is refused.
   const all = { exists, version, createRevision, modRevision, lease, value }
   const conditions = Object.fromEntries(Object.entries(all).filter(([, wanted]) => wanted !== undefined))
-  return { key: openKey(requiredBytes(given, 'key')), ...conditions }
+  return { key: openKey(given, 'key'), ...conditions }
 }
 
-function toOperation (given: z.output<typeof operation>): TxnOperation {
-  if (given.type === 'push') return { type: 'push', queue: given.queue, ...toNewItem(given) }
-  if (given.type === 'ack') return given
-  if (given.type === 'scan' || given.type === 'count') {
-    const range = { prefix: openKey(requiredBytes(given, 'prefix')), limit: given.limit }
-    return given.type === 'scan' ? { type: 'scan', ...range, keysOnly: given.keysOnly } : { type: 'count', ...range }
-  }
-  if (given.type === 'deleteRange' || given.type === 'append') {
-    const prefix = openKey(requiredBytes(given, 'prefix'))
-    if (given.type === 'deleteRange') return { type: 'deleteRange', prefix, limit: given.limit }
-    return { type: 'append', prefix, value: requiredBytes(given, 'value'), lease: given.lease }
-  }
-  const key = openKey(requiredBytes(given, 'key'))
-  if (given.type === 'set') return { type: 'set', key, value: requiredBytes(given, 'value'), lease: given.lease, ttl: given.ttl }
-  return given.type === 'increment' ? { type: 'increment', key, by: given.by, ttl: given.ttl } : { type: given.type, key }
+type Given = z.output<typeof operation>
+
+/** Has every type of operation, so that the compiler reports one that HTTP lacks. */
+const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given, { type: T }>) => TxnOperation } = {
+  set: op => ({ type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl }),
+  increment: op => ({ type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl }),
+  scan: op => ({ type: 'scan', prefix: openKey(op, 'prefix'), limit: op.limit, keysOnly: op.keysOnly }),
+  count: op => ({ type: 'count', prefix: openKey(op, 'prefix'), limit: op.limit }),
+  push: op => ({ type: 'push', queue: op.queue, ...toNewItem(op) }),
+  ack: op => op,
+  delete: op => ({ type: 'delete', key: openKey(op, 'key') }),
+  get: op => ({ type: 'get', key: openKey(op, 'key') }),
+  deleteRange: op => ({ type: 'deleteRange', prefix: openKey(op, 'prefix'), limit: op.limit }),
+  append: op => ({ type: 'append', prefix: openKey(op, 'prefix'), value: requiredBytes(op, 'value'), lease: op.lease })
 }
 
-function openKey (bytes: Uint8Array): Uint8Array {
+const toOperation = (op: Given): TxnOperation => (CONVERTERS[op.type] as (op: Given) => TxnOperation)(op)
+
+const openKey: typeof requiredBytes = (fields, name) => {
+  const bytes = requiredBytes(fields, name)
   checkOpenKey(bytes)
   return bytes
 }
