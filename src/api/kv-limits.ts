@@ -14,7 +14,7 @@ import type { InNumbers } from '../base/values.js'
 
 type Limits = InNumbers<LimitOptions>
 
-/** Maximum size of the name of a queue, lock or topic, in bytes. */
+/** Maximum size of the name of a topic, in bytes. */
 const MAX_NAME = 255
 
 /** Maximum number of operations in a batch that has a ttl. Each can change four rows, and snapshots limit the changes of one revision. */
@@ -134,7 +134,7 @@ function checkNotOfClock (key: Uint8Array): void {
   throw new InvalidArgumentError('Keys that begin with "\\0clock/" hold the clock of the namespace, and cannot be written: use another key')
 }
 
-function checkValue (value: Uint8Array, limits: Limits): void { checkSize('The value', value, 'value', limits) }
+export function checkValue (value: Uint8Array, limits: Limits): void { checkSize('The value', value, 'value', limits) }
 
 /** Checks the name of a program's own topic, and returns it. */
 export function checkTopic (topic: unknown): string {
@@ -152,9 +152,7 @@ export function checkAnyTopic (topic: string): string {
   return topic
 }
 
-export function checkMessage (data: Uint8Array, limits: Limits): void { checkValue(data, limits) }
-
-/** Refuses an empty name and zero bytes, because the keys of two queues could then be the same. */
+/** Refuses an empty name and zero bytes, because the keys of two names could then be the same. */
 function checkName (name: string): void {
   const bytes = Buffer.byteLength(name)
   if (bytes === 0 || bytes > MAX_NAME || name.includes('\0')) {

@@ -2,7 +2,7 @@ import { NoLeaderError, UnavailableError } from '../../errors.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { MAX_PAGE, PAGE } from '../handle/kv-operations.js'
 import { LeaseRights } from '../access/lease-rights.js'
-import { checkAnyTopic, checkMessage } from '../../api/kv-limits.js'
+import { checkAnyTopic, checkValue } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
@@ -130,7 +130,7 @@ export class MemberQueries {
     },
     publish: async (query, options, sender) => {
       checkAnyTopic(query.topic)
-      checkMessage(query.data, this.init.options.limits)
+      checkValue(query.data, this.init.options.limits)
       const saying = { data: new Uint8Array(query.data), publisher: sender?.by ?? this.init.node.self.toString() }
       return await this.#atLeader(query, 'a message', options, async () => {
         if (query.topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(query.data)

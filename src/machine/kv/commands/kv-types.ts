@@ -250,6 +250,9 @@ export type TxnOpResult =
   | { readonly type: 'get', readonly row: KvRow | undefined }
   | { readonly type: 'append', readonly key: Uint8Array }
 
+export type OpOf<T extends TxnOp['type']> = Extract<TxnOp, { type: T }>
+export type OutcomeOf<T extends TxnOpResult['type']> = Extract<TxnOpResult, { type: T }> | RefusalReason
+
 /** The id of an item that was pushed to a queue. */
 export interface QueueId { readonly queue: string, readonly id: Uint8Array }
 

@@ -93,8 +93,18 @@ export interface WrapperDefinition<C> extends CommandFacts<C, C> {
 
 export const noLeases = (): readonly number[] => []
 
-/** Returns the readers of some codecs, with the tag as the index. */
-export function readersByTag<T> (codecs: ReadonlyArray<Pick<Codec<T>, 'read'>>): ReadonlyArray<((input: Input) => T) | undefined> {
+/** The functions that read values, with the tag as the index. */
+export type Readers<T> = ReadonlyArray<((input: Input) => T) | undefined>
+
+/** Reads a tag and what follows it. `unknown` describes a tag that has no reader. */
+export function readTagged<T> (input: Input, readers: Readers<T>, unknown: (tag: number) => string): T {
+  const tag = input.byte()
+  const read = readers[tag]
+  if (read === undefined) throw input.fail(unknown(tag))
+  return read(input)
+}
+
+export function readersByTag<T> (codecs: ReadonlyArray<Pick<Codec<T>, 'read'>>): Readers<T> {
   const readers = new Array<((input: Input) => T) | undefined>(256).fill(undefined)
   for (const [tag, read] of codecs.flatMap(codec => Object.entries(codec.read))) {
     if ((readers[Number(tag)] ??= read) !== read) throw new RangeError(`two definitions have the tag ${tag}`)

@@ -4,13 +4,14 @@ import { Input, Output } from '../commands/kv-bytes.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
 import { adoptQueueId } from '../rules/queue.js'
-import { runBatch, runTxn } from '../rules/txn.js'
+import { runSteps } from '../rules/steps.js'
+import { batchSteps, txnSteps } from '../rules/txn.js'
 import { deleteKey, written } from '../rules/write-row.js'
-import { factOf, noLeases, readersByTag } from './definition.js'
+import { factOf, noLeases, readersByTag, readTagged } from './definition.js'
 import { operationOf, OPERATIONS } from './operations.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
 import type { CommandContext, CommandOf, KvCommand, KvOp, KvResult, QueuePush, TxnCommand, TxnOp, View } from '../commands/kv-types.js'
-import type { CommandDefinition, Uses } from './definition.js'
+import type { CommandDefinition, Readers, Uses } from './definition.js'
 
 /** The tags of a put without a ttl, and of a delete. */
 export const PUT = 1
@@ -57,7 +58,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     uses: (uses, { ops }) => { uses.operations(ops, 'The batch') },
     write: (out, { ops }) => writeOps(out.byte(3), ops),
     read: { 3: input => ({ type: 'batch', ops: readOps(input, BATCH_READERS) }) },
-    run: (view, { ops }, context) => runBatch(view, ops, context)
+    run: (view, { ops }, context) => runSteps(view, batchSteps(view, ops, context))
   },
   // Both branches count, because it is known only later which one runs.
   txn: {
@@ -71,7 +72,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     },
     write: (out, txn) => writeTxn(out.byte(5), txn),
     read: { 5: readTxn },
-    run: (view, txn, context) => runTxn(view, txn, context, operationOf)
+    run: (view, txn, context) => runSteps(view, txnSteps(view, txn, context, operationOf))
   },
   // It obeys no quota, because it must not lose the data of the other group.
   import: {
@@ -120,13 +121,8 @@ function branchTakesSpace (ops: readonly TxnOp[]): boolean {
 
 const writeOps = (out: Output, ops: readonly TxnOp[]): Output => out.list(ops, op => { operationOf(op).write(out, op) })
 
-function readOps<T> (input: Input, readers: ReadonlyArray<((input: Input) => T) | undefined>, most?: number): T[] {
-  return input.list(LEAST_OP, () => {
-    const tag = input.byte()
-    const read = readers[tag]
-    if (read === undefined) throw input.fail(`operation ${tag} is unknown`)
-    return read(input)
-  }, most)
+function readOps<T> (input: Input, readers: Readers<T>, most?: number): T[] {
+  return input.list(LEAST_OP, () => readTagged(input, readers, tag => `operation ${tag} is unknown`), most)
 }
 
 function writeTxn (out: Output, txn: TxnCommand): Output {
@@ -152,7 +148,7 @@ function readPush (input: Input): QueuePush {
 
 function runImport (view: View, { txn, pushes, ids = [] }: CommandOf<'import'>, context: CommandContext): KvResult {
   // The entry's time is the time of the import, not of the original writes. A later merge must not take the values for new ones.
-  const done = runTxn(view, txn, { ...context, time: undefined }, operationOf)
+  const done = runSteps(view, txnSteps(view, txn, { ...context, time: undefined }, operationOf))
   if (!done.ok) return done
   const holds = done.type === 'txn' && done.succeeded
   for (const push of holds ? pushes : []) {

@@ -1,34 +1,56 @@
 import { CodecError, Reader, writeU64 } from '../../../base/codec.js'
 import { Input, Output } from '../commands/kv-bytes.js'
-import { readersByTag } from './definition.js'
+import { readersByTag, readTagged } from './definition.js'
 import { operationOf, OPERATIONS } from './operations.js'
-import type { KvResult, QueueItem, QuotaExcess, RefusalReason, TxnOpResult } from '../commands/kv-types.js'
+import type { KvAnswer, KvResult, QueueItem, QuotaExcess, RefusalReason, TxnOpResult } from '../commands/kv-types.js'
+import type { Codec } from './definition.js'
 
 export type { KvResult } from '../commands/kv-types.js'
 
 /**
- * Encoded results:
+ * Encoded results, besides those in `RESULTS`:
  *
  *   written  0, revision (8 bytes, big-endian)
  *   refused  1, reason. For `quota-exceeded` also: 1 for keys or 0 for bytes, limit, used, needed
- *   counted  2, revision, count
- *   txn      3, revision, 1 if the comparisons held or else 0, number of results, results (see operations.ts)
- *   pushed   4, revision, sequence, 1 if fresh or else 0
- *   taken    5, revision, number of items, items
- *   purged   32, revision, count, next
- *   taken    33, lease, revision, number of items, items: the items of an earlier copy of the take
  *
  * Results of sessions are part of the state, so all members must encode a result to the same bytes. That is why there is no text in it, and
  * why the number of a reason never changes.
  */
 const WRITTEN = 0
 const REFUSED = 1
-const COUNTED = 2
-const TXN = 3
-const PUSHED = 4
-const TAKEN = 5
-const PURGED = 32
-const TAKEN_BEFORE = 33
+
+const RESULTS: { readonly [T in Exclude<KvAnswer['type'], 'written'>]: Codec<Extract<KvAnswer, { type: T }>> } = {
+  counted: {
+    write: (out, { revision, count }) => out.byte(2).number(revision).number(count),
+    read: { 2: input => ({ ok: true, type: 'counted', revision: input.number(), count: input.number() }) }
+  },
+  txn: {
+    write: (out, { revision, succeeded, results }) => {
+      return out.byte(3).number(revision).flag(succeeded).list(results, one => { operationOf(one).result.write(out, one) })
+    },
+    read: { 3: input => ({ ok: true, type: 'txn', revision: input.number(), succeeded: input.flag(), results: readOpResults(input) }) }
+  },
+  pushed: {
+    write: (out, { revision, sequence, fresh }) => out.byte(4).number(revision).number(sequence).flag(fresh),
+    read: { 4: input => ({ ok: true, type: 'pushed', revision: input.number(), sequence: input.number(), fresh: input.flag() }) }
+  },
+  taken: {
+    write: (out, { lease, revision, items }) => {
+      return (lease === undefined ? out.byte(5) : out.byte(33).number(lease)).number(revision).list(items, item => { writeItem(out, item) })
+    },
+    read: {
+      5: input => ({ ok: true, type: 'taken', revision: input.number(), items: readItems(input) }),
+      33: input => ({ ok: true, type: 'taken', lease: input.number(), revision: input.number(), items: readItems(input) })
+    }
+  },
+  purged: {
+    write: (out, { revision, count, next }) => out.byte(32).number(revision).number(count).number(next),
+    read: { 32: input => ({ ok: true, type: 'purged', revision: input.number(), count: input.number(), next: input.number() }) }
+  }
+}
+
+const READERS = readersByTag<KvAnswer>(Object.values(RESULTS))
+const OP_READERS = readersByTag<TxnOpResult>(Object.values(OPERATIONS).map(({ result }) => result))
 
 /** The numbers of the reasons, from 1. Add new ones at the end. */
 const REASONS: readonly RefusalReason[] = [
@@ -63,19 +85,7 @@ function readExcess (bytes: Uint8Array): QuotaExcess {
 export function encodeKvResult (result: KvResult): Uint8Array {
   if (!result.ok) return result.excess === undefined ? encodeKvRefused(result.reason) : encodeExcess(result.excess)
   if (result.type === 'written') return encodeKvOk(result.revision)
-  const out = new Output()
-  switch (result.type) {
-    case 'counted': return out.byte(COUNTED).number(result.revision).number(result.count).finish()
-    case 'txn':
-      out.byte(TXN).number(result.revision).byte(result.succeeded ? 1 : 0)
-      return out.list(result.results, one => { operationOf(one).result.write(out, one) }).finish()
-    case 'pushed': return out.byte(PUSHED).number(result.revision).number(result.sequence).byte(result.fresh ? 1 : 0).finish()
-    case 'purged': return out.byte(PURGED).number(result.revision).number(result.count).number(result.next).finish()
-    case 'taken':
-      if (result.lease === undefined) out.byte(TAKEN)
-      else out.byte(TAKEN_BEFORE).number(result.lease)
-      return out.number(result.revision).list(result.items, item => { writeItem(out, item) }).finish()
-  }
+  return (RESULTS[result.type] as Codec<KvAnswer>).write(new Output(), result).finish()
 }
 
 /**
@@ -86,8 +96,10 @@ export function encodeKvResult (result: KvResult): Uint8Array {
 export function decodeKvResult (bytes: Uint8Array): KvResult {
   const kind = bytes[0]
   if (kind === undefined || kind === WRITTEN || kind === REFUSED) return readShort(bytes)
+  const read = READERS[kind]
+  if (read === undefined) throw new CodecError(`a result has the unknown type ${kind}`)
   const input = new Input(bytes.subarray(1), damaged)
-  const result = readLong(input, kind)
+  const result = read(input)
   input.end()
   return result
 }
@@ -106,24 +118,8 @@ function readShort (bytes: Uint8Array): KvResult {
   return { ok: false, reason }
 }
 
-function readLong (input: Input, kind: number): KvResult {
-  if (kind === PURGED) return { ok: true, type: 'purged', revision: input.number(), count: input.number(), next: input.number() }
-  if (kind === TAKEN_BEFORE) return { ok: true, type: 'taken', lease: input.number(), revision: input.number(), items: readItems(input) }
-  if (kind > TAKEN) throw new CodecError(`a result has the unknown type ${kind}`)
-  const revision = input.number()
-  if (kind === COUNTED) return { ok: true, type: 'counted', revision, count: input.number() }
-  if (kind === PUSHED) return { ok: true, type: 'pushed', revision, sequence: input.number(), fresh: input.flag() }
-  if (kind === TAKEN) return { ok: true, type: 'taken', revision, items: readItems(input) }
-  return { ok: true, type: 'txn', revision, succeeded: input.flag(), results: input.list(1, () => readOpResult(input)) }
-}
-
-const OP_RESULT_READERS = readersByTag<TxnOpResult>(Object.values(OPERATIONS).map(({ result }) => result))
-
-function readOpResult (input: Input): TxnOpResult {
-  const kind = input.byte()
-  const read = OP_RESULT_READERS[kind]
-  if (read === undefined) throw damaged(`the result of an operation has the unknown type ${kind}`)
-  return read(input)
+function readOpResults (input: Input): TxnOpResult[] {
+  return input.list(1, () => readTagged(input, OP_READERS, kind => `the result of an operation has the unknown type ${kind}`))
 }
 
 const LEAST_ITEM = 4

@@ -2,12 +2,12 @@ import { NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { readName } from '../commands/queue-codec.js'
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
+import { increment } from '../rules/increment.js'
 import { deleteKey } from '../rules/write-row.js'
 import type { Input } from '../commands/kv-bytes.js'
-import type { TxnOp, TxnOpResult } from '../commands/kv-types.js'
+import type { OpOf, TxnOp, TxnOpResult } from '../commands/kv-types.js'
 import type { Codec, OperationDefinition } from './definition.js'
 
-type Op<T> = Extract<TxnOp, { type: T }>
 type Result<T> = Extract<TxnOpResult, { type: T extends 'delete-range' ? 'delete' : T }>
 
 const NO_ID = new Uint8Array(0)
@@ -18,7 +18,7 @@ const DELETED: Codec<Result<'delete'>> = {
 }
 
 /** The operations of a transaction. A batch can have `put` and `delete`. Operations and their results each have tags of their own. */
-export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op<T>, Result<T>> } = {
+export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<OpOf<T>, Result<T>> } = {
   put: {
     set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.kvCommands,
     needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: true,
@@ -83,7 +83,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     },
     read: { 10: input => ({ type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }) },
     result: { write: (out, sum) => out.byte(10).signed(sum.value), read: { 10: input => ({ type: 'increment', value: input.signed() }) } },
-    run: (txn, op) => txn.increment(op)
+    run: increment
   },
   scan: {
     set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false,
@@ -140,7 +140,7 @@ export function operationOf ({ type }: TxnOp | TxnOpResult): OperationDefinition
   return OPERATIONS[type] as OperationDefinition<TxnOp, TxnOpResult>
 }
 
-function readPush (input: Input, isDated: boolean): Op<'push'> {
+function readPush (input: Input, isDated: boolean): OpOf<'push'> {
   const [queue, priority, time, id] = [readName(input), input.number(), input.number(), input.bytes()]
   if (isDated && (time === 0 || time > MAX_TIME)) throw input.fail(`the date of an item is ${time}`)
   const wait = isDated ? { delay: 0, at: time } : { delay: time }

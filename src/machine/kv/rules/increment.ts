@@ -2,7 +2,8 @@ import { utf8Bytes } from '../../../base/bytes.js'
 import { dueIn } from './clock.js'
 import { dueTimeOf, setDueTime } from './expiry.js'
 import { putKey } from './write-row.js'
-import type { CommandContext, RefusalReason, TxnOp, TxnOpResult, View } from '../commands/kv-types.js'
+import type { OpOf, OutcomeOf } from '../commands/kv-types.js'
+import type { TxnRun } from './txn.js'
 
 /** An integer as `String` and JSON write it. */
 const INTEGER = /^(?:0|-?[1-9]\d*)$/
@@ -10,9 +11,9 @@ const INTEGER = /^(?:0|-?[1-9]\d*)$/
 const MAX_DIGITS = 64
 
 /** Adds to the decimal integer in a key. A missing key counts as 0. The key keeps its lease or its expiry. */
-export function increment (
-  view: View, { key, by, ttl }: Extract<TxnOp, { type: 'increment' }>, context: CommandContext
-): Extract<TxnOpResult, { type: 'increment' }> | RefusalReason {
+export function increment (txn: TxnRun, { key, by, ttl }: OpOf<'increment'>): OutcomeOf<'increment'> {
+  const { view, context } = txn
+  txn.hasKeptExpiry = true
   if (ttl !== undefined && context.stamp === undefined) return 'malformed'
   const row = view.row(key)
   const text = row === undefined ? '0' : row.value.length > MAX_DIGITS ? '' : String.fromCharCode(...row.value)

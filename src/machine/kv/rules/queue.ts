@@ -11,9 +11,7 @@ import {
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
 import { deleteKey } from './write-row.js'
-import type {
-  CommandContext, CommandOf, KvResult, KvRow, QueueId, QueueOp, RefusalReason, TxnOp, TxnOpResult, View
-} from '../commands/kv-types.js'
+import type { CommandContext, CommandOf, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, View } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { StoredItem } from './queue-rows.js'
@@ -52,11 +50,11 @@ export class QueueOperations {
     }
   }
 
-  ack ({ queue, lease, sequence }: Extract<QueueOp, { type: 'ack' }>): Extract<TxnOpResult, { type: 'ack' }> | RefusalReason {
+  ack ({ queue, lease, sequence }: OpOf<'ack'>): OutcomeOf<'ack'> {
     return this.#open(queue).settle(lease, [sequence], 'done').ok ? { type: 'ack' } : 'not-held'
   }
 
-  push (op: Extract<QueueOp, { type: 'push' }>): Extract<TxnOpResult, { type: 'push' }> | RefusalReason {
+  push (op: OpOf<'push'>): OutcomeOf<'push'> {
     const queue = this.#open(op.queue)
     if ((op.id?.length ?? 0) > MAX_QUEUE_ID || op.priority > MAX_QUEUE_PRIORITY || op.delay > MAX_QUEUE_DELAY) return 'malformed'
     this.#pushes.set(op.queue, (this.#pushes.get(op.queue) ?? 0) + 1)

@@ -4,12 +4,11 @@ import { u64 } from '../../../base/codec.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
-import { increment } from './increment.js'
 import { QueueOperations } from './queue.js'
-import { pausesBefore, runSteps } from './steps.js'
+import { pausesBefore } from './steps.js'
 import { deleteKey, dropRow, putKey } from './write-row.js'
 import type {
-  CommandContext, Compare, KvOp, KvResult, KvRow, RefusalReason, Steps, TxnCommand, TxnOp, TxnOpResult, View
+  CommandContext, Compare, KvOp, KvResult, KvRow, OpOf, OutcomeOf, RefusalReason, Steps, TxnCommand, TxnOp, TxnOpResult, View
 } from '../commands/kv-types.js'
 
 /** A transaction with more operations than these is too costly to run twice. */
@@ -19,11 +18,7 @@ const FEW_OPS = 100
  * Runs operations in order. Each sees the changes of those before it. If one is refused, all are: the caller then undoes the changes (see
  * {@link View.attempt}).
  */
-export function runBatch (view: View, ops: readonly KvOp[], context: CommandContext): KvResult {
-  return runSteps(view, batchSteps(view, ops, context))
-}
-
-function * batchSteps (view: View, ops: readonly KvOp[], context: CommandContext): Steps<KvResult> {
+export function * batchSteps (view: View, ops: readonly KvOp[], context: CommandContext): Steps<KvResult> {
   for (let i = 0; i < ops.length; i++) {
     if (pausesBefore(i, ops.length)) yield
     const op = ops[i]
@@ -38,18 +33,14 @@ function * batchSteps (view: View, ops: readonly KvOp[], context: CommandContext
 
 type RuleOf = (op: TxnOp) => { readonly run: (txn: TxnRun, op: TxnOp) => TxnOpResult | RefusalReason }
 
-/** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link runBatch}. */
-export function runTxn (view: View, txn: TxnCommand, context: CommandContext, ruleOf: RuleOf): KvResult {
-  return runSteps(view, txnSteps(view, txn, context, ruleOf))
-}
-
-function * txnSteps (view: View, { compare, then, else: otherwise }: TxnCommand, context: CommandContext, ruleOf: RuleOf): Steps<KvResult> {
-  loadRanges(view, then, context)
-  loadRanges(view, otherwise, context)
-  const succeeded = compare.every(one => matches(view, one))
+/** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link batchSteps}. */
+export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext, ruleOf: RuleOf): Steps<KvResult> {
+  loadRanges(view, txn.then, context)
+  loadRanges(view, txn.else, context)
+  const succeeded = txn.compare.every(one => matches(view, one))
   const run = new TxnRun(view, context)
   const results: TxnOpResult[] = []
-  const ops = succeeded ? then : otherwise
+  const ops = succeeded ? txn.then : txn.else
   if (ops.length > FEW_OPS) new QueueOperations(view, context).load(ops)
   for (const op of ops) {
     if (pausesBefore(results.length, ops.length)) yield
@@ -79,7 +70,7 @@ function loadRanges (view: View, ops: readonly TxnOp[], context: CommandContext)
   }
 }
 
-type RangeOp = Extract<TxnOp, { type: 'delete-range' | 'scan' | 'count' }>
+type RangeOp = OpOf<'delete-range' | 'scan' | 'count'>
 
 /** Returns the first rows of a range. They may lack their values. A deletion leaves out the rows of the clock, or no ttl would end. */
 function rowsOf (view: View, op: RangeOp, limit: number, context: CommandContext): KvRow[] {
@@ -106,9 +97,6 @@ function matches (view: View, compare: Compare): boolean {
 
 const NO_VALUE = new Uint8Array(0)
 
-type Op<T> = Extract<TxnOp, { type: T }>
-type Outcome<T> = Extract<TxnOpResult, { type: T }> | RefusalReason
-
 /** The rules of the operations that share a limit or a state within one transaction. */
 export class TxnRun {
   /** Position of the running operation in its list. */
@@ -126,22 +114,17 @@ export class TxnRun {
 
   finish (): void { this.#queues?.finish() }
 
-  increment (op: Op<'increment'>): Outcome<'increment'> {
-    this.hasKeptExpiry = true
-    return increment(this.view, op, this.context)
-  }
-
-  count (op: Op<'count'>): Outcome<'count'> {
+  count (op: OpOf<'count'>): OutcomeOf<'count'> {
     const rows = this.#range(op)
     return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
   }
 
-  append ({ prefix, value, lease }: Op<'append'>): Outcome<'append'> {
+  append ({ prefix, value, lease }: OpOf<'append'>): OutcomeOf<'append'> {
     const key = concat(prefix, u64(this.context.revision), Uint8Array.of(this.place >>> 8, this.place & 0xff))
     return putKey(this.view, { key, value, lease }, this.context) ?? { type: 'append', key }
   }
 
-  put (op: Op<'put'>): Outcome<'put'> {
+  put (op: OpOf<'put'>): OutcomeOf<'put'> {
     const refusal = runPut(this.view, op, this.context)
     if (this.hasKeptExpiry && op.ttl === undefined) setDueTime(this.view, op.key, undefined, this.context)
     return refusal ?? { type: 'put' }
@@ -151,7 +134,7 @@ export class TxnRun {
    * Limits the bytes that a transaction reads. Every member keeps the result in memory, so reading one large value ten thousand times would
    * stop them all, and again at each replay.
    */
-  get ({ key, withoutValue }: Op<'get'>): Outcome<'get'> {
+  get ({ key, withoutValue }: OpOf<'get'>): OutcomeOf<'get'> {
     const found = this.view.row(key)
     const row = found !== undefined && withoutValue === true ? { ...found, value: NO_VALUE } : found
     const first = this.#read === 0
@@ -159,7 +142,7 @@ export class TxnRun {
     return this.#read > MAX_TXN_READ && !first ? 'too-large' : { type: 'get', row }
   }
 
-  deleteRange (op: Op<'delete-range'>): Outcome<'delete'> {
+  deleteRange (op: OpOf<'delete-range'>): OutcomeOf<'delete'> {
     const rows = this.#range(op)
     if (typeof rows === 'string') return rows
     for (const { key, lease } of rows) dropRow(this.view, key, lease)
@@ -167,7 +150,7 @@ export class TxnRun {
   }
 
   /** Reads the values one by one, because those of a whole range may not fit into memory. */
-  scan (op: Op<'scan'>): Outcome<'scan'> {
+  scan (op: OpOf<'scan'>): OutcomeOf<'scan'> {
     const found = this.#range(op, 1)
     if (typeof found === 'string') return found
     const rows: KvRow[] = []
