@@ -82,6 +82,7 @@ export interface CommandDefinition<C, Read = C> extends CommandFacts<C, Read> {
   readonly obeysQuota: boolean | ((command: C, view: View) => boolean)
   /** The rule checks first and changes afterwards. So a refusal has nothing to undo, which saves a `View.attempt`. */
   readonly checksFirst?: true
+  readonly runInner?: never
   readonly run: (view: View, command: C, context: CommandContext) => KvResult
 }
 

@@ -73,7 +73,8 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
 const READERS = readersByTag<KvCommand>(Object.values(COMMANDS))
 
 function definitionOf ({ type }: KvCommand): CommandDefinition<KvCommand> | WrapperDefinition<KvCommand> {
-  return COMMANDS[type] as CommandDefinition<KvCommand> | WrapperDefinition<KvCommand>
+  // A put is the most frequent command, and a fixed name is found faster.
+  return (type === 'put' ? COMMANDS.put : COMMANDS[type]) as CommandDefinition<KvCommand> | WrapperDefinition<KvCommand>
 }
 
 // definition.ts explains these facts. Each lookup throws KvCommandError if the command contains one that cannot be decoded.
@@ -146,7 +147,7 @@ export function runEncoded (view: View, bytes: Uint8Array, context: CommandConte
 /** Like {@link runEncoded}, for a decoded command. */
 export function runAndEncode (view: View, command: KvCommand, context: CommandContext): Uint8Array {
   const definition = definitionOf(command)
-  if ('runInner' in definition) return definition.runInner(view, command, context)
+  if (definition.runInner !== undefined) return definition.runInner(view, command, context)
   const before = view.writes
   const result = (view.hasQuota ? runWithQuota : runRule)(view, definition, command, context)
   return encodeKvResult(view.writes === before && result.ok ? { ...result, revision: view.revision } : result)
