@@ -1,5 +1,5 @@
 import type { Output } from './output.js'
-import type { ReachedNode } from './reach.js'
+import type { ReachedNode } from './reached-node.js'
 import type { Client } from '../api/api.js'
 
 /** An option of a command. `value` names its value in the help: `MS` makes it a duration. `least` is the minimum of a number. */

@@ -4,12 +4,7 @@ import { silentLog } from '../base/log.js'
 import { InvalidArgumentError } from '../errors.js'
 import { resolveClientOptions } from '../api/options.js'
 import { Client } from '../node/client/client.js'
-import type { CommandPort } from '../node/protocol/requests.js'
-import type { ClientInit } from './reach.js'
-import type { PeerId } from '@libp2p/interface'
-
-/** A node that takes all requests of a client, and forwards them as needed. `label` names it in errors. */
-export interface OneNode { readonly peerId: PeerId, readonly port: CommandPort, readonly label: string }
+import type { ClientInit, OneNode } from './reached-node.js'
 
 /** Returns a client that sends all its requests to one node. */
 export function oneNodeClient ({ peerId, port, label }: OneNode, namespace: string, { encryptionKey, timeoutMs }: ClientInit): Client {

@@ -3,7 +3,7 @@ import { peerTimeout } from '../node/protocol/requests.js'
 import { oneNodeClient } from './one-node-client.js'
 import type { Client } from '../api/api.js'
 import type { CommandPort } from '../node/protocol/requests.js'
-import type { ClientInit, ReachedNode } from './reach.js'
+import type { ClientInit, ReachedNode } from './reached-node.js'
 
 /**
  * Returns a client whose requests the node passes on with its own rights: to a name of its pool, or for the empty name, to the directory.

@@ -3,7 +3,7 @@ import { NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceEr
 import { waitUntil } from '../pool/wait.js'
 import type { WaitOptions } from '../pool/wait.js'
 import type { Outstanding, PoolQuestion } from '../wire/index.js'
-import type { ReachedNode } from './reach.js'
+import type { ReachedNode } from './reached-node.js'
 
 /** Longest wait for one answer, in ms. The node may have to ask thousands of groups. */
 export const ANSWER_MS = 10 * 60_000

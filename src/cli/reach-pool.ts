@@ -9,7 +9,7 @@ import { passedClient } from './passed-client.js'
 import type { Client } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PoolRestorer } from '../pool/restore/restorer.js'
-import type { ClientInit, ReachedNode } from './reach.js'
+import type { ClientInit, ReachedNode } from './reached-node.js'
 
 const POLL_MS = 100
 

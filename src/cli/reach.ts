@@ -1,36 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../base/async/clock.js'
 import { MAX_REQUEST_MS } from '../api/presets.js'
-import { UnavailableError } from '../errors.js'
 import { dataDirOf } from './data-dir.js'
-import type { Client, RaftNode } from '../api/api.js'
-import type { KeyRing } from '../crypto/index.js'
-import type { Request, Response } from '../wire/index.js'
+import { NotRunningError } from './reached-node.js'
 import type { Parsed } from './command.js'
-import type { OneNode } from './one-node-client.js'
 import type { Output } from './output.js'
-import type { PeerId } from '@libp2p/interface'
-
-export interface ClientInit { readonly encryptionKey: KeyRing | undefined, readonly timeoutMs: number, readonly signal: AbortSignal }
-
-/** A running node that serves the commands. */
-export interface ReachedNode extends AsyncDisposable {
-  readonly peerId: PeerId
-  /** Namespaces that the node has joined. Only known for a node on this machine. */
-  readonly namespaces?: readonly string[]
-  /** The way to the node for requests with its own rights. Undefined if the command is not its operator. */
-  readonly asOperator: OneNode | undefined
-  /** Returns false if the node is known to be in no pool of this name. */
-  mayBeIn: (pool: string) => boolean
-  /** @throws UnknownNamespaceError if the node does not host the namespace */
-  client: (namespace: string, init: ClientInit) => Promise<Client>
-  /** Returns a node of this process that is connected to the running one, to reach others in its mesh. It stops when this is disposed. */
-  guest: (init: ClientInit) => Promise<RaftNode>
-  /** Sends a request that is for the node itself, and not for one of its namespaces. */
-  ask: (
-    body: Pick<Request, 'compact' | 'poolQuestion' | 'safeToStop'>, options: { timeoutMs: number, signal: AbortSignal }
-  ) => Promise<Response>
-}
+import type { ReachedNode } from './reached-node.js'
 
 /** Default timeout of a request, in ms. */
 export const REQUEST_MS = 10_000
@@ -39,9 +14,6 @@ export const REQUEST_MS = 10_000
 export function requestTimeout (parsed: Parsed): number {
   return Math.min(Math.ceil(parsed.number('timeout') ?? REQUEST_MS), MAX_REQUEST_MS)
 }
-
-/** No node runs on the data directory now. */
-export class NotRunningError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
 /** Connects to the node of --peer, or else to that of --data. Only the first needs libp2p. */
 export async function reachNode (

@@ -4,7 +4,7 @@ import { checkNamespace, isNamespace } from '../api/validate.js'
 import { keyRing } from './key-file.js'
 import { reachNode, REQUEST_MS, requestTimeout } from './reach.js'
 import type { Command, Handler } from './command.js'
-import type { ReachedNode } from './reach.js'
+import type { ReachedNode } from './reached-node.js'
 
 interface ClientUse {
   /** The command takes --timeout as the time to wait for others, not as that of a request. */

@@ -5,7 +5,7 @@ import { reachNode, requestTimeout } from '../reach.js'
 import { reach, wholeNode } from '../shared-options.js'
 import type { CompactionState } from '../../wire/index.js'
 import type { Command, Parsed, RunContext } from '../command.js'
-import type { ReachedNode } from '../reach.js'
+import type { ReachedNode } from '../reached-node.js'
 
 const POLL_MS = 200
 

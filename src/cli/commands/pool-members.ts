@@ -9,7 +9,7 @@ import { ANSWER_MS, askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout } from '../reach.js'
 import { reach, wholeNode } from '../shared-options.js'
 import type { Command, Parsed, RunContext } from '../command.js'
-import type { ReachedNode } from '../reach.js'
+import type { ReachedNode } from '../reached-node.js'
 import type { WaitOptions } from '../../pool/wait.js'
 import type { Outstanding } from '../../wire/index.js'
 

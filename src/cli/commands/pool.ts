@@ -13,7 +13,7 @@ import type { PoolBackupProgress } from '../../api/backup.js'
 import type { PoolAdmin } from '../../pool/admin.js'
 import type { DrainProgress } from '../../pool/drain-progress.js'
 import type { Command, Parsed, RunContext } from '../command.js'
-import type { ReachedNode } from '../reach.js'
+import type { ReachedNode } from '../reached-node.js'
 
 interface PoolContext extends RunContext { readonly json: boolean, readonly node: ReachedNode, readonly directory: Client }
 type PoolHandler = (admin: PoolAdmin, parsed: Parsed, context: PoolContext) => Promise<number>
