@@ -1,12 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { describe } from '../base/arguments.js'
 import { COMMAND_SET, commandSetOf } from '../base/command-set.js'
-import { BackupError, EncryptionKeyError } from '../errors.js'
+import { BackupError, EncryptionKeyError, messageOf } from '../errors.js'
 import { concat, copyOf, equalBytes, hex } from '../base/bytes.js'
 import { openAt, sealAt, SealError } from '../crypto/index.js'
 import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
-import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
+import { decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
 import { u32 } from '../base/codec.js'
 import type { KeyRing } from '../crypto/index.js'
 
@@ -218,6 +218,11 @@ const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (val
 /** Returns the error for a backup whose checksums are right, but whose content no group can have had. */
 export function invalidBackup (problem: string, cause?: unknown): BackupError {
   return new BackupError(`The backup cannot be restored: ${problem}. Use a file that "raftmesh backup" has written`, { cause })
+}
+
+/** @throws BackupError if the chunk is not compressed data */
+export async function decompressChunk (chunk: Uint8Array): Promise<Uint8Array> {
+  return await decompress(chunk).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })
 }
 
 const foreign = (): BackupError => new BackupError('This is not a backup of raftmesh: name a file that "raftmesh backup" has written')

@@ -23,6 +23,9 @@ export const reach = {
   json: { type: 'boolean', help: 'print JSON' }
 } as const satisfies Record<string, OptionSpec>
 
+/** The option `--timeout` of a command that waits for a pool. */
+export const eachRequest = { ...reach.timeout, help: 'give up a single request after this many ms (default 10000)' } as const
+
 export const rights = {
   'token-file': {
     type: 'string',

@@ -1,7 +1,7 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
-import { isTokenPrincipal } from './tokens.js'
+import { isToken } from '../node/access/policy.js'
 import { expiryOf, principalOf, publicPartOf } from '../node/access/tokens.js'
 import type { Connection } from './connection.js'
 import type { ResolvedGatewayOptions } from './options.js'
@@ -135,7 +135,7 @@ export class Callers {
   /** Tokens are looked up by their hash, so the time that this takes reveals nothing about a token. */
   #isTokenValid (principal: string): boolean {
     const { clock, isGranted } = this.init
-    return isTokenPrincipal(principal) && expiryOf(principal) > clock.wall() && isGranted(principal)
+    return isToken(principal) && expiryOf(principal) > clock.wall() && isGranted(principal)
   }
 
   /** Returns the number of failed logins of an address. Throws HttpError if there are too many. */

@@ -1,4 +1,4 @@
-import { isTokenPrincipal } from './tokens.js'
+import { isToken } from '../node/access/policy.js'
 import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Cluster, Raft } from '../api/api.js'
@@ -92,9 +92,7 @@ export class ServedNamespaces {
   /** Returns the names of the namespaces in which a caller has any right, in no special order. */
   openTo (caller: { principal: string, isOperator: boolean }): string[] {
     this.refresh()
-    const names: string[] = []
-    for (const namespace of this.#served.keys()) if (this.isOpenTo(caller, namespace)) names.push(namespace)
-    return names
+    return [...this.#served.keys()].filter(namespace => this.isOpenTo(caller, namespace))
   }
 
   /** Returns whether a caller may change the members, the leader and the access tokens of a namespace. */
@@ -185,7 +183,7 @@ function tokensOf (cluster: Cluster): ReadonlyMap<string, boolean> {
   const tokens = new Map<string, boolean>()
   try {
     for (const { peer, role, prefix } of cluster.policy().roles) {
-      if (role === 'none' || !isTokenPrincipal(peer)) continue
+      if (role === 'none' || !isToken(peer)) continue
       tokens.set(peer, tokens.get(peer) === true || (role === 'admin' && prefix.byteLength === 0))
     }
   } catch {

@@ -19,7 +19,6 @@ export function createToken (label: string, expiresAt: Date): TokenInfo & { toke
   return { ...describeToken(principal), token, principal }
 }
 
-export const isTokenPrincipal = (principal: string): boolean => principal.startsWith(TOKEN_PREFIX)
 export const principalOfId = (id: string): string => `${TOKEN_PREFIX}${id}`
 
 export function describeToken (principal: string): TokenInfo {

@@ -1,7 +1,7 @@
 import { concat, hex } from '../../base/bytes.js'
-import { BackupError, messageOf } from '../../errors.js'
-import { ChunkTally, decompress, sha256 } from '../../storage/group/chunks.js'
-import { invalidBackup, MAX_HEADER, openBackup, parseHeader } from '../backup-file.js'
+import { BackupError } from '../../errors.js'
+import { ChunkTally, sha256 } from '../../storage/group/chunks.js'
+import { decompressChunk, invalidBackup, MAX_HEADER, openBackup, parseHeader } from '../backup-file.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BackupHeader } from '../backup-file.js'
 import type { BackupName } from './layout.js'
@@ -18,7 +18,7 @@ export async function verifyBackup (source: AsyncIterable<Uint8Array>, keys: Key
     let bytes = 0
     for await (const data of chunks) {
       tally.add({ hash: sha256(data), data })
-      bytes += (await decompress(data).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })).length
+      bytes += (await decompressChunk(data)).length
     }
     if (bytes !== manifest.bytes || tally.storedBytes !== manifest.storedBytes || hex(tally.digest()) !== manifest.digest) {
       throw invalidBackup('its chunks do not match its manifest')

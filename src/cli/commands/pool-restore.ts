@@ -2,7 +2,7 @@ import { checkNamespace } from '../../api/validate.js'
 import { keyRing } from '../key-file.js'
 import { errorText, toJson } from '../output.js'
 import { reachNode, requestTimeout } from '../reach.js'
-import { reach, rights } from '../shared-options.js'
+import { eachRequest, reach, rights } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import type { PoolAdopted, PoolAdoptOptions, PoolAdoptProgress, PoolRestoreResult } from '../../api/api.js'
 import type { PoolRestorer } from '../../pool/restore/restorer.js'
@@ -125,7 +125,7 @@ const adoptOptions = {
   },
   ...rights,
   ...reach,
-  timeout: { type: 'string', value: 'MS', least: 1, help: 'give up a single request after this many ms (default 10000)' }
+  timeout: eachRequest
 } as const satisfies Record<string, OptionSpec>
 
 export const poolRestoreCommands = {

@@ -6,7 +6,7 @@ import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
 import { askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, requestTimeout } from '../reach.js'
-import { reach } from '../shared-options.js'
+import { eachRequest, reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import type { Client, PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
 import type { PoolBackupProgress } from '../../api/backup.js'
@@ -158,9 +158,6 @@ async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, js
   if (last?.isMember !== true) return false
   return (await admin.status({ signal })).nodes.some(({ peer, name, state }) => (peer === given || name === given) && state === 'up')
 }
-
-/** The option `--timeout` of a command that waits for the pool. */
-const eachRequest = { type: 'string', value: 'MS', least: 1, help: 'give up a single request after this many ms (default 10000)' } as const
 
 export const poolCommands = {
   'pool ls': { positionals: ['POOL'], summary: 'list the namespaces of a pool with their nodes', options: reach, run: withPool(listNames) },

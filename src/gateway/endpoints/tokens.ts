@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { NotFoundError } from '../../errors.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { toBytesFields } from '../schemas.js'
-import { createToken, describeToken, isTokenPrincipal, principalOfId } from '../tokens.js'
+import { createToken, describeToken, principalOfId } from '../tokens.js'
+import { isToken } from '../../node/access/policy.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { checkName, ownPrefix } from '../../recipes/shared/names.js'
 import { roleEdit } from '../../node/access/policy-edits.js'
@@ -36,7 +37,7 @@ function prefixOf ({ prefix = '', queue, lock, log, config, cron }: z.output<typ
   return cron === true ? '\0cron/' : prefix
 }
 
-const tokensOf = ({ roles }: GroupPolicy): string[] => [...new Set(roles.map(({ peer }) => peer).filter(isTokenPrincipal))]
+const tokensOf = ({ roles }: GroupPolicy): string[] => [...new Set(roles.map(({ peer }) => peer).filter(isToken))]
 
 async function policyOf ({ cluster, client, signal }: NamespaceCall): Promise<GroupPolicy> {
   return cluster?.policy() ?? await client.policy({ signal })

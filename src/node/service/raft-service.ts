@@ -615,8 +615,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   stats (): NodeStats {
-    if (this.running === undefined) throw notRunning()
-    const { node, server, links, partial } = this.running
+    const { node, server, links, partial } = requireRunning(this.running)
     const [commands, linked] = [server.stats(), links.stats()]
     const relay = this.relays?.stats()
     return {
@@ -728,16 +727,16 @@ export async function whyNotStop (raft: Raft): Promise<Objection[]> {
   return await objectionsToStop({ pools: new NodePools(), clusters, isStarting: never, isLoading: never, hasFailed: never })
 }
 
+const nodeOf = (raft: Raft): NodeContext | undefined => raft instanceof RaftService ? raft.running?.node : undefined
+
 /** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
-export const isDiskStalled = (raft: Raft): boolean => raft instanceof RaftService && raft.running?.node.health?.isStalled === true
+export const isDiskStalled = (raft: Raft): boolean => nodeOf(raft)?.health?.isStalled === true
 
 /** Returns what the node of a raft service knows about disk space. */
-export const spaceOf = (raft: Raft): NodeSpace | undefined => raft instanceof RaftService ? raft.running?.node.space : undefined
+export const spaceOf = (raft: Raft): NodeSpace | undefined => nodeOf(raft)?.space
 
 /** Returns a signal that aborts when a `drain` has given the node's consumers and cron workers their time. */
-export const shutdownSignal = (raft: Raft): AbortSignal | undefined => {
-  return raft instanceof RaftService ? raft.running?.node.work?.overdue : undefined
-}
+export const shutdownSignal = (raft: Raft): AbortSignal | undefined => nodeOf(raft)?.work?.overdue
 
 /** @throws UnavailableError if the node does not run */
 export function partsOf (raft: Raft): ServiceParts {
@@ -752,24 +751,19 @@ export async function discardData (raft: Raft, namespace: string): Promise<void>
 }
 
 /** Returns the port through which a node's raft service sends requests. */
-export function commandPort (raft: Raft): CommandPort {
-  const port = raft instanceof RaftService ? raft.running?.node.port : undefined
-  if (port === undefined) throw notRunning()
-  return port
-}
+export function commandPort (raft: Raft): CommandPort { return requireRunning(nodeOf(raft)).port }
 
 /** Connects to a peer with the dialer of a node's raft service. */
 export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
-  const dialer = raft instanceof RaftService ? raft.running?.node.dialer : undefined
-  if (dialer === undefined) throw notRunning()
-  return await dialer.openConnection(...target)
+  return await requireRunning(nodeOf(raft)?.dialer).openConnection(...target)
 }
 
 /** Returns the targets of a node's scheduled backups. */
-export function backupTargetsOf (raft: Raft): BackupTargets {
-  const targets = raft instanceof RaftService ? raft.running?.node.backups : undefined
-  if (targets === undefined) throw notRunning()
-  return targets
+export function backupTargetsOf (raft: Raft): BackupTargets { return requireRunning(nodeOf(raft)?.backups) }
+
+function requireRunning<T> (part: T | undefined): T {
+  if (part === undefined) throw notRunning()
+  return part
 }
 
 /** HTTP clients get this message too, and they cannot start the node. */

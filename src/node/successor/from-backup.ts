@@ -1,9 +1,9 @@
 import { fromString } from 'uint8arrays/from-string'
-import { BackupError, MalformedFrameError, messageOf } from '../../errors.js'
+import { BackupError, MalformedFrameError } from '../../errors.js'
 import { isKvSnapshot } from '../../backup/backup.js'
-import { invalidBackup } from '../../backup/backup-file.js'
+import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../machine/index.js'
-import { decompress, sha256 } from '../../storage/group/chunks.js'
+import { sha256 } from '../../storage/group/chunks.js'
 import { CodecError } from '../../base/codec.js'
 import { firstConfiguration, POSITIONS, raiseEntry, startAbove } from './successor.js'
 import type { Founding } from './successor.js'
@@ -55,7 +55,7 @@ async function stage (
     for await (const data of chunks) {
       signal?.throwIfAborted()
       // Checked here, because the store would later report such a chunk as its own damage.
-      rawBytes += (await decompress(data).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })).length
+      rawBytes += (await decompressChunk(data)).length
       await staging.write({ seq: seq++, hash: sha256(data), data })
     }
     if (rawBytes !== bytes) throw invalidBackup(`its chunks have ${rawBytes} bytes, and its manifest says ${bytes}`)

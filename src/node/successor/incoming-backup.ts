@@ -1,9 +1,8 @@
-import { BackupError, MalformedFrameError, messageOf } from '../../errors.js'
-import { invalidBackup, openBackup } from '../../backup/backup-file.js'
+import { BackupError, MalformedFrameError } from '../../errors.js'
+import { decompressChunk, invalidBackup, openBackup } from '../../backup/backup-file.js'
 import { concat, prefixRange } from '../../base/bytes.js'
 import { decodeKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
 import { u32 } from '../../base/codec.js'
-import { decompress } from '../../storage/group/chunks.js'
 import { deleteRange, nodeKey } from '../../storage/index.js'
 import { decodePolicy } from '../access/policy.js'
 import type { OpenedBackup } from '../../backup/backup-file.js'
@@ -36,7 +35,7 @@ export class IncomingBackup {
     let bytes = 0
     const state = async function * (): AsyncGenerator<Uint8Array> {
       for await (const chunk of chunks) {
-        const raw = await decompress(chunk).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })
+        const raw = await decompressChunk(chunk)
         bytes += raw.length
         yield raw
       }
