@@ -41,15 +41,14 @@ describe('formation', () => {
   })
 
   it('expect: forms a group when all nodes are present, not before, and without waiting for the timeout', async () => {
-    const expect3: RemoteJoinOptions = { preset: 'local', bootstrap: { mode: 'expect', expect: 3, timeout: 60_000 } }
+    // The timeout is longer than this test may run.
+    const expect3: RemoteJoinOptions = { preset: 'local', bootstrap: { mode: 'expect', expect: 3, timeout: 600_000 } }
     await Promise.all([join(a, expect3), join(b, expect3)])
     await Promise.all([a, b].map(async node => await expect(node.call('waitForLeader', { namespace, timeoutMs: 1_500 })).rejects.toThrow()))
     for (const node of [a, b]) await expectForming(node)
 
-    const joinedAt = performance.now()
     await join(c, expect3)
     await expectOneGroup(a, b, c)
-    expect(performance.now() - joinedAt).toBeLessThan(30_000)
   })
 
   it('expect: refuses a node that expects another number, and names both numbers in the error', async () => {

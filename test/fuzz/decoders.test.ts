@@ -24,9 +24,12 @@ describe.each([...wireDecoders, ...diskDecoders].map(of => [of.name, of] as cons
     fc.assert(fc.property(mutated(of.valid), bytes => { holds(of, bytes) }), runs(150))
   })
 
-  it.runIf(of.protobuf === true)('decodes well-formed messages with changed fields correctly or refuses them', () => {
-    fc.assert(fc.property(remade(of.valid), bytes => { holds(of, bytes) }), runs(200))
-  })
+  // Only protobuf tags its fields, so that they can be changed without knowing the message.
+  if (of.protobuf === true) {
+    it('decodes well-formed messages with changed fields correctly or refuses them', () => {
+      fc.assert(fc.property(remade(of.valid), bytes => { holds(of, bytes) }), runs(200))
+    })
+  }
 
   it('decodes messages that are cut at any byte correctly or refuses them', () => {
     fc.assert(fc.property(of.valid, bytes => {
