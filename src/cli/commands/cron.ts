@@ -17,8 +17,9 @@ import type { Command, OptionSpec, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
+type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
 
-export async function addJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+export const addJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals
   const { delivery, ...options } = optionsOf(parsed)
   // There is no default, because neither kind of delivery is safe for all jobs.
@@ -33,7 +34,7 @@ export async function addJob (client: Recipes, parsed: Parsed, { signal, output,
 }
 
 /** Changes only the options that were given. */
-export async function updateJob (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+export const updateJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals
   const isScheduled = ['schedule', 'every', 'at'].some(option => parsed.text(option) !== undefined)
   const removable = Object.keys(cronOptions).filter(flag => !['schedule', 'every', 'at', 'delivery'].includes(flag))
@@ -60,15 +61,13 @@ function optionsOf (parsed: Parsed, unset: readonly string[] = []): Changes<Remo
   }
 }
 
-async function removeJob (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+const removeJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   await client.cron.remove(name, { signal })
   output.out(json ? toJson({ removed: name }) : `removed ${name}`)
   return 0
 }
 
-export async function listJobs (client: Recipes, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+export const listJobs: RecipeHandler = async (client, _parsed, { signal, output, json }) => {
   const jobs = await client.cron.list({ signal })
   if (json) output.out(toJson(jobs.map(plain)))
   else if (jobs.length > 0) printLines(output, table([
@@ -81,7 +80,7 @@ export async function listJobs (client: Recipes, _parsed: Parsed, { signal, outp
   return 0
 }
 
-export async function jobHistory (client: Recipes, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+export const jobHistory: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals
   const limit = parsed.number('limit')
   const runs = await client.cron.history(name, { limit, signal })
@@ -98,25 +97,19 @@ export async function jobHistory (client: Recipes, parsed: Parsed, { signal, out
   return 0
 }
 
-async function pauseJob (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+const pauseJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const job = await client.cron.pause(name, { signal })
   output.out(json ? toJson(plain(job)) : `paused ${name}`)
   return 0
 }
 
-async function resumeJob (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+const resumeJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const job = await client.cron.resume(name, { signal })
   output.out(json ? toJson(plain(job)) : `resumed ${name}, next at ${time(job.next)}`)
   return 0
 }
 
-export async function rewindJob (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const rewindJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const job = await client.cron.rewind(name, { signal })
   output.out(json ? toJson(plain(job)) : `rewound ${name}, next at ${time(job.next)}`)
   if (!json && job.aheadBy !== undefined) {
@@ -125,9 +118,7 @@ export async function rewindJob (
   return 0
 }
 
-export async function triggerJob (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const triggerJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const run = await client.cron.trigger(name, { signal })
   output.out(json ? toJson(run) : `triggered ${name}, as the run of ${time(run.tick)}`)
   return 0
@@ -137,7 +128,7 @@ export async function triggerJob (
  * Subscribes to a job and runs a command for each run. The run succeeds if the command ends with 0. After a stop signal, no more runs are
  * taken, and the current ones continue to their end.
  */
-async function runJob (client: Recipes, parsed: Parsed, { signal, output }: Context): Promise<number> {
+const runJob: RecipeHandler = async (client, parsed, { signal, output }) => {
   const [, name = ''] = parsed.positionals
   // `signal` only aborts the start of the subscription. Later it must not abort current runs.
   using beginning = new LinkedSignal([signal])

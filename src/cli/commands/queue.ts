@@ -19,6 +19,7 @@ import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
+type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
 
 const STATES: readonly QueueState[] = ['ready', 'delayed', 'taken', 'dead']
 const LIMIT_HELP = {
@@ -43,9 +44,7 @@ export async function pushItem (
   return 0
 }
 
-export async function pushItems (
-  client: Recipes, { positionals: [, name = '', file = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const pushItems: RecipeHandler = async (client, { positionals: [, name = '', file = ''] }, { signal, output, json }) => {
   const pushed = await client.queue(name).pushMany(parseItems(await readTextOrInput(file, 'the items', JSON_FILE.bytes)), { signal })
   if (json) output.out(toJson(pushed))
   else printLines(output, pushed.map(pushedText))
@@ -81,9 +80,7 @@ export async function listItems (
   return 0
 }
 
-export async function peekItems (
-  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const peekItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const options = { limit: parsed.number('limit'), signal }
   const queue = client.queue(name)
   const items = parsed.flag('dead') ? await queue.deadLetters.list(options) : await queue.peek(options)
@@ -95,9 +92,7 @@ export async function peekItems (
   return 0
 }
 
-export async function queueLength (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const queueLength: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const counts = await client.queue(name).counts({ signal })
   const { ready, taken, dead, delayed, paused } = counts
   const more = `${delayed > 0 ? `, ${delayed} delayed` : ''}${paused ? ', paused' : ''}`
@@ -114,9 +109,7 @@ export const switchQueue = (action: 'pause' | 'resume') => async (
 }
 
 /** Changes the limits that are given, and prints all. */
-export async function limitQueue (
-  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const limitQueue: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const queue = client.queue(name)
   const unset = unsetOptions(parsed, CONSUMER_LIMITS.names)
   const changes = CONSUMER_LIMITS.map((_, name) => unset.includes(name) ? null : parsed.number(name))
@@ -130,9 +123,7 @@ export async function limitQueue (
   return 0
 }
 
-export async function removeItem (
-  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const removeItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const [id, sequence] = [parsed.text('id'), parsed.number('item')]
   const item = id ?? sequence
   if (item === undefined || (id !== undefined && sequence !== undefined)) {
@@ -145,26 +136,20 @@ export async function removeItem (
   return removed ? 0 : 1
 }
 
-export async function purgeItems (
-  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const purgeItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const states = parsed.list('state').map(state => toState(state, parsed.command))
   const deleted = await client.queue(name).purge({ states: states.length === 0 ? undefined : states, signal })
   output.out(json ? toJson({ deleted }) : `deleted ${itemsText(deleted)}`)
   return 0
 }
 
-export async function deleteQueue (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const deleteQueue: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const deleted = await client.queue(name).delete({ signal })
   output.out(json ? toJson({ deleted }) : `deleted queue ${name} with ${itemsText(deleted)}`)
   return 0
 }
 
-export async function retryItem (
-  client: Recipes, { positionals: [, name = '', item = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const retryItem: RecipeHandler = async (client, { positionals: [, name = '', item = ''] }, { signal, output, json }) => {
   const redriven = await client.queue(name).deadLetters.retry([parseNumber(item) ?? NaN], { signal })
   if (json) output.out(toJson({ redriven }))
   else if (redriven === 1) output.out(`item ${item} is ready again`)
@@ -173,17 +158,13 @@ export async function retryItem (
 }
 
 /** Returns dead letters to their places in the queue. */
-export async function redriveItems (
-  client: Recipes, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const redriveItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const redriven = await client.queue(name).deadLetters.redrive({ limit: parsed.number('limit'), signal })
   output.out(json ? toJson({ redriven }) : `${redriven} dead letter${redriven === 1 ? '' : 's'} redriven`)
   return 0
 }
 
-export async function discardItem (
-  client: Recipes, { positionals: [, name = '', item = ''] }: Parsed, { signal, output, json }: Context
-): Promise<number> {
+export const discardItem: RecipeHandler = async (client, { positionals: [, name = '', item = ''] }, { signal, output, json }) => {
   const removed = await client.queue(name).deadLetters.remove([parseNumber(item) ?? NaN], { signal })
   if (json) output.out(toJson({ removed }))
   else if (removed === 1) output.out(`item ${item} removed`)
@@ -195,9 +176,7 @@ export async function discardItem (
  * Runs a command for each item, with its value as standard input. The item is acknowledged if the command ends with 0. After a stop signal,
  * no more items are taken, and current commands continue to their end.
  */
-export async function runWorker (
-  client: Recipes, { positionals: [, name = ''], rest, ...parsed }: Parsed, { signal, output }: Context
-): Promise<number> {
+export const runWorker: RecipeHandler = async (client, { positionals: [, name = ''], rest, ...parsed }, { signal, output }) => {
   // Loaded here, because it needs the storage packages, and the help must start without them.
   const { FinalError } = await import('../../recipes/queue/queue-failures.js')
   const [delay, maxDelay, finalCode] = [parsed.number('retry'), parsed.number('max-retry'), parsed.number('final-code')]
