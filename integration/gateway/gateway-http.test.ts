@@ -1,33 +1,14 @@
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { serveHttp } from '../../src/gateway/index.js'
 import { HttpCaller } from '../support/http-caller.js'
-import { LocalNodes } from '../support/local-nodes.js'
-import type { Cluster, RaftNode } from '../../src/index.js'
-import type { HttpServer } from '../../src/gateway/index.js'
+import { cluster, http, node, SECRET, useOneGateway } from '../support/one-gateway.js'
 
 const NS = '/raft/http'
-const SECRET = 'the secret of the gateway in this test'
 const asEvents = { accept: 'text/event-stream' }
 
-let nodes: LocalNodes
-let node: RaftNode
-let cluster: Cluster
-let server: HttpServer
-const http = new HttpCaller(() => [server.url], SECRET)
-
-beforeAll(async () => {
-  nodes = await LocalNodes.start([])
-  node = await nodes.add('a')
-  cluster = await node.join(NS, { bootstrap: { mode: 'force' } })
-  await cluster.waitForLeader()
-  server = await serveHttp(node, { secret: SECRET })
-})
-afterAll(async () => {
-  await server.close()
-  await nodes[Symbol.asyncDispose]()
-})
+useOneGateway(NS)
 
 describe.each(['/v1/kv/', '/v1/config/shop/'])('conditions on %s', base => {
   let count = 0

@@ -1,20 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../../test/support/mesh.js'
-
-const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
+import { describe, expect, it } from 'vitest'
+import { mesh, options, useThreeNodes } from './three-nodes.js'
 
 describe('namespaces', () => {
-  let mesh: Mesh
-
-  beforeAll(async () => {
-    mesh = await Mesh.create({ prefix: 'raftmesh-namespaces-' })
-    await mesh.startAll(['a', 'b', 'c'])
-  })
-  afterAll(async () => { await mesh?.[Symbol.asyncDispose]() })
-  afterEach(async () => {
-    for (const node of mesh.nodes) await Promise.all((await node.call('namespaces', null)).map(async namespace => { await node.call('leave', { namespace }) }))
-  })
+  useThreeNodes()
 
   it('leaders are spread evenly, also after a restart, and an idle namespace answers without an election', { timeout: 90_000 }, async () => {
     const namespaces = Array.from({ length: 12 }, (_, i) => `/raft/idle/${i}`)

@@ -1,19 +1,8 @@
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { Mesh } from '../../../test/support/mesh.js'
-
-const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
+import { describe, expect, it } from 'vitest'
+import { mesh, options, useThreeNodes } from './three-nodes.js'
 
 describe('namespaces', () => {
-  let mesh: Mesh
-
-  beforeAll(async () => {
-    mesh = await Mesh.create({ prefix: 'raftmesh-namespaces-' })
-    await mesh.startAll(['a', 'b', 'c'])
-  })
-  afterAll(async () => { await mesh?.[Symbol.asyncDispose]() })
-  afterEach(async () => {
-    for (const node of mesh.nodes) await Promise.all((await node.call('namespaces', null)).map(async namespace => { await node.call('leave', { namespace }) }))
-  })
+  useThreeNodes()
 
   it.each([2, 20])('%i on the same three nodes have separate groups and separate data', async count => {
     const namespaces = Array.from({ length: count }, (_, i) => `/raft/many/${count}/${i}`)

@@ -1,26 +1,19 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Child } from '../../../test/support/child.js'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { programPath } from '../../../test/support/program.js'
 import { get, post } from '../../../examples/shared/request.js'
-import { RunningExample } from '../../../test/support/running-example.js'
+import { create, example, useConfigStore } from './running-config-store.js'
+import type { Stats } from './running-config-store.js'
 
-let example: RunningExample
-beforeAll(async () => {
-  example = new RunningExample('config-store')
-  await example.ready()
-}, 180_000)
-afterAll(async () => { await example.stop() })
+useConfigStore()
 
 const TOKEN = 'token-of-the-read-only-node'
 const AUTHORIZED = { Authorization: `Bearer ${TOKEN}` }
 
-interface Stats { state: string, leader: string, voter: boolean }
 interface Configs { configs: Array<{ key: string, content: string }> }
-
-const create = (key: string, content: string): object => ({ type: 'CREATE_CONFIG', key: `web-shop:${key}`, schemaId: 'text', content, updatedByUserId: 'test' })
 
 /** Runs a read-only node of the example's cluster in a process of its own. */
 async function startReadOnlyNode (directory: string): Promise<{ url: string, process: Child<object> }> {

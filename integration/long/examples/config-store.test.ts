@@ -1,19 +1,12 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { get } from '../../../examples/shared/request.js'
-import { RunningExample } from '../../../test/support/running-example.js'
 import { seconds } from '../../../examples/shared/settings.js'
 import { diff } from '../../../examples/config-store/diff.js'
 import { bootstrapOf } from '../../../examples/config-store/projects.js'
+import { create, example, useConfigStore } from './running-config-store.js'
+import type { Stats } from './running-config-store.js'
 
-let example: RunningExample
-beforeAll(async () => {
-  example = new RunningExample('config-store')
-  await example.ready()
-}, 180_000)
-afterAll(async () => { await example.stop() })
-
-interface Stats { state: string, leader: string, voter: boolean }
-const create = (key: string, content: string): object => ({ type: 'CREATE_CONFIG', key: `web-shop:${key}`, schemaId: 'text', content, updatedByUserId: 'test' })
+useConfigStore()
 
 describe('config-store', () => {
   it('refuses to overwrite a version that was not seen, and reloads a service', () => {

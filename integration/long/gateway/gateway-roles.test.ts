@@ -1,28 +1,14 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { endpoints } from '../../../src/gateway/endpoints/index.js'
-import { serveHttp } from '../../../src/gateway/index.js'
 import { createToken } from '../../../src/gateway/tokens.js'
-import { HttpCaller } from '../../support/http-caller.js'
-import { LocalNodes } from '../../support/local-nodes.js'
-import type { Cluster, RaftNode, Role } from '../../../src/index.js'
-import type { HttpServer } from '../../../src/gateway/index.js'
+import { cluster, http, node, SECRET, useOneGateway } from '../../support/one-gateway.js'
+import type { Role } from '../../../src/index.js'
 import type { Init } from '../../support/http-caller.js'
 
-const SECRET = 'the secret of the gateway in this test'
 const STRANGER = '12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq'
 
-let nodes: LocalNodes
-let node: RaftNode
-let cluster: Cluster
-let server: HttpServer
-const http = new HttpCaller(() => [server.url], SECRET)
-
+useOneGateway('/raft/roles', { preset: 'local' })
 beforeAll(async () => {
-  nodes = await LocalNodes.start(['a'])
-  node = nodes.all[0]
-  cluster = await node.join('/raft/roles', { preset: 'local', bootstrap: { mode: 'force' } })
-  await cluster.waitForLeader({ signal: AbortSignal.timeout(60_000) })
-  server = await serveHttp(node, { secret: SECRET })
   // The rule for everybody is for peers. It must give no token anything.
   await cluster.setRole('*', 'write')
   await cluster.set('bills/1', 'v')
@@ -30,10 +16,6 @@ beforeAll(async () => {
   await cluster.cron.add({ name: 'idle', schedule: '0 3 1 1 *', delivery: 'at-most-once', paused: true })
   await cluster.cron.add({ name: 'queued', schedule: '0 3 1 1 *', delivery: 'at-most-once', overlap: 'queue' })
   await cluster.cron.add({ name: 'yearly', schedule: '0 3 1 1 *', delivery: 'at-most-once' })
-})
-afterAll(async () => {
-  await server.close()
-  await nodes[Symbol.asyncDispose]()
 })
 
 /** The things that a role can name. `others` are their neighbours, such as the queue `mail/private`, and the lists of all names. */
