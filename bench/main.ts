@@ -8,6 +8,7 @@ import { join, relative } from 'node:path'
 import { Bench, TIMEOUTS } from './scenarios/bench.js'
 import { compareCallers } from './scenarios/callers.js'
 import { callersReport } from './scenarios/callers-report.js'
+import { compareColdStarts } from './scenarios/cold.js'
 import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
@@ -71,6 +72,8 @@ async function run (options: BenchOptions): Promise<void> {
   const queues = options.parts.includes('queues') ? await compareQueues(options, say) : []
   if (locks.length > 0) console.log(`\nLock and release per second, ${method}\n\n${recipeTable(locks)}`)
   if (queues.length > 0) console.log(`\nJobs of ${options.valueBytes} B pushed and done per second, ${method}\n\n${recipeTable(queues)}`)
+  const cold = options.parts.includes('cold') ? await compareColdStarts(options, say) : []
+  if (cold.length > 0) console.log(`\nWrites per second in the first ${options.seconds} s of a new group, ${method}\n\n${recipeTable(cold)}`)
   const distance = options.parts.includes('distance') ? await compareDistances(options, say) : []
   if (distance.length > 0) console.log(`\nLong distances, ${machine.cores} cores for everything\n\n${distanceReport(distance)}`)
 
@@ -90,9 +93,9 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    distance
+    cold, distance
   }
-  await writeFile(path, JSON.stringify(report, null, 2))
+  await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)
   for (const { name, path } of bench.profiles) {
     console.log(`\nCPU profile of ${name} (open ${relative(process.cwd(), path)} in a browser's developer tools): ${await summarise(path)}`)

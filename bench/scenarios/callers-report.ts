@@ -23,9 +23,11 @@ export function callersReport (results: readonly CallerResult[]): string {
     'Latency in ms and peak memory of the largest member. The fixed rate is half the maximum of the slowest system of the row, and its\n' +
     'latency counts from the planned start. For HTTP, wrk measures the maximum, and a Go program the fixed rate.',
     bySystem(
-      ['maximum /s', 'p50', 'p99', 'fixed rate /s', 'p50', 'p99', 'resident MB', 'without files', 'failed'],
-      ({ maximum, paced, peakRss, peak, errors }, { rate }) =>
-        [maximum.perSecond, maximum.p50, maximum.p99, paced && rate, paced?.p50, paced?.p99, peakRss / 1e6, peak / 1e6, countErrors(errors)]
+      ['maximum /s', 'p50', 'p99', 'CPU µs each', 'fixed rate /s', 'p50', 'p99', 'resident MB', 'without files', 'failed'],
+      ({ maximum, paced, peakRss, peak, errors }, { rate }) => [
+        maximum.perSecond, maximum.p50, maximum.p99, maximum.cpuMicros, paced && rate, paced?.p50, paced?.p99, peakRss / 1e6, peak / 1e6,
+        countErrors(errors)
+      ]
     ),
     'Delay of the event loop of the leader, in ms',
     bySystem(

@@ -17,6 +17,8 @@ import type { BenchOptions } from '../support/options.js'
 export interface CallerRun extends Measurement {
   /** Delay of the leader's event loop. Undefined for etcd. */
   readonly loopDelay: LoopDelay | undefined
+  /** CPU time of all members for each request, in µs. */
+  readonly cpuMicros: number
   /** Peak resident memory of the largest member, in bytes. */
   readonly peakRss: number
   /** The same without the pages of files. */
@@ -77,10 +79,12 @@ const SETTLE_MS = 200
 const REST_MS = 300
 
 export async function compareCallers (options: BenchOptions, say: Say): Promise<CallerResult[]> {
-  const loads = hasWrk() ? LOADS : LOADS.filter(({ http }) => http !== true)
-  if (loads !== LOADS) say('no rows for HTTP: install wrk, for example with "apt install wrk" or "brew install wrk"')
+  const wanted = LOADS.filter(({ name }) => options.loads.test(name))
+  const loads = hasWrk() ? wanted : wanted.filter(({ http }) => http !== true)
+  if (loads.length === 0) return []
+  if (loads.length < wanted.length) say('no rows for HTTP: install wrk, for example with "apt install wrk" or "brew install wrk"')
   await using programs = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
-  const httpProgram = loads === LOADS ? buildHttpLoad(say) : undefined
+  const httpProgram = loads.some(({ http }) => http) ? buildHttpLoad(say) : undefined
   const etcdPrograms = options.peers.includes('etcd') ? findEtcd(say) : undefined
   say('starting three members of each system')
   await using paced = httpProgram === undefined ? undefined : new GoProgram('HTTP load', httpProgram)
@@ -148,5 +152,6 @@ async function observe ({ system, watchLoop }: Contestant, measure: () => Promis
   const loopDelay = await endLoop?.()
   const usage = Object.values(await endUsage())
   const largest = (kind: 'peak' | 'peakRss'): number => Math.max(...usage.map(each => each[kind]))
-  return { ...measurement, loopDelay, peakRss: largest('peakRss'), peak: largest('peak') }
+  const cpuMicros = 1e6 * usage.reduce((cores, { cpu }) => cores + cpu, 0) / measurement.perSecond
+  return { ...measurement, loopDelay, cpuMicros, peakRss: largest('peakRss'), peak: largest('peak') }
 }

@@ -1,11 +1,13 @@
 /** Compares locks with etcd's, and queues with BullMQ's. raftmesh has three members, and its load goes through a `Client`. */
 import { createRequire } from 'node:module'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { Child } from '../../test/support/child.js'
+import { programPath } from '../../test/support/program.js'
 import { figure, table } from '../../test/support/table.js'
+import { programsForBaseline } from '../support/baseline.js'
 import { EtcdLoader } from '../support/loader.js'
 import { countErrors, describeErrors, median } from '../support/measure.js'
+import { programOf } from '../support/program-of.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { findEtcd } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
@@ -21,10 +23,10 @@ export interface RecipeResult {
   readonly systems: ReadonlyArray<{ readonly name: string, readonly perSecond: number, readonly rounds: readonly number[] }>
 }
 
-interface Load { readonly name: string, readonly concurrency: number, readonly contended: boolean }
+interface Load { readonly name: string, readonly concurrency: number, readonly contended: boolean, readonly idle?: boolean }
 
 /** `measure` returns operations per second. */
-interface Contestant { readonly name: string, readonly measure: (load: LockLoad) => Promise<number> }
+interface Contestant { readonly name: string, readonly measure: (load: LockLoad & Pick<Load, 'idle'>) => Promise<number> }
 
 type Say = (text: string) => void
 
@@ -33,7 +35,10 @@ const LOCK_LOADS: readonly Load[] = [
   { name: '16, each its own lock', concurrency: 16, contended: false },
   { name: '8 clients, one lock', concurrency: 8, contended: true }
 ]
-const JOB_LOADS: readonly Load[] = [1, 16, 64].map(concurrency => ({ name: String(concurrency), concurrency, contended: false }))
+const JOB_LOADS: readonly Load[] = [
+  ...[64, 16, 1].map(concurrency => ({ name: String(concurrency), concurrency, contended: false })),
+  { name: 'idle worker: 1 s ÷ time from push to handler', concurrency: 1, contended: false, idle: true }
+]
 /** Time at the start of a measurement of locks that is not counted. */
 const SETTLE_MS = 250
 /** Pause before each measurement. The system that was measured before may still be tidying its store. */
@@ -67,11 +72,18 @@ export async function compareQueues (options: BenchOptions, say: Say): Promise<R
   await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
   await using own = loadProcess('raftmesh')
   await using other = redis === undefined ? undefined : loadProcess('BullMQ')
+  await using programs = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
+  await using baseline = programs === undefined ? undefined : await RaftmeshSystem.start(TIMEOUTS, { root: programs.root })
+  await using old = programs === undefined ? undefined : loadProcess('baseline', programs.root)
   const target = await raftmesh.target()
   const { valueBytes } = options
   const contestants: Contestant[] = [
     { name: 'raftmesh', measure: async load => await own.child.call('jobs', { target, valueBytes, ...load }) }
   ]
+  if (baseline !== undefined && old !== undefined) {
+    const target = await baseline.target()
+    contestants.push({ name: 'baseline', measure: async load => await old.child.call('jobs', { target, valueBytes, ...load }) })
+  }
   if (redis !== undefined && other !== undefined) {
     const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string }
     contestants.push({
@@ -84,34 +96,34 @@ export async function compareQueues (options: BenchOptions, say: Say): Promise<R
 
 export function recipeTable (results: readonly RecipeResult[]): string {
   const names = results[0].systems.map(({ name }) => name)
-  return table(['at a time', ...names, ...names.slice(1).map(() => 'ratio')], results.map(({ load, systems }) => {
+  return table(['at a time', ...names, ...names.slice(1).map(name => `÷ ${name.split(' ')[0]}`)], results.map(({ load, systems }) => {
     const [own, ...peers] = systems.map(({ perSecond }) => perSecond)
     return [load, ...[own, ...peers].map(rate => figure(rate)), ...peers.map(rate => (own / rate).toFixed(2))]
   }))
 }
 
-function loadProcess (system: string): AsyncDisposable & { readonly child: Child<RecipeMethods> } {
-  const script = fileURLToPath(new URL('../support/recipe-process.js', import.meta.url))
+function loadProcess (system: string, root = programPath('')): AsyncDisposable & { readonly child: Child<RecipeMethods> } {
+  const script = programOf(root, 'support/recipe-process.js')
   const child = new Child<RecipeMethods>({ name: `load of ${system}`, script })
   return { child, [Symbol.asyncDispose]: async () => { await child.kill('SIGKILL') } }
 }
 
 /** Measures each load several times, with the systems in turns, so that other work on the machine affects them equally. */
 async function inTurns (
-  contestants: readonly Contestant[], loads: readonly Load[], { warmupSeconds, seconds, rounds }: BenchOptions, say: Say
+  contestants: readonly Contestant[], loads: readonly Load[], { warmupSeconds, seconds, rounds, loads: wanted }: BenchOptions, say: Say
 ): Promise<RecipeResult[]> {
   const results: RecipeResult[] = []
-  for (const { name: load, concurrency, contended } of loads) {
+  for (const { name: load, ...shape } of loads.filter(({ name }) => wanted.test(name))) {
     // For each load, because each runs other code, which V8 compiles only after some thousand calls.
     for (const { name, measure } of contestants) {
       say(`warming up ${name} for ${warmupSeconds} s`)
-      await measure({ concurrency, contended, warmupMs: 0, measureMs: warmupSeconds * 1_000 })
+      await measure({ ...shape, warmupMs: 0, measureMs: warmupSeconds * 1_000 })
     }
     const rates = contestants.map((): number[] => [])
     for (let round = 0; round < rounds; round++) {
       for (const [i, { name, measure }] of contestants.entries()) {
         await pause(REST_MS)
-        const rate = await measure({ concurrency, contended, warmupMs: SETTLE_MS, measureMs: seconds * 1_000 })
+        const rate = await measure({ ...shape, warmupMs: SETTLE_MS, measureMs: seconds * 1_000 })
         say(`${name}, at a time ${load}: ${figure(rate)} /s`)
         rates[i].push(rate)
       }

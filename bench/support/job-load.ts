@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { EventEmitter, once, setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
+import { median } from './measure.js'
 import type { JobLoad } from './recipe-api.js'
 
 /** A queue of a system under test, with a running worker. */
@@ -15,13 +16,15 @@ export interface WorkerOptions { readonly concurrency: number, readonly onJob: (
 
 /** Maximum number of waiting jobs for each handler. It keeps the worker busy, and the time until the queue is empty short. */
 const BACKLOG = 8
+/** Time after a job in which the worker acknowledges it and begins to wait, in ms. */
+const IDLE_MS = 30
 
 /**
  * Pushes `concurrency` jobs at a time for `measureMs`, while a worker handles as many at a time. Returns the jobs per second, from the first
- * push until the last job is done.
+ * push until the last job is done. With `idle`, it returns the inverse of the median time from a push to the start of its handler.
  */
 export async function measureJobs (
-  open: (worker: WorkerOptions) => Promise<JobQueue>, { concurrency, measureMs, valueBytes }: JobLoad
+  open: (worker: WorkerOptions) => Promise<JobQueue>, { concurrency, measureMs, valueBytes, idle = false }: JobLoad
 ): Promise<number> {
   // BullMQ stores JSON, so both systems get text.
   const values = Array.from({ length: 64 }, () => randomBytes(valueBytes).toString('base64').slice(0, valueBytes))
@@ -38,6 +41,16 @@ export async function measureJobs (
   await using queue = await open({ concurrency, onJob, onError: error => { failed.abort(error) } })
 
   const start = performance.now()
+  if (idle) {
+    const delays: number[] = []
+    while (performance.now() < start + measureMs) {
+      await pause(IDLE_MS)
+      const pushedAt = performance.now()
+      await Promise.all([nextJob().then(() => delays.push(performance.now() - pushedAt)), queue.push(values[pushed++ % values.length])])
+    }
+    while (await queue.unfinished() > 0) await pause(1, undefined, { signal: failed.signal })
+    return 1_000 / median(delays, ms => ms)
+  }
   await Promise.all(Array.from({ length: concurrency }, async () => {
     while (performance.now() < start + measureMs) {
       if (backlog() >= BACKLOG * concurrency) await nextJob()

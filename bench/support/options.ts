@@ -14,6 +14,8 @@ export interface BenchOptions {
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
+  /** Selects rows of the parts `callers`, `locks` and `queues` by their names. */
+  readonly loads: RegExp
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
   readonly ownHandle: boolean
@@ -38,7 +40,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance'
+  'distance', 'cold'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -65,6 +67,8 @@ export const help = `npm run bench [-- OPTIONS]
                         locks       against etcd
                         queues      against BullMQ
                         distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
+                        cold        the first seconds of a new group, one write at a time, against etcd
+  --load PATTERN      measure only the rows of callers, locks and queues that match this regular expression
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
                       nats-server from 2.10, on the PATH is used as it is. bullmq needs redis-server on the PATH
@@ -117,6 +121,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     rounds: Math.trunc(number(values.rounds, 3, 'rounds', 99)),
     concurrency: (values.concurrency ?? '1,16,64,256,1024').split(',').map(text => Math.trunc(number(text, 1, 'concurrency', 8_192))),
     parts,
+    loads: pattern(values.load ?? ''),
     peers: PEERS.filter(name => peers.includes(name)),
     ownHandle: peers.includes('own'),
     bullmq: peers.includes('bullmq'),
@@ -139,6 +144,14 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   }
 }
 
+function pattern (text: string): RegExp {
+  try {
+    return new RegExp(text)
+  } catch (error) {
+    throw new UsageError(`--load takes a regular expression: ${(error as Error).message}`)
+  }
+}
+
 interface Values {
   help?: boolean
   seconds?: string
@@ -146,6 +159,7 @@ interface Values {
   warmup?: string
   concurrency?: string
   only?: string[]
+  load?: string
   peers?: string
   failovers?: string
   namespaces?: string
@@ -168,6 +182,7 @@ function parse (argv: readonly string[]): { values: Values } {
       args: [...argv],
       options: {
         help: { type: 'boolean', short: 'h' },
+        load: { type: 'string' },
         seconds: { type: 'string' },
         rounds: { type: 'string' },
         warmup: { type: 'string' },

@@ -6,7 +6,11 @@ export interface LockLoad extends MeasureOptions {
   readonly contended: boolean
 }
 
-export interface JobLoad extends Omit<MeasureOptions, 'warmupMs'> { readonly valueBytes: number }
+export interface JobLoad extends Omit<MeasureOptions, 'warmupMs'> {
+  readonly valueBytes: number
+  /** Whether each job is pushed only after the worker has become idle. */
+  readonly idle?: boolean
+}
 
 /** Methods that the benchmark calls in the process that loads locks and queues. The measurements return operations per second. */
 export interface RecipeMethods {
