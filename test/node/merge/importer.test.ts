@@ -416,7 +416,9 @@ describe('the command of an import', () => {
     const txn = { type: 'txn', compare: [{ target: 'version', key: bytes('a'), relation: '=', operand: 1 }], then: [kvPut('b', 'x')], else: [] } as const
     expect(await group.do({ type: 'import', pushes: [{ type: 'queue-push', queue: 'q', value: bytes('i') }], txn })).toMatchObject({ ok: true, type: 'counted', count: 0 })
     expect((await group.rows()).rows).toEqual([])
-    const wrong = encodeKvCommand({ type: 'import', pushes: [{ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 } as never], txn })
+    const take = encodeKvCommand({ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 })
+    const [tag, , ...rest] = encodeKvCommand({ type: 'import', pushes: [], txn })
+    const wrong = Uint8Array.of(tag, 1, take.length, ...take, ...rest)
     expect(decodeKvResult(await group.run(wrong))).toEqual({ ok: false, reason: 'malformed' })
   })
 })
