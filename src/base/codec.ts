@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { allocateShared, utf8Bytes } from './bytes.js'
+import { allocateShared, concatAll, utf8Bytes } from './bytes.js'
 
 /** Bytes cannot be decoded. Callers turn this into an error that names what they were reading. */
 export class CodecError extends Error {
@@ -11,7 +11,6 @@ const strictUtf8 = new TextDecoder('utf-8', { fatal: true })
 /** Collects fields and writes them into one byte array of exactly the right size. Integers are big-endian, so that keys sort by them. */
 export class Writer {
   readonly #parts: Uint8Array[] = []
-  #length = 0
 
   u8 (value: number): this { return this.raw(Uint8Array.of(value)) }
 
@@ -26,19 +25,10 @@ export class Writer {
 
   raw (value: Uint8Array): this {
     this.#parts.push(value)
-    this.#length += value.length
     return this
   }
 
-  finish (): Uint8Array {
-    const out = new Uint8Array(this.#length)
-    let offset = 0
-    for (const part of this.#parts) {
-      out.set(part, offset)
-      offset += part.length
-    }
-    return out
-  }
+  finish (): Uint8Array { return concatAll(this.#parts) }
 }
 
 /**
@@ -165,4 +155,16 @@ export function verifyChecksum (format: number, context: Uint8Array, checksummed
   const body = checksummed.subarray(5)
   if (readU32(checksummed, 1) !== crc32(body, crc32(context))) throw new CodecError('checksum mismatch')
   return body
+}
+
+/** Returns what `read` makes of the whole input. Undefined if that is not valid, or has more bytes. */
+export function readExactly<I extends { end: () => void }, T> (input: I, read: (input: I) => T): T | undefined {
+  try {
+    const value = read(input)
+    input.end()
+    return value
+  } catch (error) {
+    if (error instanceof CodecError) return undefined
+    throw error
+  }
 }

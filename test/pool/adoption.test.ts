@@ -3,7 +3,7 @@ import { GROUP_READINESS } from '../../src/api/options.js'
 import { founderOf, hasEnded, leaseWaitOf } from '../../src/pool/adoption.js'
 import { adoptionAlarms, STEP_MS } from '../../src/pool/adoption-alarms.js'
 import { CopyAdoption } from '../../src/pool/copy-adoption.js'
-import { deleted, namedIn, NODES, PLACEMENTS, PRESENCE } from '../../src/pool/directory.js'
+import { deleted, namedIn } from '../../src/pool/directory.js'
 import { PoolReadiness } from '../../src/pool/readiness.js'
 import { planFor } from '../../src/pool/status.js'
 import { ManualClock } from '../node/support/manual-clock.js'
@@ -90,13 +90,13 @@ describe('the readiness of a pool whose groups all say that they are ready', () 
     ['a log is closed', { adoption: { ...sent, ends: { a: end(1, 1) } } }, 'it is being restored'],
     ['a name is reserved', { state: 'restoring', id: undefined, nodes: [] }, 'it is being restored']
   ])('while %s', async (_when, own, why) => {
-    const rows = { [NODES]: records, [PRESENCE]: presence, [PLACEMENTS]: rowsOf(['anna'], () => ({ ...group, ...own })) }
+    const placements = rowsOf(['anna'], () => ({ ...group, ...own }))
     const client = { [GROUP_READINESS]: async () => ({ ready: true, faultTolerance: 1 }), [Symbol.asyncDispose]: async () => {} }
     const readiness = new PoolReadiness({
       client,
       ports: { self: 'a', clock: new ManualClock(), raft: { client: () => client } },
       options: { optionsOf: () => ({ join: {} }) },
-      directory: { namespaceOf: String, read: async () => ({ value: { replicas: 3 } }), readAll: async (prefix: keyof typeof rows) => rows[prefix] }
+      directory: { namespaceOf: String, nodes: async () => ({ settings: { replicas: 3 }, records, presence }), readAll: async () => placements }
     } as unknown as ReadinessInit)
     expect((await readiness.check({ purpose: 'stop' })).at(0)?.why).toBe(why)
   })

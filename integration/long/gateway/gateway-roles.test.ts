@@ -227,6 +227,8 @@ const cases: Record<string, Case[]> = {
   'GET /v1/pool/namespaces/{name}': [['secret', 404, ['/v1/pool/namespaces/anna']]],
   'PUT /v1/pool/namespaces/{name}': [['secret', 404, ['/v1/pool/namespaces/anna']]],
   'DELETE /v1/pool/namespaces/{name}': [['secret', 404, ['/v1/pool/namespaces/anna']]],
+  'POST /v1/pool/namespaces/{name}/recover': [['secret', 404, ['/v1/pool/namespaces/anna/recover', { body: {} }]]],
+  'POST /v1/pool/backup': [['secret', 404, ['/v1/pool/backup']]],
   'PUT /v1/pool/nodes/{node}/drain': [['secret', 404, ['/v1/pool/nodes/a/drain']]],
   'DELETE /v1/pool/nodes/{node}/drain': [['secret', 404, ['/v1/pool/nodes/a/drain']]],
   'POST /v1/tokens': [['admin', 201, ['/v1/tokens', { body: { label: 'made' } }]]],

@@ -1,4 +1,5 @@
 import { describe, withOwnBytes } from '../../base/arguments.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { showKey } from '../../api/validate.js'
 import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
@@ -88,14 +89,14 @@ async function * toRows<T> (codec: JsonCodec<T>, rows: AsyncIterable<Row>): Asyn
 /** Parses the events of a watch or a subscription. It is no generator, whose `return` would wait for a pending `next`. */
 abstract class ParsedEvents<Source extends AsyncIterator<Raw> & AsyncDisposable, Raw, Parsed> {
   /** Calls run one after another, because asynchronous checks could finish in another order. */
-  #turn: Promise<unknown> = Promise.resolve()
+  protected readonly turns = new TaskLimit(1)
 
   constructor (protected readonly source: Source) {}
 
   protected abstract parse (event: Raw): Promise<Parsed>
 
   async next (): Promise<IteratorResult<Parsed>> {
-    return await this.inTurn(async () => {
+    return await this.turns.run(async () => {
       const next = await this.source.next()
       return next.done === true ? next : { done: false, value: await this.parse(next.value) }
     })
@@ -109,12 +110,6 @@ abstract class ParsedEvents<Source extends AsyncIterator<Raw> & AsyncDisposable,
   [Symbol.asyncIterator] (): this { return this }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.source[Symbol.asyncDispose]() }
-
-  protected async inTurn<R> (run: () => Promise<R>): Promise<R> {
-    const mine = this.#turn.then(run)
-    this.#turn = mine.catch(() => { /* The caller of that turn gets the error. */ })
-    return await mine
-  }
 }
 
 class ParsedWatch<T> extends ParsedEvents<Watch, WatchEvent, JsonWatchEvent<T>> implements JsonWatch<T> {
@@ -126,7 +121,7 @@ class ParsedWatch<T> extends ParsedEvents<Watch, WatchEvent, JsonWatchEvent<T>> 
   get revision (): number { return this.#checking ?? this.source.revision }
 
   async nextBatch (): Promise<ReadonlyArray<JsonWatchEvent<T>>> {
-    return await this.inTurn(async () => await this.#parseAll(await this.source.nextBatch()))
+    return await this.turns.run(async () => await this.#parseAll(await this.source.nextBatch()))
   }
 
   protected async parse (event: WatchEvent): Promise<JsonWatchEvent<T>> { return (await this.#parseAll([event]))[0] }

@@ -2,6 +2,7 @@ import { retry } from '../../base/async/backoff.js'
 import {
   ClosedError, EncryptionKeyError, GroupFailedError, InvalidArgumentError, NotAuthorizedError, RaftMeshError, StorePoisonedError
 } from '../../errors.js'
+import { PolledEvents } from './polled-events.js'
 import type { Answer, TopicPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { LiveEvent, LiveSubscription } from '../../recipes/key-value.js'
@@ -39,66 +40,25 @@ export async function subscribe (init: SubscriptionInit): Promise<LiveSubscripti
   return subscription
 }
 
-/**
- * Sends a request only when the program asks for the next message, so it keeps the messages of one response at most. A program that reads
- * too slowly misses messages that the leader has dropped.
- */
-class Subscription implements LiveSubscription {
+/** Keeps the messages of one response at most. A program that reads too slowly misses messages that the leader has dropped. */
+class Subscription extends PolledEvents<LiveEvent> implements LiveSubscription {
   missed = 0
   #from = FROM_NOW_ON
-  #received: LiveEvent[] = []
-  readonly #ending = new AbortController()
-  /** Calls of `next` run one after another, because two requests at a time would get the same messages. */
-  #turn: Promise<unknown> = Promise.resolve()
-  readonly #stopListening: () => void
 
   constructor (private readonly init: SubscriptionInit) {
-    const signals = init.signals.filter(signal => signal !== undefined)
-    const listeners = signals.map(signal => ({ signal, onAbort: () => { this.#end(signal.reason) } }))
-    this.#stopListening = () => { for (const { signal, onAbort } of listeners) signal.removeEventListener('abort', onAbort) }
-    for (const { signal, onAbort } of listeners) {
-      if (signal.aborted) this.#ending.abort(signal.reason)
-      else signal.addEventListener('abort', onAbort, { once: true })
-    }
+    super(init.signals, `The subscription to ${init.topic} is closed: subscribe again`)
   }
 
   async begin (): Promise<void> {
-    this.#ending.signal.throwIfAborted()
-    this.#take(await this.init.poll(this.#from, this.#ending.signal))
+    this.signal.throwIfAborted()
+    this.#take(await this.init.poll(this.#from, this.signal))
   }
 
-  async next (): Promise<IteratorResult<LiveEvent>> {
-    const mine = this.#turn.then(async () => await this.#nextInTurn())
-    this.#turn = mine.catch(() => { /* The caller of that turn gets the error. */ })
-    return await mine
-  }
-
-  async return (): Promise<IteratorResult<LiveEvent>> {
-    this.#end(new Returned(`The subscription to ${this.init.topic} is closed: subscribe again`))
-    return { done: true, value: undefined }
-  }
-
-  [Symbol.asyncIterator] (): this { return this }
-
-  async [Symbol.asyncDispose] (): Promise<void> { await this.return() }
-
-  async #nextInTurn (): Promise<IteratorResult<LiveEvent>> {
-    const { signal } = this.#ending
-    try {
-      while (this.#received.length === 0) {
-        signal.throwIfAborted()
-        this.#take(await this.#ask())
-      }
-    } catch (error) {
-      if (error instanceof Returned) return { done: true, value: undefined }
-      throw error
-    }
-    return { done: false, value: this.#received.shift() as LiveEvent }
-  }
+  protected async poll (): Promise<void> { this.#take(await this.#ask()) }
 
   async #ask (): Promise<ListenAnswer> {
     const { clock, random, poll } = this.init
-    const { signal } = this.#ending
+    const { signal } = this
     return await retry(async () => await poll(this.#from, signal), {
       clock, random, signal,
       backoff: RETRY,
@@ -110,22 +70,12 @@ class Subscription implements LiveSubscription {
   }
 
   #take ({ messages, position, missed }: ListenAnswer): void {
-    this.#ending.signal.throwIfAborted()
+    this.signal.throwIfAborted()
     if (missed) this.missed++
     this.#from = position
-    this.#received = messages.map(({ data, publisher }) => ({ topic: this.init.topic, data, publisher }))
-  }
-
-  #end (reason: unknown): void {
-    if (this.#ending.signal.aborted) return
-    this.#received = []
-    this.#stopListening()
-    this.#ending.abort(reason)
+    this.ready = messages.map(({ data, publisher }) => ({ topic: this.init.topic, data, publisher }))
   }
 }
-
-/** The program has ended the subscription. This is no failure. */
-class Returned extends ClosedError { static override readonly name: string = 'ClosedError' }
 
 /**
  * Whether trying again cannot help. Other errors may be gone with the next leader, or a little later. An EncryptionKeyError gets here only

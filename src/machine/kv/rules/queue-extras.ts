@@ -1,4 +1,4 @@
-import { CodecError } from '../../../base/codec.js'
+import { CodecError, readExactly } from '../../../base/codec.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_PRIORITY, MAX_WORKER_NAME } from '../commands/queue-codec.js'
 import { QUEUE_LIMITS } from '../commands/queue-options.js'
@@ -134,13 +134,5 @@ function upTo (input: Input, most = MAX_NUMBER): number {
 /** Returns undefined if the row is missing or cannot be read. */
 export function decodeRow<T> (value: Uint8Array | undefined, read: (input: Input) => T): T | undefined {
   if (value === undefined) return undefined
-  const input = new Input(value, what => new CodecError(`a row of a queue is not valid: ${what}`))
-  try {
-    const decoded = read(input)
-    input.end()
-    return decoded
-  } catch (error) {
-    if (error instanceof CodecError) return undefined
-    throw error
-  }
+  return readExactly(new Input(value, what => new CodecError(`a row of a queue is not valid: ${what}`)), read)
 }

@@ -1,5 +1,5 @@
 import { allocateShared, concat, equalBytes, utf8Bytes } from '../../../base/bytes.js'
-import { CodecError, Reader, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
+import { CodecError, Reader, readExactly, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { QUEUE_SETTINGS } from '../commands/queue-options.js'
 import type { ItemTable } from '../commands/kv-types.js'
 
@@ -185,9 +185,7 @@ export function decodeCounters (value: Uint8Array | undefined): QueueCounters {
     ids: readCount(input),
     firstId: readCount(input)
   })
-  return (value === undefined ? undefined : decodeExactly(value, read)) ?? {
-    next: 1, head: 1, ready: 0, taken: 0, dead: 0, ids: 0, firstId: 1
-  }
+  return decodeExactly(value, read) ?? { next: 1, head: 1, ready: 0, taken: 0, dead: 0, ids: 0, firstId: 1 }
 }
 
 export function encodeSettings (settings: QueueSettings): Uint8Array {
@@ -195,7 +193,7 @@ export function encodeSettings (settings: QueueSettings): Uint8Array {
 }
 
 export function decodeSettings (value: Uint8Array | undefined): QueueSettings {
-  return (value === undefined ? undefined : decodeExactly(value, input => QUEUE_SETTINGS.map(() => input.u64()))) ?? QUEUE_SETTINGS.defaults
+  return decodeExactly(value, input => QUEUE_SETTINGS.map(() => input.u64())) ?? QUEUE_SETTINGS.defaults
 }
 
 /**
@@ -226,14 +224,6 @@ export function decodeSequence (value: Uint8Array): number | undefined {
   return decodeExactly(value, input => input.u64())
 }
 
-function decodeExactly<T> (source: Uint8Array, read: (input: Reader) => T): T | undefined {
-  const input = new Reader(source)
-  try {
-    const value = read(input)
-    input.end()
-    return value
-  } catch (error) {
-    if (error instanceof CodecError) return undefined
-    throw error
-  }
+function decodeExactly<T> (source: Uint8Array | undefined, read: (input: Reader) => T): T | undefined {
+  return source === undefined ? undefined : readExactly(new Reader(source), read)
 }
