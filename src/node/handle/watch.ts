@@ -54,6 +54,12 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
     }
   }
 
+  /** Unread events are dropped, so `revision` must stay at the first of them. */
+  protected override end (reason: unknown): void {
+    if (this.ready.length > 0) this.#position = { revision: this.revision, skip: 0 }
+    super.end(reason)
+  }
+
   async #ask (): Promise<Answer<'changes'>> {
     const { clock, random, log, namespace, poll } = this.init
     const { signal } = this

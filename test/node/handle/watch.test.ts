@@ -58,6 +58,15 @@ describe('a watch', () => {
     expect(asked).toEqual([at(5), at(9), at(20)])
   })
 
+  it.each(['return', 'abort'])('keeps its revision at the first unread event after %s', async how => {
+    const caller = new AbortController()
+    const { watch } = setup([page([change(6, 'a'), change(8, 'b')], 9)], caller.signal)
+    await watch.next()
+    if (how === 'return') await watch.return()
+    else caller.abort()
+    expect(watch.revision).toBe(8)
+  })
+
   it('polls only when the caller wants an event, and buffers one response', async () => {
     const { watch, asked } = setup([page([change(6, 'a', 'b')], 7), page([change(7, 'c')], 8)])
     expect(asked).toEqual([])
