@@ -103,12 +103,12 @@ export class Deadlines {
  * Settles like `promise`, but rejects if `ms` pass or `signal` aborts first. The work behind the promise is not stopped. `late` returns the
  * error for the deadline, and `aborted` the one for an aborted signal, which by default is its reason.
  */
-export async function bounded<T> (
+export function bounded<T> (
   promise: Promise<T>,
   limits: { deadlines: Deadlines, ms: number, signal?: AbortSignal, late: () => Error, aborted?: (reason: unknown) => unknown }
 ): Promise<T> {
   const { signal } = limits
-  return await new Promise<T>((resolve, reject) => {
+  return new Promise<T>((resolve, reject) => {
     const end = (): void => {
       deadline.cancel()
       signal?.removeEventListener('abort', onAbort)
@@ -130,10 +130,10 @@ export async function bounded<T> (
 
 /** Waits for `promise`, but not longer than `ms`. Resolves with whether it has resolved by then. Rejects like {@link bounded}. */
 export async function resolvesWithin (
-  promise: Promise<unknown>, limits: { deadlines: Deadlines, ms: number, signal?: AbortSignal }
+  promise: Promise<unknown>, { deadlines, ms, signal }: { deadlines: Deadlines, ms: number, signal?: AbortSignal }
 ): Promise<boolean> {
   try {
-    await bounded(promise, { late: () => new Elapsed(), ...limits })
+    await bounded(promise, { deadlines, ms, signal, late: elapsed })
     return true
   } catch (error) {
     if (error instanceof Elapsed) return false
@@ -142,3 +142,4 @@ export async function resolvesWithin (
 }
 
 class Elapsed extends Error {}
+const elapsed = (): Error => new Elapsed()

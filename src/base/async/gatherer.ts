@@ -79,10 +79,10 @@ export class Gatherer<I, K, O> {
     try {
       const outputs = await this.init.send(calls.map(({ input }) => input), options, shared ? calls[0].signal : undefined)
       if (outputs.length !== calls.length) throw new Error(`${calls.length} calls were sent together, and ${outputs.length} have a result`)
-      for (const [i, { resolve, reject }] of calls.entries()) {
+      for (let i = 0; i < calls.length; i++) {
         const output = outputs[i]
-        if (output instanceof Error) reject(output)
-        else resolve(output)
+        if (output instanceof Error) calls[i].reject(output)
+        else calls[i].resolve(output)
       }
     } catch (error) {
       for (const { reject } of calls) reject(error)

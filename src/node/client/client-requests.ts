@@ -102,9 +102,6 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly explain?: (error: unknown, peer: PeerId) => unknown
 }
 
-type AttemptOptions = AbortOptions & Required<Pick<ClientRequestOptions, 'write' | 'waitMs' | 'anyone'>> &
-  Pick<ClientRequestOptions, 'at' | 'explain' | 'attemptMs'>
-
 /** Sends a client's requests: finds the peers, chooses one for each request, and tries again until one of them has served it. */
 export class ClientRequests {
   readonly routing: ClientRouting
@@ -150,7 +147,7 @@ export class ClientRequests {
 
   /** Sends a request, and tries again until it succeeds or the timeout has passed. `read` takes the result out of the response. */
   async request<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions = {}): Promise<T> {
-    const { signal, write = false, waitMs = 0, anyone = false, at, explain, attemptMs } = options
+    const { signal, write = false, waitMs = 0, at } = options
     const { formingNotice, options: { requestMs } } = this.init
     signal?.throwIfAborted()
     if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
@@ -158,15 +155,11 @@ export class ClientRequests {
     }
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
-    const attempt = async (remainingMs: number): Promise<T> => {
-      try {
-        return await this.#attempt(action, read, remainingMs, { signal, write, waitMs, anyone, at, explain, attemptMs })
-      } catch (error) {
-        options.onFailedAttempt?.(error as Error)
-        throw at === undefined ? this.#forGroup(error, write) : error
-      }
-    }
-    return await this.#retry(what, attempt, { signal, write, timeoutMs, at })
+    const attempt: Attempt<T> = remainingMs => this.#attempt(action, read, remainingMs, options).catch((error: unknown) => {
+      options.onFailedAttempt?.(error as Error)
+      throw at === undefined ? this.#forGroup(error, write) : error
+    })
+    return await this.#retry(what, attempt, timeoutMs, options)
   }
 
   /**
@@ -191,21 +184,19 @@ export class ClientRequests {
     this.#mustCheckMembers = false
   }
 
-  async #retry<T> (
-    what: string, attempt: Attempt<T>,
-    { at, ...limits }: Pick<ClientRequestOptions, 'signal' | 'at'> & { write: boolean, timeoutMs: number }
-  ): Promise<T> {
+  #retry<T> (what: string, attempt: Attempt<T>, timeoutMs: number, { signal, write = false, at }: ClientRequestOptions): Promise<T> {
     const { clock, random, namespace } = this.init
     const report = (): string => this.routing.report()
     const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
-    return await retryRequest(attempt, { clock, random, report, what: `${what} in ${where}`, ...limits })
+    return retryRequest(attempt, { clock, random, signal, timeoutMs, what: `${what} in ${where}`, write, report })
   }
 
   /**
    * Resolves once the client knows its group. Waits for as long as a peer responds that the group is forming. Rejects like a request if no
    * peer responds within the timeout.
    */
-  async #whenFormed (what: string, notice: FormingNotice, { signal, write = false, at }: ClientRequestOptions): Promise<void> {
+  async #whenFormed (what: string, notice: FormingNotice, options: ClientRequestOptions): Promise<void> {
+    const { signal, at } = options
     const { clock, options: { attemptMs, requestMs } } = this.init
     let forming: NotFormedError | undefined
     const waiting = notice.begin(() => forming === undefined ? undefined : `A client waits for its group. ${forming.message}`)
@@ -220,15 +211,15 @@ export class ClientRequests {
       }
     }
     try {
-      while (this.#group.id === undefined) await this.#retry(what, meet, { signal, write, timeoutMs: requestMs, at })
+      while (this.#group.id === undefined) await this.#retry(what, meet, requestMs, options)
     } finally {
       waiting?.cancel()
     }
   }
 
   /** Sends one request to one peer. The routing learns from the response, or from its absence, which peer to use next. */
-  async #attempt<T> (action: Action, read: Read<T>, remainingMs: number, options: AttemptOptions): Promise<T> {
-    const { signal, write, waitMs, anyone, at } = options
+  async #attempt<T> (action: Action, read: Read<T>, remainingMs: number, options: ClientRequestOptions): Promise<T> {
+    const { signal, write = false, waitMs = 0, anyone = false, at } = options
     this.#checkOpen()
     this.#finder.used?.()
     const peer = this.#pick(waitMs > 0, anyone, at) ?? await this.#find(remainingMs, signal, at)

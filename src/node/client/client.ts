@@ -81,11 +81,9 @@ export class Client extends KvHandle implements ClientApi {
     }
     const { namespace } = this
     this.#writes = new GatheredWrites({
-      namespace, clock, send: async (what, command, options) => await this.send(what, command, true, options), onBundle: freeWhenWritten
+      namespace, clock, send: (what, command, options) => this.send(what, command, true, options), onBundle: freeWhenWritten
     })
-    this.#reads = new GatheredReads(clock, async <K extends QueryType>(query: Query<K>, options: AskOptions) => {
-      return await this.#ask(query, options)
-    })
+    this.#reads = new GatheredReads(clock, <K extends QueryType>(query: Query<K>, options: AskOptions) => this.#ask(query, options))
   }
 
   get clusterId (): string | undefined {
@@ -112,13 +110,13 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   /** Sends a command for the log. `kv`: it is one for the key-value store. */
-  async send (what: string, command: Uint8Array, kv: boolean, options?: ProposeOptions): Promise<Proposed> {
+  send (what: string, command: Uint8Array, kv: boolean, options?: ProposeOptions): Promise<Proposed> {
     const { namespace } = this
     const write = PendingWrite.of(command)
     const read: Read<Proposed> = (response, peer) => {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
-    return await this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
+    return this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       explain: (error, peer) => explainError(error, write, { namespace, peer })
     })
@@ -141,12 +139,12 @@ export class Client extends KvHandle implements ClientApi {
     return (answer as Freshness).revision >= required ? answer : await this.#request(withoutStaleness(query), options)
   }
 
-  async #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+  #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     const { encodeRequest, decodeResponse } = queryCodecs[query.type as K]
     // A node that is not a member for a while uses this client with the long polls of a member. They are shortened, because a lost response
     // would delay its watches for as long.
     const brief: Query<K> = 'waitMs' in query ? { ...query, waitMs: Math.min(query.waitMs, this.pollMs) } : query
-    return await this.#requests.request(queryNames[query.type], encodeRequest(brief),
+    return this.#requests.request(queryNames[query.type], encodeRequest(brief),
       (response, peer) => decodeResponse(response, peer, brief), {
         signal: options?.signal,
         timeoutMs: options?.timeoutMs,

@@ -30,7 +30,7 @@ export class GatheredReads {
       clock,
       maxCalls: MAX_KEYS,
       maxBytes: MAX_KEY_BYTES,
-      send: async (keys, shared, signal) => await this.#send(keys, shared, signal),
+      send: (keys, shared, signal) => this.#send(keys, shared, signal),
       givenUp: (_key, reason) => reason
     })
   }
@@ -42,15 +42,16 @@ export class GatheredReads {
   }
 
   async #send (
-    keys: readonly Uint8Array[], { timeoutMs, peer, ...wanted }: Shared, signal: AbortSignal | undefined
+    keys: readonly Uint8Array[], { consistency, maxAge, timeoutMs, peer }: Shared, signal: AbortSignal | undefined
   ): Promise<ReadonlyArray<Answer<'row'> | Error>> {
     const options = { signal, timeoutMs, peer }
-    if (keys.length === 1) return [await this.send({ type: 'row', key: keys[0], ...wanted }, options)]
+    if (keys.length === 1) return [await this.send({ type: 'row', key: keys[0], consistency, maxAge }, options)]
     const found: Array<Answer<'row'> | Error> = []
     // Large values take several responses.
     while (found.length < keys.length) {
       try {
-        const { rows, refused, revision, age } = await this.send({ type: 'rowsOf', keys: keys.slice(found.length), ...wanted }, options)
+        const query = { type: 'rowsOf', keys: keys.slice(found.length), consistency, maxAge } as const
+        const { rows, refused, revision, age } = await this.send(query, options)
         found.push(...withRefused(rows.map((row): Answer<'row'> => ({ row, revision, age })), refused))
       } catch (error) {
         // The keys that were read before still have their rows.

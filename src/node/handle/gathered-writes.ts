@@ -39,7 +39,7 @@ export class GatheredWrites {
       clock: init.clock,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
-      send: async (writes, options, signal) => await this.#send(writes, { signal, ...options }),
+      send: (writes, options, signal) => this.#send(writes, signal === undefined ? options : { signal, ...options }),
       givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
     })
   }
@@ -58,7 +58,7 @@ export class GatheredWrites {
   }
 
   async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
-    const [{ what, command }] = writes
+    const { what, command } = writes[0]
     if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)

@@ -193,7 +193,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
-    return await this.ask({ type: 'row', key: toKey(key), ...resolveRead(options) }, this.#askOptions(options))
+    const bytes = toKey(key)
+    const { consistency, maxAge } = resolveRead(options)
+    return await this.ask({ type: 'row', key: bytes, consistency, maxAge }, this.#askOptions(options))
   }
 
   async keys (options?: KeysOptions): Promise<string[]> {

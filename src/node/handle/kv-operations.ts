@@ -33,6 +33,7 @@ const MAX_BARRIER = 24 * 60 * 60_000
 const MAX_INDEX = Number.MAX_SAFE_INTEGER
 const rangeKeys = ['key', 'prefix', 'from', 'to']
 const writeKeys = ['signal', 'forward', 'peer']
+const setKeys = ['version', 'lease', 'ttl', ...writeKeys]
 const readKeys = ['consistency', 'maxAge', 'barrier', 'peer', 'signal']
 /** Freshness of reads without options. Most reads have none, so they share this object. */
 const DEFAULT_READ = freshness({})
@@ -52,7 +53,7 @@ export function toKey (key: unknown): Uint8Array {
 
 /** With a version, the else branch reads the row's version for the error. */
 export function toSet (key: unknown, value: unknown, options: SetOptions = {}): KvCommand {
-  checkOptions(options, ['version', 'lease', 'ttl', ...writeKeys], 'the options of set')
+  checkOptions(options, setKeys, 'the options of set')
   const { version } = options
   const put: KvOp = { type: 'put', key: toKey(key), value: viewBytes(value, 'The value'), ...lifetimeOf(options) }
   return version === undefined ? put : ifVersion(put, version)

@@ -138,7 +138,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     this.kv = new LocalKv({
       member, clock, options, log,
-      readIndex: async (lease, options) => await this.operations.readIndex(lease, options),
+      readIndex: (lease, options) => this.operations.readIndex(lease, options),
       makeScheduler: () => this.cluster.makeScheduler(this.workers),
       exchangeClocks: async (peer, memberClocks) => {
         const response = await this.membership.peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)

@@ -26,7 +26,7 @@ const EMPTY = new Uint8Array(0)
 const MAX_UINT32 = 2 ** 32 - 1
 
 const row: QueryCodec<'row'> = {
-  encodeRequest: ({ key, ...wanted }) => ({ get: { key: key as Bytes, ...encodeRequiredFreshness(wanted) } }),
+  encodeRequest: query => ({ get: { key: query.key as Bytes, ...encodeRequiredFreshness(query) } }),
   decodeRequest: ({ get }) => get === undefined ? undefined : { type: 'row', key: get.key, ...decodeRequiredFreshness(get) },
   encodeResponse: ({ row, revision, age }) => ({
     got: { freshness: encodeFreshness({ revision, age }), ...encodeGot(row) }
@@ -38,7 +38,7 @@ const row: QueryCodec<'row'> = {
 }
 
 const rowsOf: QueryCodec<'rowsOf'> = {
-  encodeRequest: ({ keys, ...wanted }) => ({ getMany: { keys: keys as Bytes[], ...encodeRequiredFreshness(wanted) } }),
+  encodeRequest: query => ({ getMany: { keys: query.keys as Bytes[], ...encodeRequiredFreshness(query) } }),
   decodeRequest: ({ getMany }) => {
     return getMany === undefined ? undefined : { type: 'rowsOf', keys: getMany.keys, ...decodeRequiredFreshness(getMany) }
   },

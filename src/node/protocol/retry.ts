@@ -31,18 +31,23 @@ export interface RetryOptions {
   readonly report?: () => string
 }
 
-/** Makes one attempt. It gets the time that is left, in ms. */
+/** Makes one attempt. It gets the time that is left, in ms. It rejects if it fails, and never throws. */
 export type Attempt<T> = (remainingMs: number) => Promise<T>
 
 /** Repeats a request until it succeeds, the timeout has passed, or another attempt would not be safe. */
-export async function retryRequest<T> (attempt: Attempt<T>, options: RetryOptions): Promise<T> {
+export function retryRequest<T> (attempt: Attempt<T>, options: RetryOptions): Promise<T> {
+  const endsAt = options.clock.now() + options.timeoutMs
+  return attempt(options.timeoutMs).catch((failure: unknown) => retryAfter(failure, attempt, endsAt, options))
+}
+
+/** Goes on after the first attempt has failed. Nearly all requests end before, so they do not pay for any of this. */
+function retryAfter<T> (firstFailure: unknown, attempt: Attempt<T>, endsAt: number, options: RetryOptions): Promise<T> {
   const { clock, random, signal, timeoutMs } = options
-  const endsAt = clock.now() + timeoutMs
   let last: RaftMeshError | undefined
   let best: { error: RaftMeshError, rank: number } | undefined
   let keyless = 0
-  return await retry(async () => {
-    if (last === undefined) return await attempt(timeoutMs)
+  return retry(async () => {
+    if (last === undefined) throw firstFailure
     const left = endsAt - clock.now()
     const tooLateMs = last instanceof BusyError ? timeoutMs * TOO_LATE_PART : Math.min(timeoutMs * LAST_MOMENT.part, LAST_MOMENT.maxMs)
     if (options.write && left < tooLateMs) throw last

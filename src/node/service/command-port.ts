@@ -41,8 +41,8 @@ export class CommandStreams implements CommandPort {
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
-    if (peer.equals(this.self)) return await this.#serveSelf(body)
     const key = peer.toString()
+    if (key === this.self.toString()) return await this.#serveSelf(body)
     // Hot path: with an open stream, there is no need for a signal.
     const sent = this.connections.opened(key)?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
     const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }))

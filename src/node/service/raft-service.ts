@@ -217,9 +217,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       }
       const isOperator = (token: string): boolean => isSecret(token, this.#init.operatorToken)
       const passage = new PoolPassage({ self: peerId, isOperator, poolOf })
-      const handle = async (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
-        if (request.passTo !== undefined) return await passage.pass(request, sender)
-        return await serve(this.#hosts, node, request, sender)
+      const handle = (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
+        return request.passTo === undefined ? serve(this.#hosts, node, request, sender) : passage.pass(request, sender)
       }
       const serveSelf = async (body: Omit<Request, 'id'>): ReturnType<typeof serve> => await handle(body, { peer: peerId })
       const deadlines = new Deadlines(clock)

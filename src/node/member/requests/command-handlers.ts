@@ -192,26 +192,29 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
 }
 
 /** Carries out a request that needs a member. */
-async function handleForGroup (host: RequestHost, request: Omit<Request, 'id'>, options: RequestOptions, sender: Caller): Promise<Answer> {
-  if (request.propose !== undefined) return await propose(host, request.propose, options, sender)
+function handleForGroup (
+  host: RequestHost, request: Omit<Request, 'id'>, options: RequestOptions, sender: Caller
+): Answer | Promise<Answer> {
+  const { propose } = request
+  if (propose !== undefined) return (propose.kv ? proposeToKv : proposeToMachine)(host, propose.command, options, sender.by)
   const query = decodeQuery(request)
-  if (query !== undefined) return await answer(host, query, options, sender)
-  if (request.barrier !== undefined) return await barrier(host, request.barrier, options, sender)
-  if (request.members !== undefined) return await members(host, request.members, options, sender)
-  if (request.changeMembers !== undefined) return await changeMembers(host, request.changeMembers, options, sender)
-  if (request.changePolicy !== undefined) return await changePolicy(host, request.changePolicy, options, sender)
-  if (request.readPolicy !== undefined) return await readPolicy(host, request.readPolicy, options, sender)
-  if (request.transfer !== undefined) return await transfer(host, request.transfer, options, sender)
-  if (request.join !== undefined) return await join(host, request.join, options, sender)
-  if (request.ready !== undefined) return await ready(host, request.ready, options, sender)
-  if (request.verify !== undefined) return await verify(host, request.verify, options, sender)
-  if (request.destroy !== undefined) return await destroy(host, request.destroy, options, sender)
+  if (query !== undefined) return answer(host, query, options, sender)
+  if (request.barrier !== undefined) return barrier(host, request.barrier, options, sender)
+  if (request.members !== undefined) return members(host, request.members, options, sender)
+  if (request.changeMembers !== undefined) return changeMembers(host, request.changeMembers, options, sender)
+  if (request.changePolicy !== undefined) return changePolicy(host, request.changePolicy, options, sender)
+  if (request.readPolicy !== undefined) return readPolicy(host, request.readPolicy, options, sender)
+  if (request.transfer !== undefined) return transfer(host, request.transfer, options, sender)
+  if (request.join !== undefined) return join(host, request.join, options, sender)
+  if (request.ready !== undefined) return ready(host, request.ready, options, sender)
+  if (request.verify !== undefined) return verify(host, request.verify, options, sender)
+  if (request.destroy !== undefined) return destroy(host, request.destroy, options, sender)
   if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
-  if (request.stopping !== undefined) return await stopping(host, request.stopping, options, sender)
+  if (request.stopping !== undefined) return stopping(host, request.stopping, options, sender)
   if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
   if (request.backupReport !== undefined) return backupReport(host, request.backupReport, sender)
   if (request.memberClocks !== undefined) return memberClocks(host, request.memberClocks, sender)
-  if (request.readSnapshot !== undefined) return await readSnapshot(host, request.readSnapshot, options, sender)
+  if (request.readSnapshot !== undefined) return readSnapshot(host, request.readSnapshot, options, sender)
   throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
 }
 
@@ -232,23 +235,21 @@ function resolveCaller (host: RequestHost, request: Omit<Request, 'id'>, sender:
 }
 
 /** Names the leader in the response of a follower, so that the caller can go there at once next time. */
-function leaderHint ({ member }: RequestHost): { leader?: string } {
-  const leader = member.leading ? undefined : member.leader?.toString()
-  return leader === undefined ? {} : { leader }
+function withLeaderHint ({ member: { leading, leader } }: RequestHost, body: Answer): Answer {
+  return leading || leader === undefined ? body : { leader: leader.toString(), ...body }
 }
 
-const propose: Handler<NonNullable<Request['propose']>> = async (host, { command, kv }, options, { by }) => {
+async function proposeToMachine (host: RequestHost, command: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
   const { access } = host.membership
-  if (kv) return { proposed: encodeProposed(await proposeToKv(host, command, options, by)), ...leaderHint(host) }
   if (host.options.machine === undefined) {
     throw new InvalidArgumentError(`${host.member.namespace} has the built-in KV: use set, delete or batch, not apply`)
   }
   checkCommand(command, host.options.limits)
   access.checkApply(by)
-  return { proposed: encodeProposed(await host.operations.propose(PendingWrite.of(command), false, options)), ...leaderHint(host) }
+  return answerToWrite(host, await host.operations.propose(PendingWrite.of(command), false, options))
 }
 
-async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Proposed> {
+async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
   const { access } = host.membership
   host.kv.checkBuiltIn('the commands of the KV')
   // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
@@ -258,15 +259,17 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
   const checking = checks.check(bytes, options)
   const write = checking instanceof Promise ? await checking : checking
   host.workers.serves(by)
-  if (write.commands.length === 0) return write.settle()
+  if (write.commands.length === 0) return answerToWrite(host, write.settle())
   const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
   // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name.
   const checked = checks.givingUp === write.commands.length ? { ...options, origin: undefined } : options
-  return fitResults(await host.operations.propose(write, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked }))
+  const done = await host.operations.propose(write, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked })
+  return answerToWrite(host, fitResults(done))
 }
 
-const encodeProposed = ({ index, result, refused }: Proposed): NonNullable<Response['proposed']> =>
-  ({ index, result: result as Uint8Array<ArrayBuffer>, refused: [...refused ?? []] })
+function answerToWrite (host: RequestHost, { index, result, refused }: Proposed): Answer {
+  return withLeaderHint(host, { proposed: { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [] } })
+}
 
 async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, peer, sender }: Caller): Promise<Answer> {
   host.kv.checkBuiltIn(query.type)
@@ -283,7 +286,7 @@ async function answer (host: RequestHost, query: Query, options: RequestOptions,
   // Only for a long poll, because a peer's signal is created when it is read.
   const signal = 'waitMs' in query ? sender.signal : undefined
   const found = await host.queries.ask(query, options, { by, signal, check })
-  return Object.assign(encodeResponse(query.type, found), leaderHint(host))
+  return withLeaderHint(host, encodeResponse(query.type, found))
 }
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
@@ -308,7 +311,7 @@ async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: R
   // Large values may not all fit into the response. It then ends before the refusals that come later.
   const count = found.rows.length + found.refused.length
   const own = count === keys.length ? refused : refused.filter(({ position }, i) => position - i <= count)
-  return { ...encodeResponse('rowsOf', { ...found, refused: bothRefused(own, found.refused) }), ...leaderHint(host) }
+  return withLeaderHint(host, encodeResponse('rowsOf', { ...found, refused: bothRefused(own, found.refused) }))
 }
 
 const barrier: Handler<unknown> = async (host, _body, options, { by }) => {

@@ -85,21 +85,22 @@ export class MemberOperations {
   constructor (private readonly init: MemberOperationsInit) {}
 
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
-  readonly callLeader = async <T>(call: LeaderCall<T>, options: RequestOptions): Promise<T> => {
+  readonly callLeader = <T>(call: LeaderCall<T>, options: RequestOptions, elsewhere = options.elsewhere): Promise<T> => {
     const { member, route, node: { clock, deadlines, random } } = this.init
     const { signal, timeoutMs, attemptMs = Infinity, origin, forward = true, forwarded = false, relayed = false } = options
     const { namespace } = member
     const { write } = call
     const what = `${call.what} in ${namespace}`
     const endsAt = clock.now() + timeoutMs
-    signal?.throwIfAborted()
+    if (signal?.aborted === true) return Promise.reject(signal.reason)
 
     const attempt = async (ms: number): Promise<T> => {
       member.checkOpen()
-      this.#checkMember(options)
+      this.#checkMember(elsewhere)
       const { group, leader } = member
       if (member.leading && group !== undefined) {
-        return await bounded(call.here(group, ms), { deadlines, ms, signal, ...unknownOutcome(what, member, options) })
+        const late = (): Error => notSeenToCommit(what, member, options)
+        return await bounded(call.here(group, ms), { deadlines, ms, signal, late, aborted: reason => givenUpError(what, reason) })
       }
       if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
       // A relay does not use another relay.
@@ -113,9 +114,9 @@ export class MemberOperations {
     }
 
     // Only the first member that gets a request repeats it. All others make one attempt, and report its outcome.
-    if (forwarded || !forward) return await attempt(timeoutMs)
-    if (relayed) return await attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
-    return await retryRequest(attempt, { clock, random, signal, timeoutMs, what, write })
+    if (forwarded || !forward) return attempt(timeoutMs)
+    if (relayed) return attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
+    return retryRequest(attempt, { clock, random, signal, timeoutMs, what, write })
   }
 
   /** Writes of the KV that arrive together share a request to the leader, and a log entry. Other commands see the index of their entry. */
@@ -132,7 +133,7 @@ export class MemberOperations {
     const endsAt = clock.now() + options.timeoutMs
     if (!elsewhere || !member.isGuest || options.origin !== undefined) {
       try {
-        return await this.callLeader(this.#callFor(write, kv, options), { elsewhere, ...options })
+        return await this.callLeader(this.#callFor(write, kv, options), options, elsewhere)
       } catch (error) {
         // A peer goes to the members itself. This node would hold its write, and send it with this node's own rights.
         if (!(error instanceof NotMemberError) || options.origin !== undefined) {
@@ -282,11 +283,11 @@ export class MemberOperations {
   }
 
   /** `mayMove`: another member can serve the caller, so the wait ends when this one turns out to be behind. */
-  async #readIndex (lease: boolean, options: RequestOptions, mayMove: boolean): Promise<number> {
+  #readIndex (lease: boolean, options: RequestOptions, mayMove: boolean): Promise<number> {
     const { member, route, node: { clock, random } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
-      this.#checkMember(options)
+      this.#checkMember(options.elsewhere)
       route.check()
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
       const callAt = clock.now()
@@ -310,7 +311,7 @@ export class MemberOperations {
       return index
     }
     const { timeoutMs, signal } = options
-    return await retryRequest(attempt, { clock, random, signal, timeoutMs, what: `a read in ${member.namespace}`, write: false })
+    return retryRequest(attempt, { clock, random, signal, timeoutMs, what: `a read in ${member.namespace}`, write: false })
   }
 
   async changeMembers (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
@@ -487,7 +488,7 @@ export class MemberOperations {
     return member
   }
 
-  #checkMember ({ elsewhere }: RequestOptions): void {
+  #checkMember (elsewhere: boolean | undefined): void {
     const { member } = this.init
     if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
   }
@@ -498,13 +499,8 @@ function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderErr
   return new NotLeaderError(`This member does not lead ${namespace}${who}`, leader?.toString())
 }
 
-/** Returns the errors for a call that the leader has begun, and that has not ended when its caller stops waiting. */
-function unknownOutcome (
-  what: string, member: MemberState, { timeoutMs, origin }: RequestOptions
-): { late: () => Error, aborted: (reason: unknown) => Error } {
-  return {
-    late: () => new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
-      `it may have happened or may still happen; ${member.whyUnserved(origin)}`),
-    aborted: reason => givenUpError(what, reason)
-  }
+/** Returns the error for a call that the leader has begun, and that has not ended within its timeout. */
+function notSeenToCommit (what: string, member: MemberState, { timeoutMs, origin }: RequestOptions): UnknownOutcomeError {
+  return new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
+    `it may have happened or may still happen; ${member.whyUnserved(origin)}`)
 }
