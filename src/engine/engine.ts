@@ -99,7 +99,10 @@ export class Engine implements GroupHost {
     this.sender = new SnapshotSendQueue(network, this.clock, this.options.snapshotSends, this.log)
     this.logBudget = new SharedBudget(this.options.spareEntries, group => { group.trimLog() })
     this.writes = new WriteQueue(store, this.clock, {
-      onBatchDurable: () => { this.#schedule() },
+      onBatchDurable: () => {
+        network.flush?.()
+        if (this.writes.isUrgent) this.#schedule()
+      },
       onStoreFailure: error => { this.#onStoreFailure(error) }
     })
   }
@@ -244,6 +247,8 @@ export class Engine implements GroupHost {
       worked.push(group)
       if (isOver()) break
     }
+    // First, so that the followers write to their disks while this node writes to its own.
+    this.network.flush?.()
     this.peers.flush()
     this.writes.flush()
     this.observer?.onTurn()

@@ -9,7 +9,7 @@ import { farewell } from '../../raft/quiesce.js'
 import { corruptError } from '../../storage/damage.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { PendingWrites } from '../loop/pending-writes.js'
-import { ApplyQueue } from './apply-queue.js'
+import { ApplyQueue, SMALL_PAGE_BYTES } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
 import { GroupSnapshots, noRoomError } from './group-snapshots.js'
 import { Inbox } from './inbox.js'
@@ -83,6 +83,8 @@ const QUIESCE_LEASES_AFTER = 2
  * preparing their next writes.
  */
 const BUSY_TICKS = 4
+/** How long a follower without readers gathers committed entries, as a part of a heartbeat. */
+const GATHERED_PART = 1 / 4
 
 /**
  * The working part of a group on this node: the Raft core, and everything that carries out what the core asks for.
@@ -129,6 +131,8 @@ export class ActiveGroup {
   #hedgeTimer: Timer | undefined
   /** Bytes of the entries that are not in the apply queue yet. The core's own count falls before they get there. */
   #uncommittedBytes = 0
+  /** Time up to which committed entries may be gathered. */
+  #gathersUntil = 0
 
   readonly #tickPhase: number
   #isTicking = false
@@ -400,13 +404,28 @@ export class ActiveGroup {
   apply (done: () => boolean): void {
     if (this.#ended) return
     try {
-      this.#applies.run(done)
+      if (!this.#gathersEntries()) this.#applies.run(done)
       if (this.#isDoneAgain) this.#becomeQuiet()
       if (this.#core.hasReady()) this.requestTurn()
     } catch (thrown) {
       this.fail(asError(thrown))
     }
     this.#events.flush()
+  }
+
+  /**
+   * Returns whether committed entries wait for more, because each call of the state machine has a fixed cost. They wait only on a follower
+   * whose state no caller uses, and only while its log has later entries. The commit of those causes another turn, and so does each tick.
+   */
+  #gathersEntries (): boolean {
+    const core = this.#core
+    const isStreaming = core.role === 'follower' && core.leader !== undefined && core.commit < core.lastIndex
+    if (!isStreaming || this.#applies.bytes >= SMALL_PAGE_BYTES / 2 || this.#init.hasReaders?.() !== false) return false
+    if (this.#hasWaitingCalls || this.#proposals.waiting > 0 || this.#snapshots.installs.isBusy || this.#isRetired) return false
+    const now = this.#host.clock.now()
+    if (now < this.#gathersUntil) return true
+    this.#gathersUntil = now + GATHERED_PART * this.#init.timings.heartbeatMs
+    return false
   }
 
   /** Makes the group quiet in this turn, which saves a timer and another turn. */

@@ -6,6 +6,8 @@ import type { Entry } from '../../raft/types.js'
 
 /** Maximum number of entries that the state machine gets at a time, so that a turn stays short. */
 const PAGE = 512
+/** Entries of several commits share a page while all of them are smaller than this, in bytes. */
+export const SMALL_PAGE_BYTES = 64 * 1024
 
 export interface ApplyEvents {
   /** Called when a page of entries is applied. */
@@ -116,6 +118,7 @@ export class ApplyQueue {
   }
 
   #nextPage (): readonly Entry[] {
+    if (this.#batches.length > 1 && this.#bytes < SMALL_PAGE_BYTES) this.#batches.push(this.#batches.drain().flat())
     const batch = this.#batches.first as readonly Entry[]
     const most = Math.min(this.#offset + PAGE, batch.length)
     // A page ends with a mark, so that the state of exactly that index can be looked at.

@@ -37,6 +37,8 @@ export class MessageBatcher {
   /** The newest commit index that was held back, and since when. */
   #commit = 0
   #commitAt = 0
+  /** Since when messages have been held back without a break. */
+  #heldSince = 0
   #tries = 0
   #timer: Timer | undefined
 
@@ -49,6 +51,7 @@ export class MessageBatcher {
   push (message: Message): void {
     if (message.type === 'commit') {
       const { clock, commitDelayMs } = this.#init
+      if (this.#heldCommits.size === 0) this.#heldSince = clock.now()
       this.#heldCommits.set(message.to, message)
       if (message.commit > this.#commit) {
         this.#commit = message.commit
@@ -90,6 +93,12 @@ export class MessageBatcher {
   #due (): void {
     const { clock, commitDelayMs, isSeldomUsed, becomeQuiet } = this.#init
     this.#timer = undefined
+    // The timer may have been set for messages that an append has replaced since. The present ones get their full time.
+    const left = this.#heldSince + commitDelayMs - clock.now()
+    if (left >= 1 && this.#heldCommits.size > 0) {
+      this.#timer = clock.setTimer(left, () => { this.#due() })
+      return
+    }
     if (clock.now() - this.#commitAt >= commitDelayMs && isSeldomUsed()) {
       if (becomeQuiet()) {
         // The messages that make the others quiet carry the index. A member that has just died needs none.

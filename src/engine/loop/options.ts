@@ -126,6 +126,11 @@ export interface GroupInit {
   readonly retention?: (() => Partial<Retention> | undefined) | undefined
   /** Allow reads that rely on the leader's lease. Default false. */
   readonly leaseReads?: boolean
+  /**
+   * Returns whether callers use the state on this member. If none does, a follower applies a stream of writes in batches. Default: always
+   * true.
+   */
+  readonly hasReaders?: (() => boolean) | undefined
   /** See {@link RaftOptions}. */
   readonly closes?: (policy: string | undefined) => boolean
   /**

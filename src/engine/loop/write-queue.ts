@@ -43,6 +43,9 @@ export class WriteQueue {
 
   get batches (): number { return this.#batches }
 
+  /** Whether writes are queued that need a batch. */
+  get isUrgent (): boolean { return this.#urgent }
+
   /** How long the batch in flight has been waiting for the disk, in ms. 0 if there is none. */
   stalledFor (now: number): number {
     return this.#since === undefined ? 0 : now - this.#since

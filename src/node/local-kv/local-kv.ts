@@ -36,6 +36,9 @@ export interface ReadingMember {
   readonly whenGroup: (ms: number, signal?: AbortSignal) => Promise<GroupHandle>
 }
 
+/** A member counts as one with readers for this long after a read, in ms. */
+const READERS_STAY_MS = 10_000
+
 const CRON_ROWS = new TextEncoder().encode(CRON_PREFIX)
 
 export interface LocalKvInit {
@@ -84,6 +87,7 @@ interface OpenKv {
 /** The built-in KV on this member while a group is open: reads and watches, and on the leader also leases, topics, history and cron. */
 export class LocalKv {
   #open: OpenKv | undefined
+  #readAt = -Infinity
 
   constructor (private readonly init: LocalKvInit) {}
 
@@ -91,6 +95,9 @@ export class LocalKv {
 
   /** The present state. Undefined while no KV is open. */
   get state (): KvState | undefined { return this.#open?.state }
+
+  /** Whether a caller waits for a change on this member, or has read from it lately. */
+  get hasReaders (): boolean { return (this.#open?.feed.waiting ?? 0) > 0 || this.init.clock.now() - this.#readAt < READERS_STAY_MS }
 
   /** The last revision that this member has applied. Undefined while no KV is open. */
   get revision (): number | undefined { return this.#open?.state.revision }
@@ -194,7 +201,8 @@ export class LocalKv {
    */
   async readable ({ consistency, maxAge }: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
     const { clock, member, readIndex } = this.init
-    const endsAt = clock.now() + options.timeoutMs
+    this.#readAt = clock.now()
+    const endsAt = this.#readAt + options.timeoutMs
     for (;;) {
       const timeoutMs = Math.max(0, endsAt - clock.now())
       const mayBeOld = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)

@@ -462,6 +462,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       namespace, storage, machine, timings, snapshots, leaseReads,
       peerId: node.self.toString(),
       closes: closesLog,
+      hasReaders: machine instanceof KvMachine ? () => this.kv.hasReaders : undefined,
       onMark: index => this.scrubber?.onMark(index),
       retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, this.options) : undefined,
       limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }

@@ -215,9 +215,9 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     return { group, salt, createSeal: acceptorSalt => new LinkSeal(this.keyRings, this.#counters, peer, { ...ends, acceptorSalt }) }
   }
 
-  /** Sends everything that is queued now, without waiting for the end of the turn. */
   flush (): void {
-    this.#flushTimer?.cancel()
+    if (this.#flushTimer === undefined) return
+    this.#flushTimer.cancel()
     this.#flushTimer = undefined
     const lanes = [...this.#lanesToFlush]
     this.#lanesToFlush.clear()

@@ -51,6 +51,8 @@ export interface Network {
    * Never throws. Without a link, or if the queue is full, the messages are dropped and counted, which Raft allows.
    */
   send: (frame: GroupFrame) => void
+  /** Sends the queued frames now. Without this call, they leave in the next round of the event loop. */
+  flush?: () => void
   /** Sets the peers to keep a link to, which are the members of all groups. They are dialled with a back-off until they can be reached. */
   setPeers: (peers: ReadonlySet<string>) => void
   isUp: (peer: string) => boolean

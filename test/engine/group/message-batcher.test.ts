@@ -88,6 +88,15 @@ describe('the outbox', () => {
     expect(sent).toEqual([])
   })
 
+  it('sends none during a stream of writes, and the last one after the full wait', () => {
+    for (let index = 3; index < 20; index++) {
+      expect(say(append(index - 1), commit(index))).toEqual([`b.1: append ${index - 1}`])
+      for (let ms = 0; ms < 2; ms++) clock.advanceTo(clock.now() + 1)
+    }
+    for (let ms = 0; ms < 3; ms++) clock.advanceTo(clock.now() + 1)
+    expect(sent).toEqual(['b.1: commit 19'])
+  })
+
   it('sends it ahead of a message that does not', () => {
     expect(say(commit(3), go)).toEqual(['b.1: commit 3, timeout-now'])
     expect(say(commit(5), heartbeat(4))).toEqual(['b.1: commit 5, heartbeat 4'])
