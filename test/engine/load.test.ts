@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { command, timings, World } from './support/world.js'
+import type { Node } from './support/world.js'
 import type { GroupFrame } from '../../src/wire/link/types.js'
 
 const three = ['a', 'b', 'c']
@@ -299,5 +300,28 @@ describe('the ticker', () => {
     // 200 places of 5 ms on the grid; each may need a turn for the tick and one for what it leads to.
     expect(node.engine.stats().turns - turns).toBeLessThanOrEqual(800)
     expect(node.engine.stats().ticking).toBe(300)
+  })
+})
+
+describe('the turns of a write', () => {
+  it('send the entry before the disk of the leader gets it, and acknowledge it without another turn', async () => {
+    const world = await World.group(three)
+    await world.propose('first')
+    await world.pass(HOUR)
+    const [{ node: leader, handle }, { node: follower }] = [await world.leader(), world.followers()[0]]
+    const flushes = (node: Node): Array<{ sent: string | undefined, turns: number, batches: number }> => {
+      const seen: ReturnType<typeof flushes> = []
+      const flush = (): void => {
+        const { turns, batches } = node.engine.stats()
+        seen.push({ sent: world.said(node.peer).at(-1)?.type, turns, batches })
+      }
+      Object.assign(node.network, { flush })
+      return seen
+    }
+    const [ofLeader, ofFollower] = [flushes(leader), flushes(follower)]
+    const [{ batches }, { turns }] = [leader.engine.stats(), follower.engine.stats()]
+    await world.settle(handle.propose([command('second')]))
+    expect(ofLeader[0]).toMatchObject({ sent: 'append', batches })
+    expect(ofFollower.at(-1)).toMatchObject({ sent: 'append-reply', turns: turns + 1 })
   })
 })

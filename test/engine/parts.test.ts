@@ -275,9 +275,16 @@ describe('the apply queue', () => {
     expect(pages).toEqual([[1, 512]])
     expect(mores()).toBe(1)
     queue.run(() => false)
-    expect(pages).toEqual([[1, 512], [513, 1_024], [1_025, 1_200], [1_201, 1_300]])
+    expect(pages).toEqual([[1, 512], [513, 1_024], [1_025, 1_300]])
     expect(applied.at(-1)).toBe(1_300)
     expect(queue.idle).toBe(true)
+  })
+
+  it('does not join the large entries of several commits', () => {
+    const { queue, pages } = made()
+    for (const one of range(1, 2)) queue.push([{ ...one, data: new Uint8Array(64 * 1024) }])
+    queue.run(() => false)
+    expect(pages).toEqual([[1, 1], [2, 2]])
   })
 
   it('refuses a gap and a repetition', () => {
@@ -291,8 +298,8 @@ describe('the apply queue', () => {
     const gate = defer<Uint8Array[]>()
     const { queue, pages, mores } = made(async () => await gate.promise)
     queue.push(range(1, 1))
-    queue.push(range(2, 2))
     queue.run(() => false)
+    queue.push(range(2, 2))
     queue.run(() => false)
     expect(pages).toEqual([[1, 1]])
     const applied: number[] = []

@@ -18,16 +18,17 @@ const LIMITS = { timeoutMs: 1_000 }
 const key = Uint8Array.of(1)
 
 /** A member whose group has just opened with these learners. `needsLeader` makes a stale read, and returns whether it needed the leader. */
-function opened (learners: string[]): { configure: (index: number, learners: string[]) => void, apply: (index: number) => void, needsLeader: () => Promise<boolean> } {
+function opened (learners: string[], clock = new ManualClock()): { kv: LocalKv, configure: (index: number, learners: string[]) => void, apply: (index: number) => void, needsLeader: () => Promise<boolean> } {
   const status = { configuration: { voters: ['other.1'], outgoing: [], learners, learnersNext: [] }, configurationIndex: 1 }
   const events = new EventTarget()
   const group = Object.assign(events, { self: 'self.2', status: () => status }) as unknown as GroupHandle
   const state = { appliedIndex: 0, observe: () => () => {} }
   const member = { namespace: '/raft/t', group, upToDateAt: -Infinity, checkOpen: () => {}, whenGroup: async () => group }
   const readIndex = vi.fn(async () => 99)
-  const kv = new LocalKv({ member, clock: new ManualClock(), options: resolveJoinOptions(), readIndex } as unknown as LocalKvInit)
+  const kv = new LocalKv({ member, clock, options: resolveJoinOptions(), readIndex } as unknown as LocalKvInit)
   kv.open(group, state as unknown as KvState)
   return {
+    kv,
     configure: (index, learners) => {
       status.configuration.learners = learners
       status.configurationIndex = index
@@ -41,6 +42,22 @@ function opened (learners: string[]): { configure: (index: number, learners: str
     }
   }
 }
+
+describe('the readers of a member', () => {
+  it('count for a while after a read, and for as long as one waits for a change', async () => {
+    const clock = new ManualClock()
+    const { kv } = opened(['self.2'], clock)
+    expect(kv.hasReaders).toBe(false)
+    const { feed } = await kv.readable({ consistency: 'stale', maxAge: 0 }, LIMITS)
+    await clock.advance(9_000)
+    expect(kv.hasReaders).toBe(true)
+    const wait = feed.wait({ from: key })
+    await clock.advance(60_000)
+    expect(kv.hasReaders).toBe(true)
+    wait.end()
+    expect(kv.hasReaders).toBe(false)
+  })
+})
 
 describe('a stale read', () => {
   it('needs the leader until a new member has applied its own admission', async () => {
