@@ -41,6 +41,7 @@ const requestBody = oneOf({
   listLeases: fc.record({ after: count, limit: small }),
   publish: fc.record({ topic: text, data: blob }),
   listen: fc.record({ topic: text, epoch: count, position: count, waitMs: small }),
+  waitForItems: fc.record({ queue: text, limit: small, after: count, waitMs: small }),
   barrier: none,
   members: none,
   stats: none,
@@ -68,6 +69,7 @@ const responseBody = oneOf({
   leaseList: fc.record({ leases: fc.array(fc.record({ id: count, ttlMs: fc.nat() }), { maxLength: 6 }), more: fc.boolean() }),
   leaseState: fc.record({ ttlMs: fc.nat(), remainingMs: fc.nat(), keys: fc.array(blob, { maxLength: 6 }), holder: fc.constantFrom('peer', 'token:ci') }),
   published: fc.record({ subscribers: fc.nat() }),
+  itemsAwaited: fc.record({ take: fc.boolean(), declined: fc.boolean() }),
   messageList: fc.record({ messages: fc.array(fc.record({ data: blob, publisher: text }), { maxLength: 6 }), epoch: count, position: count, missed: fc.boolean() }),
   index: fc.record({ index: count }),
   memberList: fc.tuple(fc.record({

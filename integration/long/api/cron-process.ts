@@ -65,6 +65,7 @@ const methods: CronMethods = {
   add: async job => { await cluster().cron.add(job) },
   subscribe: async ({ job, stopAt }) => {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
+      waitForItems: async () => { throw new Error('not for cron') },
       newId: () => { throw new Error('Cron makes no ids') },
       keepLease: async () => { throw new Error('Cron gets its leases from kv') },
       self: node?.peerId.toString(),

@@ -93,6 +93,7 @@ export function rightsForQuery (query: Query): RequiredRight[] {
     case 'keepAlive': return [{ role: 'write', some: 'keep leases alive' }]
     case 'leaseStatus': case 'leases': return [{ role: 'read', some: 'look at leases' }]
     case 'quota': return [{ role: 'read', some: 'see the quota' }]
+    case 'items': return [{ role: 'write', span: toSpan({ prefix: queueKeys(query.queue).prefix }) }]
     case 'publish': return [{ role: 'write', key: encoder.encode(query.topic) }]
     case 'listen': return [{ role: 'read', key: encoder.encode(query.topic) }]
   }

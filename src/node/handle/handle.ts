@@ -326,6 +326,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       ...this.context,
       kv: this,
       live: this.#live,
+      waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       keepLease: async (grant, options) => await keepLease(leaseContext, grant, options),
       run: async (command, options) => {
         const last = command.type === 'queue-take'

@@ -6,6 +6,7 @@ import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
 import { ClockKeeper, noStampError, withStamp } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
+import { IdleConsumers } from '../leader/idle-consumers.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
@@ -66,6 +67,7 @@ export interface ReadableKv {
 /** The services that only the leader provides. */
 interface LeaderServices {
   readonly leases: LeaseKeeper, readonly live: LiveTopics, readonly history: HistoryKeeper, readonly quota: QuotaCounter
+  readonly consumers: IdleConsumers
 }
 
 interface OpenKv {
@@ -107,10 +109,13 @@ export class LocalKv {
    *
    * @throws UnavailableError while no KV is open
    */
-  get atLeader (): Pick<LeaderServices, 'leases' | 'live'> {
+  get atLeader (): Pick<LeaderServices, 'consumers' | 'leases' | 'live'> {
     if (this.#open === undefined) throw this.#loading()
     return this.#leaderServices(this.#open)
   }
+
+  /** Undefined until this member has led. */
+  get consumers (): IdleConsumers | undefined { return this.#open?.leader?.consumers }
 
   /** @throws InvalidArgumentError if the program gave the namespace its own state machine. `what`: the operation, for the message. */
   checkBuiltIn (what: string): void {
@@ -174,6 +179,7 @@ export class LocalKv {
     services?.live.lead(term)
     services?.history.update(leads)
     services?.quota.update(leads)
+    if (!leads) services?.consumers.dismiss()
     open.time.update(term)
     if (leads) open.cron.start()
     else open.cron.stop()
@@ -191,6 +197,7 @@ export class LocalKv {
     leader?.live.close()
     leader?.history.close()
     leader?.quota.close()
+    leader?.consumers.dismiss()
     feed.close()
     this.#open = undefined
   }
@@ -229,7 +236,7 @@ export class LocalKv {
   }
 }
 
-function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit): LeaderServices {
+function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKvInit): LeaderServices {
   const { member: { namespace }, clock, options, log } = init
   const propose = async (command: Uint8Array): Promise<{ result: Uint8Array }> => {
     const [done] = await group.propose([time.stamp(PendingWrite.of(command))])
@@ -242,6 +249,7 @@ function makeLeaderServices ({ group, state, time }: OpenKv, init: LocalKvInit):
     return role === 'leader' ? term : undefined
   }
   return {
+    consumers: new IdleConsumers({ state, feed, clock }),
     live: new LiveTopics(namespace, clock),
     leases: new LeaseKeeper({
       namespace, state, clock, log,

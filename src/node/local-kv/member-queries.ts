@@ -1,8 +1,9 @@
-import { NoLeaderError, UnavailableError } from '../../errors.js'
+import { BusyError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { checkInteger } from '../../base/arguments.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { MAX_PAGE, PAGE } from '../handle/kv-operations.js'
 import { LeaseRights } from '../access/lease-rights.js'
-import { checkAnyTopic, checkValue } from '../../api/kv-limits.js'
+import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { queryNames, withoutStaleness } from '../protocol/queries.js'
@@ -11,6 +12,7 @@ import { CutOffError } from '../protocol/retry.js'
 import { holderName } from '../access/lease-rights.js'
 import { quotaStatus } from '../protocol/quota-results.js'
 import { dueTimeOf, ttlAt } from '../../machine/kv/rules/expiry.js'
+import { MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { LocalKv, ReadableKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
 import type { LeaseAccess } from '../access/lease-rights.js'
@@ -34,7 +36,7 @@ export interface QuerySender {
 
 export interface MemberQueriesInit {
   readonly member: ReadingMember
-  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'polls' | 'readSlice' | 'scans'>
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'idleConsumers' | 'polls' | 'readSlice' | 'scans'>
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
   readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
@@ -146,7 +148,8 @@ export class MemberQueries {
         async () => await this.init.kv.atLeader.live.listen(query.topic, { from: query.position, waitMs, signal, owner }))
       sender?.check()
       return heard
-    })
+    }),
+    items: async (query, options, sender) => await this.#items(query, options, sender)
   }
 
   constructor (private readonly init: MemberQueriesInit) {}
@@ -286,6 +289,26 @@ export class MemberQueries {
       } finally {
         wait.end()
       }
+    }
+  }
+
+  /** These waits have a limit of their own, because each consumer may also watch its queue. */
+  async #items (query: Query<'items'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'items'>> {
+    const { kv, node: { idleConsumers }, options: { limits } } = this.init
+    checkKey(queueKeys(query.queue).counters, limits)
+    checkInteger(query.limit, 1, MAX_QUEUE_ITEMS, 'limit')
+    const signal = options.signal ?? sender?.signal
+    const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART, MAX_WAIT_ELSEWHERE_MS)
+    const wait = async (): Promise<Answer<'items'>> => await this.#atLeader({ ...query, waitMs }, queryNames.items, { ...options, signal },
+      async (_group, ms) => await kv.atLeader.consumers.wait({ ...query, waitMs: Math.min(waitMs, ms * WAITING_PART) }, signal))
+    try {
+      const outcome = await (sender === undefined ? wait() : within(idleConsumers, sender, wait))
+      sender?.check()
+      return outcome
+    } catch (error) {
+      // The caller would retry this error, and leave ready items alone meanwhile.
+      if (error instanceof BusyError) return 'declined'
+      throw error
     }
   }
 

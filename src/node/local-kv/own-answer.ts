@@ -15,6 +15,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   leaseStatus: status => ({ ...status, keys: status.keys.map(copyOf) }),
   leases: page => page,
   quota: found => found,
+  items: outcome => outcome,
   publish: listeners => listeners,
   listen: heard => ({ ...heard, messages: heard.messages.map(({ data, publisher }) => ({ data: copyOf(data), publisher })) })
 }

@@ -134,6 +134,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
       scrubber: () => this.scrubber, stamp: write => this.kv.stamp(write),
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
+      consumers: () => this.kv.consumers,
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     })
     this.kv = new LocalKv({

@@ -146,6 +146,8 @@ export interface NodeContext {
   readonly polls: PollLimit
   /** Limits the pages of rows and leases that this node reads for peers at the same time. */
   readonly scans: PollLimit
+  /** Limits the consumers of peers that wait on this node until the leader calls them. */
+  readonly idleConsumers: PollLimit
   /** Spreads the changes of policy that this node's groups make by themselves. */
   readonly policyStaggerer: Staggerer
   /** Limits how long requests with many commands or keys are checked in one turn of the event loop. */

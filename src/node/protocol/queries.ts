@@ -1,6 +1,7 @@
 import type { Consistency, QuotaStatus } from '../../api/api.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { KvChange, KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { ItemsOutcome, ItemsWanted } from '../../recipes/shared/context.js'
 import type { RefusedItem } from './refused-items.js'
 
 /** How fresh the state must be that a query reads. */
@@ -88,6 +89,8 @@ export interface Queries {
     asks: { readonly topic: string, readonly position: TopicPosition, readonly waitMs: number }
     answer: { readonly messages: readonly TopicMessage[], readonly position: TopicPosition, readonly missed: boolean }
   }
+  /** Waits up to `waitMs` until the leader calls an idle consumer of a queue. */
+  items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
 }
 
 export type QueryType = keyof Queries
@@ -103,7 +106,8 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   leases: 'a list of leases',
   quota: 'quota',
   publish: 'publish',
-  listen: 'subscribe'
+  listen: 'subscribe',
+  items: 'a wait for items'
 }
 
 export type Query<K extends QueryType = QueryType> = { [T in K]: { readonly type: T } & Queries[T]['asks'] }[K]

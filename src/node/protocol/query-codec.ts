@@ -180,8 +180,18 @@ const listen: QueryCodec<'listen'> = {
   }
 }
 
+const items: QueryCodec<'items'> = {
+  encodeRequest: ({ queue, limit, after, waitMs }) => ({ waitForItems: { queue, limit, after, waitMs: Math.ceil(waitMs) } }),
+  decodeRequest: ({ waitForItems }) => waitForItems === undefined ? undefined : { type: 'items', ...waitForItems },
+  encodeResponse: outcome => ({ itemsAwaited: { take: outcome === 'take', declined: outcome === 'declined' } }),
+  decodeResponse: (response, peer) => {
+    const { take, declined } = requireField(response.itemsAwaited, 'the outcome of a wait for items', peer)
+    return take ? 'take' : declined ? 'declined' : 'none'
+  }
+}
+
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
-  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen
+  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen, items
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */

@@ -332,6 +332,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         objectionsToStop: async () => await this.objectionsToStop(),
         isOperator,
         polls: new PollLimit(limits.watches),
+        idleConsumers: new PollLimit(limits.watches),
         scans: new PollLimit(limits.scans, SCANS),
         checkSlice: new TimeSlice(clock, CHECKS_MS),
         readSlice: new TimeSlice(clock, READS_MS),

@@ -1,17 +1,17 @@
 import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
-import { backoffMs } from '../../base/async/backoff.js'
 import { copyOf } from '../../base/bytes.js'
 import { LockLostError, messageOf } from '../../errors.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
-import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { readFailure } from './queue-failures.js'
 import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
+import { Waiting } from './queue-waiting.js'
 import { startOfLease } from '../shared/late-grant.js'
-import { retryTransient, watchUntil } from '../shared/waiting.js'
-import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
+import { retryTransient } from '../shared/waiting.js'
+import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
 import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { QueueFailure } from './queue-failures.js'
@@ -19,8 +19,6 @@ import type { QueueItem } from './queue-item.js'
 import type { Take, TakeRequest } from './queue-requests.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
-/** Back-off of a consumer that lost the race for an item several times in a row. */
-const CONTENTION = { minMs: 8, maxMs: 256 }
 /** How long a taker tries to give back items that nobody wants. After that, they return when their visibility ends. */
 export const GIVE_BACK_MS = 10_000
 
@@ -31,10 +29,12 @@ export interface Wanted extends Pick<TakeRequest, 'limit' | 'visibility' | 'work
 export class Taker {
   readonly #keys: QueueKeys
   readonly #givingBack = new Set<Promise<void>>()
-  /** Number of times in a row that other consumers were faster. */
-  #missedTakes = 0
+  readonly #waiting: Waiting
 
-  constructor (private readonly context: RecipeContext, private readonly queue: string) { this.#keys = queueKeys(queue) }
+  constructor (private readonly context: RecipeContext, private readonly queue: string) {
+    this.#keys = queueKeys(queue)
+    this.#waiting = new Waiting(context, queue)
+  }
 
   /** Returns no items if none is ready within `wait`. Rejects at once if the signal aborts: see {@link untilGivenBack}. */
   async pop (wanted: Wanted, signal: AbortSignal): Promise<TakenItem[]> {
@@ -61,40 +61,15 @@ export class Taker {
     if (wanted.wait !== Infinity) waiting.limit(this.context.clock, wanted.wait, () => late)
     try {
       for (let revision = after; ;) {
-        await this.#untilReady(revision, waiting.signal)
+        await this.#waiting.untilReady(revision, wanted.limit, waiting.signal)
         const taken = await this.#take(wanted, signal)
-        if (taken.items.length > 0) {
-          this.#missedTakes = 0
-          return taken.items
-        }
-        this.#missedTakes = Math.min(this.#missedTakes + 1, 16)
+        this.#waiting.took(taken.items.length > 0)
+        if (taken.items.length > 0) return taken.items
         revision = taken.revision
       }
     } catch (error) {
       if (error === late) return []
       throw error
-    }
-  }
-
-  /**
-   * Waits until an item is probably ready. It watches the counters, because watching the items would send their values to every waiting
-   * consumer. All waiting consumers notice a new item, but only one gets it. A consumer that lost that race recently first waits for a
-   * random time, like a sender on an Ethernet, and checks that the item is still there before it writes to the log.
-   */
-  async #untilReady (after: number, signal: AbortSignal): Promise<void> {
-    const { kv, clock, random } = this.context
-    for (let seen = after; ;) {
-      const heard = await watchUntil(this.context, { key: this.#keys.counters }, seen, signal, batch => {
-        const last = batch[batch.length - 1]
-        seen = last.revision
-        return decodeCounters(last.row?.value).ready > 0
-      })
-      if (!heard || this.#missedTakes === 0) return
-      await pause(clock, random() * backoffMs(this.#missedTakes, CONTENTION), signal)
-      const { row, revision } = await kv.read(this.#keys.counters, { consistency: 'stale', signal })
-      // The read may come from a member that has not applied the change yet.
-      if (revision < seen || decodeCounters(row?.value).ready > 0) return
-      seen = revision
     }
   }
 

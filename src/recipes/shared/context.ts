@@ -12,6 +12,12 @@ export interface CommandOptions extends WriteOptions {
   readonly isLimited?: boolean
 }
 
+/** An idle consumer of a queue. It takes up to `limit` items at a time, and its take at the revision `after` has found none. */
+export interface ItemsWanted { readonly queue: string, readonly limit: number, readonly after: number }
+
+/** `take`: items are ready, or about to be. `none`: the wait is over, so ask again. `declined`: too many consumers wait at the leader. */
+export type ItemsOutcome = 'take' | 'none' | 'declined'
+
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext {
   readonly kv: KeyValue
@@ -22,6 +28,8 @@ export interface RecipeContext {
    * it, and it never collides with a program's own topic.
    */
   readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
+  /** One long poll at the leader, which tells idle consumers in turn when to take. */
+  readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Keeps a lease alive that a command has just granted. */
   readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<Lease>
   /** Returns 16 random hex digits, which nobody can guess. */

@@ -143,6 +143,7 @@ export function requestBytes (r: Request): number {
   if (r.scan !== undefined) size += r.scan.from.byteLength + (r.scan.to?.byteLength ?? 0)
   if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
+  if (r.waitForItems !== undefined) size += textBytes(r.waitForItems.queue)
   if (r.listen !== undefined) size += textBytes(r.listen.topic)
   if (r.formation !== undefined) size += r.formation.message.byteLength
   if (r.join !== undefined) size += r.join.body.byteLength + r.join.publicKey.byteLength + r.join.signature.byteLength

@@ -1,5 +1,7 @@
 import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
+import { InvalidArgumentError } from '../../../src/errors.js'
+import { IdleConsumers } from '../../../src/node/leader/idle-consumers.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { DATES, dueOf, isEntryOf, TIMES } from '../../../src/machine/kv/rules/clock.js'
@@ -26,19 +28,34 @@ export class SimGroup {
   /** Number of polls that a change has answered. Shows whether a change wakes too many clients. */
   wakeUps = 0
 
-  constructor (private readonly clock: Clock) {}
+  /** How the leader treats idle consumers of queues. `unknown`: it is too old for their request. */
+  calls: 'served' | 'declined' | 'unknown' | 'frozen' = 'served'
+  readonly consumers: IdleConsumers
+
+  constructor (private readonly clock: Clock) {
+    const wait = (): { changed: Promise<void>, end: () => void } => {
+      const waiter = { wake: () => {} }
+      const changed = new Promise<void>(resolve => { waiter.wake = resolve })
+      this.waiters.add(waiter)
+      return { changed, end: () => { this.waiters.delete(waiter) } }
+    }
+    this.consumers = new IdleConsumers({ clock, feed: { wait }, state: { rowNow: key => this.kv.row(key) } })
+  }
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
+    const noted = this.consumers.note(PendingWrite.of(command))
     const { revision, answer, changes, granted, ended } = this.kv.apply(withStamp(PendingWrite.of(command), () => this.stamp()), this.clock.wall())
     for (const change of changes) if (change.type === 'put') this.planTick(change.row.key)
     for (const { id, ttl } of granted) this.extend(id, ttl)
     for (const id of ended) this.deadlines.delete(id)
     if (changes.length > 0) for (const { wake } of this.waiters) wake()
+    noted?.onEnd?.()
     return { index: revision, result: answer }
   }
 
   /** Simulates a change of leader. The new leader restarts the ttl of every lease. */
   changeLeader (): void {
+    this.consumers.dismiss()
     for (const [id, ttl] of this.kv.leases()) this.extend(id, ttl)
   }
 
@@ -73,6 +90,11 @@ export class SimGroup {
       case 'leases': {
         const found = [...this.kv.leases()].map(([id, ttl]) => ({ id, ttl })).filter(({ id }) => id > query.after).sort((a, b) => a.id - b.id)
         return { leases: found.slice(0, query.limit), more: found.length > query.limit }
+      }
+      case 'items': {
+        if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
+        if (this.calls === 'frozen') return await new Promise(() => {})
+        return this.calls === 'declined' ? 'declined' : await this.consumers.wait(query, signal)
       }
       case 'quota': throw new Error('quotas are not simulated here')
       case 'publish':

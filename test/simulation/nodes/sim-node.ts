@@ -169,6 +169,7 @@ export class SimNode {
       exchange,
       joins: new JoinLimit(clock, 30),
       polls: new PollLimit(1_024),
+      idleConsumers: new PollLimit(1_024),
       scans: new PollLimit(16),
       checkSlice: new TimeSlice(clock, 5),
       readSlice: new TimeSlice(clock, 1),

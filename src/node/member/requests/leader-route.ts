@@ -87,8 +87,8 @@ export class LeaderRoute {
       ...(origin === undefined ? {} : { origin }),
       ...action
     }, { timeoutMs, signal, connectMs: timings.electionMs })
-    // A wait for live messages is a long poll, and a check may take minutes, so their responses are never overdue.
-    if (!relayed && action.listen === undefined && action.verify === undefined) this.#expect(sent)
+    // A wait for live messages or items is a long poll, and a check may take minutes, so their responses are never overdue.
+    if (!relayed && action.listen === undefined && action.waitForItems === undefined && action.verify === undefined) this.#expect(sent)
     if (write) this.#writes++
     try {
       // A write must not be sent twice, so it waits for its response to the end.

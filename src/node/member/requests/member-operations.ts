@@ -28,6 +28,7 @@ import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../prot
 import { verificationOf } from '../../protocol/verification.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { RoundPacerInit } from './round-pacer.js'
+import type { SharedEntriesInit } from './shared-writes.js'
 import type { ChangeRequestOptions } from '../membership/member-changes.js'
 import type { MemberState } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
@@ -59,6 +60,7 @@ export interface MemberOperationsInit {
   readonly revision: () => number | undefined
   /** Adds the time of the replicated clock to the commands of the KV that need it. */
   readonly stamp: (write: PendingWrite) => Uint8Array
+  readonly consumers?: SharedEntriesInit['consumers']
   /** Rejects if the group must not be destroyed. */
   readonly checkDestroy: (options: RequestOptions) => Promise<void>
   /** Returns what the result of an applied write of the KV must wait for, if anything. */
@@ -194,8 +196,8 @@ export class MemberOperations {
 
   #entriesOf (group: GroupHandle): SharedEntries {
     if (this.#entries?.group === group) return this.#entries
-    const { member: { namespace }, options: { limits }, stamp } = this.init
-    return this.#entries = new SharedEntries(group, { namespace, maxBytes: limits.uncommitted, stamp, ...this.#pace })
+    const { member: { namespace }, options: { limits }, stamp, consumers } = this.init
+    return this.#entries = new SharedEntries(group, { namespace, maxBytes: limits.uncommitted, stamp, consumers, ...this.#pace })
   }
 
   #readsOf (group: GroupHandle): SharedReads {

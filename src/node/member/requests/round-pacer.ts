@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../base/async/clock.js'
 
 /** Longest wait for the rounds under way, in ms. Over a slow network, several rounds must be under way at once. */
-const MAX_HOLD_MS = 4
+export const MAX_HOLD_MS = 4
 /** While fewer requests are under way, the members have time to spare, and waiting would only add latency. */
 const BUSY_REQUESTS = 4
 
@@ -23,9 +23,9 @@ export class RoundPacer {
 
   constructor (private readonly init: RoundPacerInit) {}
 
-  /** Calls `start` when the next round may start. Only one call may wait at a time. */
-  whenFree (start: () => void): void {
-    if (this.#underWay < BUSY_REQUESTS) this.init.nextTurn.setImmediate(start)
+  /** Calls `start` when the next round may start. Only one call may wait at a time. `expectsMore`: wait for {@link release}. */
+  whenFree (start: () => void, expectsMore = false): void {
+    if (this.#underWay < BUSY_REQUESTS && !expectsMore) this.init.nextTurn.setImmediate(start)
     else this.#held = { start, timer: this.init.clock.setTimer(MAX_HOLD_MS, () => { this.release() }) }
   }
 

@@ -4,11 +4,12 @@ import { hasSmallResult, isPlainWrite, MAX_BUNDLE_COMMANDS } from '../../../mach
 import { encodeKvCommand, grantsLease } from '../../../machine/kv/definitions/kv-command.js'
 import { givenUpError } from '../../protocol/kv-results.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
-import { RoundPacer } from './round-pacer.js'
+import { MAX_HOLD_MS, RoundPacer } from './round-pacer.js'
 import type { RoundPacerInit } from './round-pacer.js'
 import type { Clock } from '../../../base/async/clock.js'
 import type { GathererInit } from '../../../base/async/gatherer.js'
 import type { GroupHandle } from '../../../engine/index.js'
+import type { IdleConsumers } from '../../leader/idle-consumers.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { Proposed } from '../../protocol/proposed.js'
 
@@ -51,6 +52,8 @@ export interface SharedEntriesInit extends RoundPacerInit {
   readonly maxBytes: number
   /** Adds the time of the replicated clock to the commands that need it. */
   readonly stamp: (write: PendingWrite) => Uint8Array
+  /** Returns the idle consumers of queues, whose takes should share the entry of a push. */
+  readonly consumers?: () => IdleConsumers | undefined
 }
 
 /**
@@ -60,10 +63,14 @@ export interface SharedEntriesInit extends RoundPacerInit {
 export class SharedEntries {
   readonly #bundles: Gatherer<PendingWrite, number | undefined, Proposed>
   readonly #pacer: RoundPacer
+  readonly #consumers: SharedEntriesInit['consumers']
+  /** The write that is being added has called a consumer whose take will probably arrive in a moment. */
+  #expectsTake = false
 
-  constructor (readonly group: GroupHandle, { namespace, clock, nextTurn, maxBytes, stamp }: SharedEntriesInit) {
+  constructor (readonly group: GroupHandle, { namespace, clock, nextTurn, maxBytes, stamp, consumers }: SharedEntriesInit) {
+    this.#consumers = consumers
     const pacer = this.#pacer = new RoundPacer({ clock, nextTurn })
-    const paced = { setImmediate: (start: () => void): void => { pacer.whenFree(start) } }
+    const paced = { setImmediate: (start: () => void): void => { pacer.whenFree(start, this.#expectsTake) } }
     this.#bundles = sharedBundles(namespace, paced, Math.min(MAX_SHARED_BYTES, maxBytes), async (write, waitMs, _signal, callers) => {
       return write.settle(await pacer.during(append(group, stamp(write), waitMs), callers))
     })
@@ -74,8 +81,12 @@ export class SharedEntries {
     const owned = owner === undefined
       ? write
       : write.replace(({ bytes, decoded }) => grantsLease(decoded) ? encodeKvCommand({ type: 'owned', owner, command: bytes }) : undefined)
+    const consumers = this.#consumers?.()
+    const noted = consumers?.note(write)
+    this.#expectsTake = noted?.hasCalled === true && consumers !== undefined && consumers.responseMs < MAX_HOLD_MS
     const done = this.#bundles.call(owned, { kind: 'any', options: waitMs, size: sharedSize(owned) })
-    if (write.bytes.byteLength > WORTH_A_ROUND_BYTES) this.#pacer.release()
+    if (noted?.onEnd !== undefined) done.then(noted.onEnd, noted.onEnd)
+    if (write.bytes.byteLength > WORTH_A_ROUND_BYTES || noted?.onEnd !== undefined) this.#pacer.release()
     return done
   }
 }

@@ -549,6 +549,7 @@ export interface Request {
   backupReport?: BackupReport
   backupPiece?: BackupPiece
   readKnownGroup?: ReadKnownGroup
+  waitForItems?: WaitForItems
 }
 
 export namespace Request {
@@ -849,6 +850,11 @@ export namespace Request {
         if (obj.readKnownGroup != null) {
           w.uint32(802)
           ReadKnownGroup.codec().encode(obj.readKnownGroup, w)
+        }
+
+        if (obj.waitForItems != null) {
+          w.uint32(1122)
+          WaitForItems.codec().encode(obj.waitForItems, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1194,6 +1200,12 @@ export namespace Request {
               })
               break
             }
+            case 140: {
+              obj.waitForItems = WaitForItems.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.waitForItems
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1254,6 +1266,7 @@ export interface Response {
   healthReport?: HealthReport
   backupReport?: BackupReport
   memberClocks?: MemberClocks
+  itemsAwaited?: ItemsAwaited
 }
 
 export namespace Response {
@@ -1444,6 +1457,11 @@ export namespace Response {
         if (obj.memberClocks != null) {
           w.uint32(458)
           MemberClocks.codec().encode(obj.memberClocks, w)
+        }
+
+        if (obj.itemsAwaited != null) {
+          w.uint32(1122)
+          ItemsAwaited.codec().encode(obj.itemsAwaited, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1669,6 +1687,12 @@ export namespace Response {
             case 57: {
               obj.memberClocks = MemberClocks.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.memberClocks
+              })
+              break
+            }
+            case 140: {
+              obj.itemsAwaited = ItemsAwaited.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.itemsAwaited
               })
               break
             }
@@ -4007,6 +4031,170 @@ export namespace Published {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Published>): Published {
     return decodeMessage(buf, Published.codec(), opts)
+  }
+}
+
+export interface WaitForItems {
+  queue: string
+  limit: number
+  after: number
+  waitMs: number
+}
+
+export namespace WaitForItems {
+  let _codec: Codec<WaitForItems>
+
+  export const codec = (): Codec<WaitForItems> => {
+    if (_codec == null) {
+      _codec = message<WaitForItems>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.queue != null && obj.queue !== '')) {
+          w.uint32(10)
+          w.string(obj.queue)
+        }
+
+        if ((obj.limit != null && obj.limit !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.limit)
+        }
+
+        if ((obj.after != null && obj.after !== 0)) {
+          w.uint32(24)
+          w.uint64Number(obj.after)
+        }
+
+        if ((obj.waitMs != null && obj.waitMs !== 0)) {
+          w.uint32(32)
+          w.uint32(obj.waitMs)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          queue: '',
+          limit: 0,
+          after: 0,
+          waitMs: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.queue = reader.string()
+              break
+            }
+            case 2: {
+              obj.limit = reader.uint32()
+              break
+            }
+            case 3: {
+              obj.after = reader.uint64Number()
+              break
+            }
+            case 4: {
+              obj.waitMs = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<WaitForItems>): Uint8Array {
+    return encodeMessage(obj, WaitForItems.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WaitForItems>): WaitForItems {
+    return decodeMessage(buf, WaitForItems.codec(), opts)
+  }
+}
+
+export interface ItemsAwaited {
+  take: boolean
+  declined: boolean
+}
+
+export namespace ItemsAwaited {
+  let _codec: Codec<ItemsAwaited>
+
+  export const codec = (): Codec<ItemsAwaited> => {
+    if (_codec == null) {
+      _codec = message<ItemsAwaited>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.take != null && obj.take !== false)) {
+          w.uint32(8)
+          w.bool(obj.take)
+        }
+
+        if ((obj.declined != null && obj.declined !== false)) {
+          w.uint32(16)
+          w.bool(obj.declined)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          take: false,
+          declined: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.take = reader.bool()
+              break
+            }
+            case 2: {
+              obj.declined = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ItemsAwaited>): Uint8Array {
+    return encodeMessage(obj, ItemsAwaited.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ItemsAwaited>): ItemsAwaited {
+    return decodeMessage(buf, ItemsAwaited.codec(), opts)
   }
 }
 

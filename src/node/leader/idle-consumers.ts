@@ -1,0 +1,223 @@
+import { decodeKvCommand, isPlainWrite } from '../../machine/index.js'
+import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
+import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { toSpan } from '../protocol/spans.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { KvCommand } from '../../machine/kv/commands/kv-types.js'
+import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { KeySpan, KvState } from '../../machine/types.js'
+import type { PendingWrite } from '../protocol/pending-write.js'
+import type { Answer, Query } from '../protocol/queries.js'
+
+/** Time in ms after which a consumer that was called and has sent no take counts as gone. */
+export const CALL_MS = 100
+
+interface Change { readonly changed: Promise<void>, readonly end: () => void }
+
+export interface IdleConsumersInit {
+  readonly state: Pick<KvState, 'rowNow'>
+  readonly feed: { readonly wait: (span: KeySpan) => Change }
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>
+}
+
+interface Consumer { readonly limit: number, readonly after: number, readonly answer: (outcome: Answer<'items'>) => void }
+
+/** A consumer that was told to take, until its take is applied. */
+interface Call {
+  readonly limit: number
+  readonly at: number
+  /** Number of further pushes that its take has room for. */
+  room: number
+  /** Undefined once the take has arrived. */
+  timer: Timer | undefined
+}
+
+/** The idle consumers of one queue. */
+interface Line {
+  readonly name: string
+  readonly keys: QueueKeys
+  readonly consumers: Set<Consumer>
+  readonly calls: Set<Call>
+  change?: Change
+}
+
+/** What a write means for the entry that it goes into. */
+export interface Noted {
+  /** Consumers were called for its pushes. Their takes can share the entry if that waits for them. */
+  readonly hasCalled: boolean
+  /** Defined if the write has takes that were called for. Call it when the write has ended. */
+  readonly onEnd?: () => void
+}
+
+/**
+ * Tells the idle consumers of queues when to take. The leader calls a consumer as soon as a push arrives, so that the take can share the
+ * log entry of the push. A call is only a hint: the consumer sends an ordinary take, so one that is gone gets no items.
+ */
+export class IdleConsumers {
+  readonly #lines = new Map<string, Line>()
+  /** Time in ms from the last call to its take. */
+  responseMs = 0
+
+  constructor (private readonly init: IdleConsumersInit) {}
+
+  /** Resolves when the consumer should take, after `waitMs`, or when the signal aborts. */
+  wait ({ queue, limit, after, waitMs }: Omit<Query<'items'>, 'type'>, signal?: AbortSignal): Promise<Answer<'items'>> {
+    if (signal?.aborted === true) return Promise.resolve('none')
+    const line = this.#lines.get(queue) ?? this.#open(queue)
+    return new Promise(resolve => {
+      const answer = (outcome: Answer<'items'>): void => {
+        line.consumers.delete(consumer)
+        timer.cancel()
+        signal?.removeEventListener('abort', leave)
+        resolve(outcome)
+      }
+      const leave = (): void => {
+        answer('none')
+        this.#closeIfEmpty(line)
+      }
+      const consumer = { limit, after, answer }
+      const timer = this.init.clock.setTimer(waitMs, leave)
+      signal?.addEventListener('abort', leave)
+      line.consumers.add(consumer)
+      this.#serve(line)
+    })
+  }
+
+  /** Looks at a write that is about to be appended. Returns undefined if it concerns no idle consumer. */
+  note (write: PendingWrite): Noted | undefined {
+    if (this.#lines.size === 0) return undefined
+    const pushes = new Map<Line, number>()
+    const takes: Line[] = []
+    for (const command of write.commands) if (!isPlainWrite(command.bytes)) this.#count(command.decoded, pushes, takes)
+    const arrived = takes.flatMap(line => this.#takeArrived(line) ?? [])
+    let hasCalled = false
+    // A write with a take of its own probably takes what it pushes.
+    for (const [line, count] of pushes) if (!takes.includes(line) && this.#callForPushes(line, count)) hasCalled = true
+    if (arrived.length > 0) return { hasCalled, onEnd: () => { for (const end of arrived) end() } }
+    return hasCalled ? { hasCalled } : undefined
+  }
+
+  /** Ends all waits, so that the consumers ask the next leader. */
+  dismiss (): void {
+    for (const line of this.#lines.values()) {
+      for (const { answer } of line.consumers) answer('none')
+      for (const { timer } of line.calls) timer?.cancel()
+      line.calls.clear()
+      this.#closeIfEmpty(line)
+    }
+  }
+
+  /** Counts the pushes whose items may be ready at once, and the takes. */
+  #count (command: KvCommand, pushes: Map<Line, number>, takes: Line[]): void {
+    const pushTo = (queue: string): void => {
+      const line = this.#lines.get(queue)
+      if (line !== undefined) pushes.set(line, (pushes.get(line) ?? 0) + 1)
+    }
+    if (command.type === 'session') this.#count(decodeKvCommand(command.command), pushes, takes)
+    else if (command.type === 'queue-push') pushTo(command.queue)
+    else if (command.type === 'txn') {
+      for (const op of command.then) if (op.type === 'push' && op.delay === 0 && op.at === undefined) pushTo(op.queue)
+    } else if (command.type === 'queue-take') {
+      const line = this.#lines.get(command.queue)
+      if (line !== undefined) takes.push(line)
+    }
+  }
+
+  /** A take does not name its call, so it counts for the oldest one. Returns a function that ends that call. */
+  #takeArrived (line: Line): (() => void) | undefined {
+    const call = [...line.calls].find(({ timer }) => timer !== undefined)
+    if (call === undefined) return undefined
+    call.timer?.cancel()
+    call.timer = undefined
+    call.room = 0
+    this.responseMs = this.init.clock.now() - call.at
+    return () => { if (line.calls.delete(call)) this.#serve(line) }
+  }
+
+  /** Calls consumers for items that are not committed yet. Returns false if it called none. */
+  #callForPushes (line: Line, count: number): boolean {
+    const { ready, free, promised } = this.#supply(line)
+    // Consumers wait although items are ready, so the rate holds them back.
+    if (ready > promised) return false
+    let left = count
+    for (const call of line.calls) {
+      const absorbed = Math.min(call.room, left)
+      call.room -= absorbed
+      left -= absorbed
+    }
+    return this.#call(line, Math.min(left, free - promised), Infinity)
+  }
+
+  /** Calls as many consumers as the ready items can feed. */
+  #serve (line: Line): void {
+    if (line.consumers.size > 0) {
+      const { ready, free, promised, revision } = this.#supply(line)
+      this.#call(line, Math.min(ready, free) - promised, revision)
+    }
+    this.#closeIfEmpty(line)
+  }
+
+  /** Calls consumers for `count` items, but none whose last take has seen `revision`. Returns false if it called none. */
+  #call (line: Line, count: number, revision: number): boolean {
+    if (count <= 0) return false
+    const { clock } = this.init
+    let left = count
+    // In the order of their last takes, so that a consumer keeps its place from one poll to the next.
+    for (const { limit, after, answer } of [...line.consumers].sort((a, b) => a.after - b.after)) {
+      if (left <= 0) break
+      if (after >= revision) continue
+      const timer = clock.setTimer(CALL_MS, () => { this.#overdue(line, call) })
+      const call: Call = { limit, at: clock.now(), room: Math.max(0, limit - left), timer }
+      line.calls.add(call)
+      left -= limit
+      answer('take')
+    }
+    return left < count
+  }
+
+  /** Calls all other consumers if items are left, because the next ones may belong to the same frozen process. */
+  #overdue (line: Line, call: Call): void {
+    line.calls.delete(call)
+    this.responseMs = CALL_MS
+    const { ready, free, revision } = this.#supply(line)
+    if (Math.min(ready, free) > 0) for (const { after, answer } of line.consumers) if (after < revision) answer('take')
+    this.#closeIfEmpty(line)
+  }
+
+  /** `free`: the number of items that the limits allow, apart from the rate. `promised`: the number that the calls may take. */
+  #supply ({ keys, calls }: Line): { ready: number, free: number, promised: number, revision: number } {
+    const { state } = this.init
+    const counters = state.rowNow(keys.counters)
+    const { ready, taken } = decodeCounters(counters?.value)
+    const { paused, concurrency } = decodeLimits(state.rowNow(keys.limits)?.value)
+    let promised = 0
+    for (const { limit } of calls) promised += limit
+    const free = paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - taken
+    return { ready, free, promised, revision: counters?.modRevision ?? 0 }
+  }
+
+  #open (name: string): Line {
+    const line: Line = { name, keys: queueKeys(name), consumers: new Set(), calls: new Set() }
+    this.#lines.set(name, line)
+    this.#watch(line)
+    return line
+  }
+
+  /** Everything that frees items rewrites the counters. */
+  #watch (line: Line): void {
+    const change = line.change = this.init.feed.wait(toSpan({ key: line.keys.counters }))
+    void change.changed.then(() => {
+      change.end()
+      if (line.change !== change) return
+      this.#watch(line)
+      this.#serve(line)
+    })
+  }
+
+  #closeIfEmpty (line: Line): void {
+    if (line.consumers.size + line.calls.size > 0 || line.change === undefined) return
+    line.change.end()
+    line.change = undefined
+    this.#lines.delete(line.name)
+  }
+}

@@ -1,0 +1,98 @@
+import { backoffMs } from '../../base/async/backoff.js'
+import { LinkedSignal, pause } from '../../base/async/signals.js'
+import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { NewerCommand } from '../shared/newer-command.js'
+import { watchUntil } from '../shared/waiting.js'
+import type { RecipeContext } from '../shared/context.js'
+
+/** Back-off of a consumer that lost the race for an item several times in a row. */
+const CONTENTION = { minMs: 8, maxMs: 256 }
+/** Time in ms after which an idle consumer also watches the queue, in case the leader is frozen or cut off. */
+export const WATCH_AFTER_MS = 1_000
+/** Time in ms for which such a consumer leaves a ready item to those that the leader calls. */
+const LEAVE_MS = 250
+const OVER = new Error('the wait for items is over')
+
+const leaderCalls = new NewerCommand()
+
+/** Waits until an item of one queue is probably ready: until the leader calls this consumer, or a watch shows such an item. */
+export class Waiting {
+  readonly #counters: Uint8Array
+  /** Number of times in a row that other consumers were faster. */
+  #missedTakes = 0
+
+  constructor (private readonly context: RecipeContext, private readonly queue: string) { this.#counters = queueKeys(queue).counters }
+
+  /** Notes whether the take after a wait has got items. */
+  took (hasItems: boolean): void { this.#missedTakes = hasItems ? 0 : Math.min(this.#missedTakes + 1, 16) }
+
+  /** `after`: the revision of the last take. `limit`: the number of items that the next one asks for. */
+  async untilReady (after: number, limit: number, caller: AbortSignal): Promise<void> {
+    const { context } = this
+    if (leaderCalls.isRefused(context)) {
+      await this.#watch(after, () => this.#backoffMs, caller)
+      return
+    }
+    const over = new AbortController()
+    using linked = new LinkedSignal([caller, over.signal])
+    const { signal } = linked
+    await new Promise<void>((resolve, reject) => {
+      let [isAsking, isWatching] = [true, false]
+      const watch = (): void => {
+        if (!isWatching) this.#watch(after, () => this.#backoffMs + (isAsking ? LEAVE_MS : 0), signal).then(resolve, reject)
+        isWatching = true
+      }
+      const timer = context.clock.setTimer(WATCH_AFTER_MS, watch)
+      this.#isCalled(after, limit, signal).finally(() => { timer.cancel() }).then(isCalled => {
+        isAsking = false
+        if (isCalled) resolve()
+        else watch()
+      }, reject)
+    }).finally(() => { over.abort(OVER) })
+  }
+
+  /** A consumer that lost the race for an item recently waits for a random time, like a sender on an Ethernet. */
+  get #backoffMs (): number { return this.#missedTakes === 0 ? 0 : this.context.random() * backoffMs(this.#missedTakes, CONTENTION) }
+
+  /** Waits at the leader. Returns false if that cannot call this consumer. The watch then throws the errors that last. */
+  async #isCalled (after: number, limit: number, signal: AbortSignal): Promise<boolean> {
+    const { context, queue } = this
+    try {
+      if (this.#missedTakes > 0) await pause(context.clock, this.#backoffMs, signal)
+      let outcome
+      do outcome = await context.waitForItems({ queue, limit, after }, signal)
+      while (outcome === 'none')
+      if (outcome === 'declined') leaderCalls.noteRefusal(context)
+      return outcome === 'take'
+    } catch (error) {
+      signal.throwIfAborted()
+      // An older member does not know the request.
+      if (error instanceof InvalidArgumentError) leaderCalls.noteRefusal(context)
+      context.log('a consumer watches queue %s, because it cannot wait at the leader: %s', queue, messageOf(error))
+      return false
+    }
+  }
+
+  /**
+   * Watches the counters, because watching the items would send their values to every waiting consumer. All that watch notice a new item,
+   * but only one gets it. So after a delay, the consumer checks that the item is still there before it writes to the log.
+   */
+  async #watch (after: number, delayMs: () => number, signal: AbortSignal): Promise<void> {
+    const { kv, clock } = this.context
+    for (let seen = after; ;) {
+      const heard = await watchUntil(this.context, { key: this.#counters }, seen, signal, batch => {
+        const last = batch[batch.length - 1]
+        seen = last.revision
+        return decodeCounters(last.row?.value).ready > 0
+      })
+      const ms = heard ? delayMs() : 0
+      if (ms === 0) return
+      await pause(clock, ms, signal)
+      const { row, revision } = await kv.read(this.#counters, { consistency: 'stale', signal })
+      // The read may come from a member that has not applied the change yet.
+      if (revision < seen || decodeCounters(row?.value).ready > 0) return
+      seen = revision
+    }
+  }
+}
