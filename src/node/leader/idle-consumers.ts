@@ -1,9 +1,11 @@
+import { messageOf } from '../../errors.js'
 import { decodeKvCommand, isPlainWrite } from '../../machine/index.js'
 import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { toSpan } from '../protocol/spans.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { KvCommand } from '../../machine/kv/commands/kv-types.js'
+import type { Log } from '../../base/log.js'
+import type { KvCommand, KvRow, QueuePush } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { KeySpan, KvState } from '../../machine/types.js'
 import type { PendingWrite } from '../protocol/pending-write.js'
@@ -18,6 +20,7 @@ export interface IdleConsumersInit {
   readonly state: Pick<KvState, 'rowNow'>
   readonly feed: { readonly wait: (span: KeySpan) => Change }
   readonly clock: Pick<Clock, 'now' | 'setTimer'>
+  readonly log: Log
 }
 
 interface Consumer { readonly limit: number, readonly after: number, readonly answer: (outcome: Answer<'items'>) => void }
@@ -107,16 +110,17 @@ export class IdleConsumers {
     }
   }
 
-  /** Counts the pushes whose items may be ready at once, and the takes. */
+  /** Counts the takes, and the pushes that will probably add a ready item. A call in vain costs a take, and makes its consumer back off. */
   #count (command: KvCommand, pushes: Map<Line, number>, takes: Line[]): void {
-    const pushTo = (queue: string): void => {
+    const pushTo = ({ queue, id }: Pick<QueuePush, 'queue' | 'id'>): void => {
       const line = this.#lines.get(queue)
-      if (line !== undefined) pushes.set(line, (pushes.get(line) ?? 0) + 1)
+      if (line === undefined || (id !== undefined && this.#row(line, line.keys.id(id)) !== undefined)) return
+      pushes.set(line, (pushes.get(line) ?? 0) + 1)
     }
     if (command.type === 'session') this.#count(decodeKvCommand(command.command), pushes, takes)
-    else if (command.type === 'queue-push') pushTo(command.queue)
-    else if (command.type === 'txn') {
-      for (const op of command.then) if (op.type === 'push' && op.delay === 0 && op.at === undefined) pushTo(op.queue)
+    else if (command.type === 'queue-push') pushTo(command)
+    else if (command.type === 'txn' && command.compare.length === 0) {
+      for (const op of command.then) if (op.type === 'push' && op.delay === 0 && op.at === undefined) pushTo(op)
     } else if (command.type === 'queue-take') {
       const line = this.#lines.get(command.queue)
       if (line !== undefined) takes.push(line)
@@ -185,15 +189,27 @@ export class IdleConsumers {
   }
 
   /** `free`: the number of items that the limits allow, apart from the rate. `promised`: the number that the calls may take. */
-  #supply ({ keys, calls }: Line): { ready: number, free: number, promised: number, revision: number } {
-    const { state } = this.init
-    const counters = state.rowNow(keys.counters)
+  #supply (line: Line): { ready: number, free: number, promised: number, revision: number } {
+    const { keys, calls } = line
+    const counters = this.#row(line, keys.counters)
     const { ready, taken } = decodeCounters(counters?.value)
-    const { paused, concurrency } = decodeLimits(state.rowNow(keys.limits)?.value)
+    const { paused, concurrency } = decodeLimits(this.#row(line, keys.limits)?.value)
     let promised = 0
     for (const { limit } of calls) promised += limit
     const free = paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - taken
     return { ready, free, promised, revision: counters?.modRevision ?? 0 }
+  }
+
+  /** Most reads have no caller that could get an error. So the consumers are declined, and meet the error when they watch the queue. */
+  #row (line: Line, key: Uint8Array): KvRow | undefined {
+    try {
+      return this.init.state.rowNow(key)
+    } catch (error) {
+      this.init.log.error('cannot read queue %s for its idle consumers: %s', line.name, messageOf(error))
+      for (const { answer } of line.consumers) answer('declined')
+      this.#closeIfEmpty(line)
+      return undefined
+    }
   }
 
   #open (name: string): Line {

@@ -249,7 +249,7 @@ function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKv
     return role === 'leader' ? term : undefined
   }
   return {
-    consumers: new IdleConsumers({ state, feed, clock }),
+    consumers: new IdleConsumers({ state, feed, clock, log }),
     live: new LiveTopics(namespace, clock),
     leases: new LeaseKeeper({
       namespace, state, clock, log,

@@ -15,7 +15,7 @@ export interface CommandOptions extends WriteOptions {
 /** An idle consumer of a queue. It takes up to `limit` items at a time, and its take at the revision `after` has found none. */
 export interface ItemsWanted { readonly queue: string, readonly limit: number, readonly after: number }
 
-/** `take`: items are ready, or about to be. `none`: the wait is over, so ask again. `declined`: too many consumers wait at the leader. */
+/** `take`: items are ready, or about to be. `none`: the wait is over, so ask again. `declined`: the leader cannot serve this consumer. */
 export type ItemsOutcome = 'take' | 'none' | 'declined'
 
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */

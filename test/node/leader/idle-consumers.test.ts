@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { silentLog } from '../../../src/base/log.js'
 import { decodeBundle, encodeBundle, encodeKvCommand, isBundle } from '../../../src/machine/index.js'
 import { CALL_MS, IdleConsumers } from '../../../src/node/leader/idle-consumers.js'
 import { MAX_HOLD_MS } from '../../../src/node/member/requests/round-pacer.js'
@@ -11,9 +12,9 @@ import type { KvCommand } from '../../../src/machine/index.js'
 import type { Proposed } from '../../../src/node/protocol/proposed.js'
 
 const value = Uint8Array.of(1)
-const PUSH: KvCommand = { type: 'queue-push', queue: 'q', value }
+const PUSH = { type: 'queue-push', queue: 'q', value } as const
 const TAKE: KvCommand = { type: 'queue-take', queue: 'q', limit: 1, visibility: 30_000 }
-const pushes = (count: number, delay = 0): KvCommand =>
+const pushes = (count: number, delay = 0): Extract<KvCommand, { type: 'txn' }> =>
   ({ type: 'txn', compare: [], then: Array.from({ length: count }, () => ({ type: 'push', queue: 'q', value, priority: 0, delay })), else: [] })
 const writeOf = (command: KvCommand): PendingWrite => PendingWrite.of(encodeKvCommand(command))
 
@@ -51,12 +52,34 @@ describe('the leader', () => {
     ['a transaction', encodeKvCommand(pushes(2)), 2],
     ['a session', encodeKvCommand(session), 2],
     ['a delayed push', encodeKvCommand(pushes(2, 500)), 0],
+    ['a transaction with a condition', encodeKvCommand({ ...pushes(2), compare: [{ key: value, target: 'version', relation: '>', operand: 0 }] }), 0],
     ['a bundle with a take', encodeBundle([PUSH, TAKE].map(encodeKvCommand)), 0]
   ])('calls the first consumers for the ready items of %s before it is applied', async (_, bytes, count) => {
     const { consumers, clock, heard } = leaderWith('a', 'b', 'c')
     consumers.note(PendingWrite.of(bytes))
     await clock.advance(0)
     expect(heard).toEqual(['a take', 'b take'].slice(0, count))
+  })
+
+  it('calls nobody for a push whose id is known', async () => {
+    const leader = new Leader()
+    await leader.apply({ ...PUSH, id: value })
+    await leader.apply(TAKE)
+    leader.wait('a')
+    await leader.apply({ ...PUSH, id: value })
+    expect(leader.heard).toEqual([])
+    leader.consumers.note(writeOf({ ...PUSH, id: Uint8Array.of(2) }))
+    await leader.clock.advance(0)
+    expect(leader.heard).toEqual(['a take'])
+  })
+
+  it('declines the consumers of a queue whose rows it cannot read', async () => {
+    const leader = leaderWith('a', 'b')
+    await leader.apply(PUSH)
+    vi.spyOn(leader.group.kv, 'row').mockImplementation(() => { throw new Error('the store is damaged') })
+    await leader.clock.advance(CALL_MS)
+    expect(leader.heard).toEqual(['a take', 'b declined'])
+    expect(leader.clock.pending).toBe(0)
   })
 
   it('calls the next consumer only when the take of the first is full', async () => {
@@ -117,7 +140,7 @@ describe('the leader', () => {
 describe('the entry of a push', () => {
   function setUp (): { clock: ManualClock, consumers: IdleConsumers, sizes: number[], append: (command: KvCommand) => void, wait: () => void } {
     const [clock, sizes] = [new ManualClock(), [] as number[]]
-    const consumers = new IdleConsumers({ clock, state: { rowNow: () => undefined }, feed: { wait: () => ({ changed: new Promise(() => {}), end: () => {} }) } })
+    const consumers = new IdleConsumers({ clock, log: silentLog, state: { rowNow: () => undefined }, feed: { wait: () => ({ changed: new Promise(() => {}), end: () => {} }) } })
     const propose = async ([data]: Uint8Array[]): Promise<Proposed[]> => [{ index: sizes.push(isBundle(data) ? decodeBundle(data).length : 1), result: data }]
     const entries = new SharedEntries({ propose } as unknown as GroupHandle, {
       namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: write => write.bytes, consumers: () => consumers

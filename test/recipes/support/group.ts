@@ -1,5 +1,6 @@
 import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
+import { silentLog } from '../../../src/base/log.js'
 import { InvalidArgumentError } from '../../../src/errors.js'
 import { IdleConsumers } from '../../../src/node/leader/idle-consumers.js'
 import { MemoryKv } from '../../machine/memory-view.js'
@@ -39,7 +40,7 @@ export class SimGroup {
       this.waiters.add(waiter)
       return { changed, end: () => { this.waiters.delete(waiter) } }
     }
-    this.consumers = new IdleConsumers({ clock, feed: { wait }, state: { rowNow: key => this.kv.row(key) } })
+    this.consumers = new IdleConsumers({ clock, log: silentLog, feed: { wait }, state: { rowNow: key => this.kv.row(key) } })
   }
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
