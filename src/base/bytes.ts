@@ -89,7 +89,16 @@ export function asPlainBytes (bytes: Uint8Array): Uint8Array {
   return bytes instanceof Buffer ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : bytes
 }
 
-export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0
+export function equalBytes (a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && (a.length <= SHORT_TEXT ? hasPrefix(a, b) : Buffer.compare(a, b) === 0)
+}
+
+/** Returns whether `bytes` begin with a short prefix. A view or `Buffer.compare` would move a short array out of V8's heap. */
+export function hasPrefix (bytes: Uint8Array, prefix: Uint8Array): boolean {
+  if (bytes.length < prefix.length) return false
+  for (let i = 0; i < prefix.length; i++) if (bytes[i] !== prefix[i]) return false
+  return true
+}
 
 /** Returns whether `a` sorts before `b`. If they differ in one of the first bytes, this is ten times as fast as `Buffer.compare`. */
 export function isBefore (a: Uint8Array, b: Uint8Array): boolean {

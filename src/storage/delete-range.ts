@@ -27,7 +27,7 @@ export async function deleteRange (store: OrderedStore, range: ByteRange, option
 }
 
 /** Returns the first key of a range, or undefined if the range is empty. */
-export async function firstKey (store: OrderedStore, range: ByteRange): Promise<Uint8Array | undefined> {
+export async function firstKey (store: OrderedStore, range: ByteRange & { readonly reverse?: boolean }): Promise<Uint8Array | undefined> {
   for await (const page of store.range({ ...range, limit: 1, keysOnly: true })) return page[0]?.[0]
   return undefined
 }

@@ -30,6 +30,7 @@ import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
+import { StoredBounds } from './rows/stored-bounds.js'
 import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
@@ -48,7 +49,7 @@ import type { Region } from './rows/name-index.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KvChange, KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
-import type { Cell, NamedCell } from './rows/overlay.js'
+import type { Cell, NamedCell, TableSpan } from './rows/overlay.js'
 import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
@@ -131,6 +132,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #leases = new LeaseTable()
   #rows = new RowCache()
   readonly #names = new NameIndex()
+  readonly #bounds = new StoredBounds((span, found) => { this.#lookUpLast(span, found) })
+  /** Resolves when the lookup of a bound has ended. */
+  #lookingUp: Promise<void> | undefined
   #tally = new Tally()
   /** False for data of an older format until its first scrub. The tally has only the changes since the start then. */
   #isTallied = true
@@ -376,7 +380,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Returns whether a cell has changed since the last write began, and is neither in the store nor on its way there. */
   #isUnstored (name: string, cell: Cell): boolean {
-    return this.#buffer.isOnlyInNewest(name) && this.#store.getNow(this.#tables.storeKey(cell)) === undefined
+    return this.#buffer.isOnlyInNewest(name) && this.#storedCell(name, cell.table, cell.key) === undefined
   }
 
   #addToHistory (open: OpenEntry, entry: Entry): void {
@@ -461,6 +465,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#history.forget(compactedChunks)
     this.#history.landed(changes.history.list(), meta.compacted)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
+    changes.forEachExisting((name, table) => { this.#bounds.stored(name, table) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
     if (this.hasQuota) for (const observer of this.#observers) observer.resized?.()
@@ -486,11 +491,24 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   leaseOfClaim (claim: string): number | undefined { return this.#leases.withClaim(claim) }
 
   cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
-    const pending = this.#buffer.cell(name, key)
-    if (pending !== undefined) return pending
+    return this.#buffer.cell(name, key) ?? this.#storedCell(name, table, key)
+  }
+
+  /** Only for a cell that no running write changes. */
+  #storedCell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
+    if (this.#bounds.lacks(name, table)) return undefined
     const at = this.#tables.storeKey({ table, key })
     const stored = this.#store.getNow(at)
-    return stored === undefined ? undefined : this.#tables.decode(table, key, at, stored)
+    if (stored !== undefined) return this.#tables.decode(table, key, at, stored)
+    this.#bounds.missed(name, table)
+    return undefined
+  }
+
+  /** Runs in the background, because the store may have to step over the tombstones of a long queue. */
+  #lookUpLast (span: TableSpan, found: (key: Uint8Array | undefined) => void): void {
+    this.#lookingUp = this.#reported(this.#tables.lastKey(span)).then(found, (error: unknown) => {
+      if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
+    })
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
@@ -665,13 +683,15 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#isCold = true
     this.#rows.clear()
     this.#names.clear()
+    this.#bounds.clear()
     this.#history.clearWindow()
     this.#tables.dropCache()
     this.#reportCaches()
   }
 
   #reportCaches (): void {
-    this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : this.#rows.bytes + this.#names.bytes + this.#history.windowBytes)
+    const bytes = this.#rows.bytes + this.#names.bytes + this.#bounds.bytes + this.#history.windowBytes
+    this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : bytes)
   }
 
   // Damage.
@@ -809,6 +829,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#tables = tables
         this.#rows = new RowCache()
         this.#names.clear()
+        this.#bounds.clear()
         this.#applied = meta.index
         this.#revision = restored.revision
         this.#commandSet = Math.max(this.#commandSet, commandSetOf(meta.configuration))
@@ -840,6 +861,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       this.#closing.abort()
       // A large write that has paused could otherwise land after the namespace's data is deleted.
       await this.#buffer.writing
+      await this.#lookingUp
       this.#buffer.close()
       this.#reportCaches()
       await this.cleaned()

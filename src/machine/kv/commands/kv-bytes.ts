@@ -51,13 +51,14 @@ export class Output {
   }
 
   finish (): Uint8Array {
+    if (this.#parts.length === 0) return new Uint8Array(this.#small)
     this.#flush()
     return concatAll(this.#parts)
   }
 
   #flush (): void {
     if (this.#small.length === 0) return
-    this.#parts.push(Uint8Array.from(this.#small))
+    this.#parts.push(new Uint8Array(this.#small))
     this.#small = []
   }
 }

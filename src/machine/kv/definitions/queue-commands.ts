@@ -10,7 +10,7 @@ import { noLeases } from './definition.js'
 import type { CommandOf, KvResult, QueueCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition } from './definition.js'
 
-type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'write' | 'read'
+type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'checksFirst' | 'write' | 'read'
 
 interface QueueDefinition<C> extends Pick<CommandDefinition<C>, OwnFacts> {
   /** Names what it uses besides the queue. */
@@ -42,7 +42,7 @@ const isCount = (count: number): boolean => count >= 1 && count <= MAX_QUEUE_ITE
 /** The commands of queues. Each has the queue's name after its tag. */
 export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefinition<CommandOf<T>> } = {
   'queue-push': ofQueue({
-    set: 1, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false,
+    set: 1, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false, checksFirst: true,
     uses: (uses, { id, value }) => {
       if (id !== undefined) uses.itemId(id)
       uses.value(value)

@@ -91,6 +91,11 @@ export class BufferedView implements View {
   #read = new Map<string, Cell | undefined>()
   #leases: number
   readonly #pause: Pause | undefined
+  /** The last key of a row and of a lease that the command has used, and their names. To make and hash a name costs more than a lookup. */
+  #rowKey: Uint8Array | undefined
+  #rowName = ''
+  #leaseKey: Uint8Array | undefined
+  #leaseName = ''
 
   constructor (base: BaseState, ranges: LoadedRanges, pause?: Pause) {
     this.#pause = pause
@@ -112,7 +117,7 @@ export class BufferedView implements View {
   row (key: Uint8Array): KvRow | undefined { return this.#cell('row', key)?.row }
 
   rowMetadata (key: Uint8Array): KvRow | undefined {
-    const name = cellName('row', key)
+    const name = this.#nameOf('row', key)
     const known = this.#cells.get(name) ?? this.#read.get(name)
     if (known !== undefined) return known.row
     const row = this.#base.rowMetadata(name, key)
@@ -121,7 +126,7 @@ export class BufferedView implements View {
   }
 
   valueBytes (key: Uint8Array): number | undefined {
-    const name = cellName('row', key)
+    const name = this.#nameOf('row', key)
     const own = this.#cells.get(name)
     if (own !== undefined) return own.row?.value.length
     return this.#read.get(name)?.valueBytes ?? this.#base.cell(name, 'row', key)?.row?.value.length
@@ -206,7 +211,19 @@ export class BufferedView implements View {
 
   /** Returns a cell as it was before the command. A row may lack its key and value. */
   before (name: string, { table, key }: Pick<Cell, 'table' | 'key'>): Cell | undefined {
-    return this.#read.has(name) ? this.#read.get(name) : this.#readBase(name, table, key)
+    return this.#read.get(name) ?? (this.#read.has(name) ? undefined : this.#readBase(name, table, key))
+  }
+
+  #nameOf (table: Cell['table'], key: Uint8Array): string {
+    if (table === 'row') {
+      if (key !== this.#rowKey) this.#rowName = cellName(table, key)
+      this.#rowKey = key
+      return this.#rowName
+    }
+    if (table !== 'lease') return cellName(table, key)
+    if (key !== this.#leaseKey) this.#leaseName = cellName(table, key)
+    this.#leaseKey = key
+    return this.#leaseName
   }
 
   #readBase (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
@@ -216,12 +233,12 @@ export class BufferedView implements View {
   }
 
   #cell (table: Cell['table'], key: Uint8Array): Cell | undefined {
-    const name = cellName(table, key)
+    const name = this.#nameOf(table, key)
     return this.#cells.get(name) ?? this.#readBase(name, table, key)
   }
 
   #set (cell: Cell): void {
-    const name = cellName(cell.table, cell.key)
+    const name = this.#nameOf(cell.table, cell.key)
     const { size } = this.#cells
     if (size <= FEW_CELLS) this.#cells.delete(name)
     else if (this.#cells.has(name)) (this.#rewrites ??= new Map()).set(name, { size, number: this.#rewriteCount++ })

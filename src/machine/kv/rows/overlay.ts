@@ -91,6 +91,14 @@ export class Overlay {
     }
   }
 
+  /** Calls `visit` for each cell that is not deleted. */
+  forEachExisting (visit: (name: string, table: Cell['table']) => void): void {
+    for (const [name, cell] of this.#cells) {
+      if (typeof cell === 'number') visit(name, 'row')
+      else if (!isDeleted(cell)) visit(name, cell.table)
+    }
+  }
+
   set (name: string, cell: Cell): void {
     const before = this.#cells.get(name)
     if (before === undefined) this.#names?.add(name)
@@ -130,7 +138,9 @@ export class Overlay {
 /** Returns a cell with a copy of its key. A key that was read from a range is a view, and would keep its whole buffer in memory. */
 function keptCell ({ table, key: view, row, value }: Cell): Cell {
   const key = copyOf(view)
-  return { table, key, row: row === undefined ? undefined : { ...row, key }, value }
+  // The record of a lease may share its buffer, too.
+  const kept = table === 'lease' && value !== undefined ? copyOf(value) : value
+  return { table, key, row: row === undefined ? undefined : { ...row, key }, value: kept }
 }
 
 const sizeOf = ({ key, row, value }: Cell): number => key.length + (row?.value.length ?? value?.length ?? 0) + CELL_OVERHEAD

@@ -42,12 +42,15 @@ export class Tally implements TallyValue {
   get value (): TallyValue { return { count: this.count, sum: this.sum } }
 
   #count (keyHash: number, { row, value }: Tallied, sign: 1 | -1): void {
-    const stamp = row?.modRevision ?? (value === undefined ? undefined : crc32(value))
+    const stamp = row?.modRevision ?? (value === undefined ? undefined : hashValue(value))
     if (stamp === undefined) return
     this.count += sign
     this.sum = (this.sum + sign * mix(mix(keyHash ^ stamp) ^ (stamp / 0x1_0000_0000))) >>> 0
   }
 }
+
+/** The records of attached keys are empty, and need no call to zlib. */
+const hashValue = (value: Uint8Array): number => value.length === 0 ? 0 : crc32(value)
 
 /** FNV-1a. For short keys it takes a fraction of the time of a call to zlib. */
 function hashKey ({ table, key }: Cell): number {

@@ -1,4 +1,4 @@
-import { concat, equalBytes, prefixEnd } from '../../../base/bytes.js'
+import { concat, hasPrefix, prefixEnd } from '../../../base/bytes.js'
 import { readU64, u64 } from '../../../base/codec.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { deleteKey, putKey } from './write-row.js'
@@ -97,7 +97,7 @@ export function dueKey ({ due, kind, subject, index = TIMES }: DueEntry): Uint8A
   return concat(index.rows, u64(due), Uint8Array.of(kind), subject)
 }
 
-export const isEntryOf = ({ rows }: DueIndex, key: Uint8Array): boolean => equalBytes(key.subarray(0, rows.length), rows)
+export const isEntryOf = ({ rows }: DueIndex, key: Uint8Array): boolean => hasPrefix(key, rows)
 
 /** Returns the due time in a key of an index. 0 if the key is not valid. */
 export const dueOf = (key: Uint8Array, { rows }: DueIndex): number => readTime(key, rows.length)

@@ -1,5 +1,5 @@
-import { concat, copyOf } from '../../../base/bytes.js'
-import { Reader, readU32, u64, Writer, writeU32 } from '../../../base/codec.js'
+import { allocateShared } from '../../../base/bytes.js'
+import { Reader, readU32, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { MAX_LEASE_KEYS, MAX_LEASE_TTL, MAX_LEASES, MIN_LEASE_TTL, OWNER_SHARE, RESERVED_LEASES } from '../commands/kv-types.js'
 import { forgetSession } from './sessions.js'
 import type { CommandContext, RefusalReason, View } from '../commands/kv-types.js'
@@ -18,10 +18,24 @@ export interface LeaseRecord {
   readonly peer?: string
 }
 
+/** The key that was asked for last. A view finds the same array faster than an equal one. */
+let recent = { id: 0, key: u64(0) }
+
 /** Returns the lease's key in the table `lease`. The keys of its records in the table `attached` begin with the same bytes. */
-export const leaseKey = (id: number): Uint8Array => u64(id)
+export function leaseKey (id: number): Uint8Array {
+  if (recent.id !== id) recent = { id, key: u64(id) }
+  return recent.key
+}
+
 export const leaseIdOf = (key: Uint8Array): number => new Reader(key).u64()
-export const attachedKey = (lease: number, key: Uint8Array): Uint8Array => concat(leaseKey(lease), key)
+
+export function attachedKey (lease: number, key: Uint8Array): Uint8Array {
+  const attached = new Uint8Array(8 + key.length)
+  writeU64(attached, 0, lease)
+  attached.set(key, 8)
+  return attached
+}
+
 /** Returns the key of the row that an `attached` record stands for. */
 export const keyOfAttached = (key: Uint8Array): Uint8Array => key.subarray(8)
 
@@ -102,7 +116,8 @@ export function deleteLease (view: View, id: number): void {
 
 /** Changes the number of keys in an encoded lease. To decode and encode its texts would take a tenth of the time of a queue's item. */
 function countKeys (view: View, id: number, record: Uint8Array, change: number): void {
-  const changed = copyOf(record)
+  const changed = allocateShared(record.length)
+  changed.set(record)
   writeU32(changed, KEYS_OFFSET, readU32(record, KEYS_OFFSET) + change)
   view.putRecord('lease', leaseKey(id), changed)
 }

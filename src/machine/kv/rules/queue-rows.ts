@@ -1,4 +1,4 @@
-import { allocateShared, concat, equalBytes, utf8Bytes } from '../../../base/bytes.js'
+import { allocateShared, concat, equalBytes, hasPrefix, utf8Bytes } from '../../../base/bytes.js'
 import { CodecError, Reader, readExactly, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { QUEUE_SETTINGS } from '../commands/queue-options.js'
 import type { ItemTable } from '../commands/kv-types.js'
@@ -113,7 +113,7 @@ export function withoutRowsOfSet4 (keys: QueueKeys): QueueKeys { return { ...key
 export function queueOfRow (key: Uint8Array): QueueKeys | undefined {
   const zero = key.indexOf(0, QUEUE_ROWS.length)
   if (zero < QUEUE_ROWS.length + 2 || key[zero - 1] !== SLASH) return undefined
-  if (!equalBytes(key.subarray(0, QUEUE_ROWS.length), QUEUE_ROWS)) return undefined
+  if (!hasPrefix(key, QUEUE_ROWS)) return undefined
   return keysUnder(key.slice(0, zero + 1))
 }
 
@@ -132,11 +132,15 @@ export function sequenceOf (key: Uint8Array): number | undefined {
 
 function keysUnder (prefix: Uint8Array): QueueKeys {
   const under = (tag: number, rest: Uint8Array): Uint8Array => concat(prefix, Uint8Array.of(tag), rest)
+  // A command often reads a row and then changes it. A view finds the same array faster than an equal one.
+  let last = { tag: 0, sequence: 0, key: prefix }
   const numbered = (tag: number, sequence: number): Uint8Array => {
+    if (last.sequence === sequence && last.tag === tag) return last.key
     const key = new Uint8Array(prefix.length + 9)
     key.set(prefix)
     key[prefix.length] = tag
     writeU64(key, prefix.length + 1, sequence)
+    last = { tag, sequence, key }
     return key
   }
   return {
@@ -159,7 +163,7 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
 export function encodeCounters ({ next, head, ready, taken, dead, ids, firstId }: QueueCounters): Uint8Array {
   const counts = [next, head, ready, taken, dead, ids, firstId]
   const out = allocateShared(8 * counts.length)
-  counts.forEach((count, i) => { writeU64(out, 8 * i, count) })
+  for (let i = 0; i < counts.length; i++) writeU64(out, 8 * i, counts[i])
   return out
 }
 

@@ -57,10 +57,12 @@ function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: stri
     if (items.length > 0 && bytes > MAX_TAKE_BYTES) break
     const refused = items.length === 0 ? grant(view, visibility, context, { claim }) : undefined
     if (refused !== undefined) return { ok: false, reason: refused }
-    const { attempts, ...item } = decodeItem(row.value)
+    const { attempts: before, id, value } = decodeItem(row.value)
+    const attempts = before + 1
+    const item = id === undefined ? { sequence, attempts, value } : { sequence, attempts, id, value }
     queue.remove('ready', sequence)
-    queue.put('taken', sequence, { ...item, attempts: attempts + 1 }, revision)
-    items.push({ sequence, attempts: attempts + 1, ...item })
+    queue.put('taken', sequence, item, revision)
+    items.push(item)
   }
   if (items.length === 0) return none
   if (limits.rate > 0) countTake(queue, items.length, limits.period)

@@ -130,7 +130,7 @@ export class Queue extends QueueState {
     const added = this.add(item)
     if (added === undefined) return { ok: false, reason: 'queue-full' }
     if (this.forgetOldIds(MAX_FORGOTTEN_IDS) || added.fresh) this.save()
-    return { ok: true, type: 'pushed', revision: this.context.revision, ...added }
+    return { ok: true, type: 'pushed', revision: this.context.revision, sequence: added.sequence, fresh: added.fresh }
   }
 
   /** Adds an item unless its id is known. Returns undefined if the queue is full. The caller saves the counters. */

@@ -1,4 +1,4 @@
-import { byteString, equalBytes, keyAfter } from '../../../base/bytes.js'
+import { byteString, hasPrefix, keyAfter } from '../../../base/bytes.js'
 import { CLOCK_ROWS } from './clock.js'
 import { dropStaleExpiry } from './expiry.js'
 import { QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
@@ -58,7 +58,7 @@ function countRows (view: View, quota: QuotaRecord, limit: number): number {
 }
 
 /** The rows of the clock do not count, because no program can delete them. A key or an item has at most two of them. */
-const isOfClock = (key: Uint8Array): boolean => key[0] === 0 && equalBytes(key.subarray(0, CLOCK_ROWS.length), CLOCK_ROWS)
+const isOfClock = (key: Uint8Array): boolean => hasPrefix(key, CLOCK_ROWS)
 
 /** Runs a command in a namespace that has a quota, and updates the usage. If it `isLimited`, it may not make the usage exceed a limit. */
 export function runMetered (view: View, isLimited: boolean, context: CommandContext, run: (view: View) => KvResult): KvResult {

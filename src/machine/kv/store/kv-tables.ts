@@ -1,4 +1,4 @@
-import { allocateShared, concat, equalBytes, prefixEnd } from '../../../base/bytes.js'
+import { allocateShared, concat, isWithin, equalBytes, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { Reader, u64, Writer } from '../../../base/codec.js'
 import { firstKey, KEYS_PER_BATCH, plainVault } from '../../../storage/index.js'
@@ -11,6 +11,7 @@ import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { ChangeList } from '../history/change-list.js'
 import { HISTORY_CHUNK_BYTES, HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
+import type { ByteRange } from '../../../base/bytes.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { ReadValue } from '../history/kv-change.js'
 import type { HistoryChunk } from '../history/history.js'
@@ -18,7 +19,7 @@ import type { ReadableLog } from '../history/logged-values.js'
 import type { KvMeta, Table } from '../rows/kv-rows.js'
 import type { KvItem } from './kv-snapshot.js'
 import type { KvChange, KvRow } from '../commands/kv-types.js'
-import type { Cell, NamedCell, Overlay, SpanRead } from '../rows/overlay.js'
+import type { Cell, NamedCell, Overlay, SpanRead, TableSpan } from '../rows/overlay.js'
 import type { StateCheck } from '../rows/state-check.js'
 import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../../../storage/index.js'
 
@@ -96,6 +97,23 @@ export class KvTables {
       found.push(generation)
       gte = prefixEnd(keys.generation(generation))
     }
+  }
+
+  /**
+   * Returns the last key of a span that the store has.
+   *
+   * @throws StoreCorruptError
+   */
+  async lastKey (span: TableSpan): Promise<Uint8Array | undefined> {
+    const { gte, lt } = this.#rangeOf(span)
+    const key = await firstKey(this.#store, { gte, lt, reverse: true })
+    if (key !== undefined && !isWithin(key, { from: gte, to: lt })) throw corruptError(this.#namespace, 'its rows are out of order')
+    return key?.subarray(this.#prefix(span.table).length)
+  }
+
+  #rangeOf ({ table, from, to }: TableSpan): ByteRange {
+    const prefix = this.#prefix(table)
+    return { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
   }
 
   /** Returns the operation that writes a cell, or deletes it. */
@@ -234,10 +252,10 @@ export class KvTables {
 
   /** Like {@link scan}, with the cells in lists. Use it for large parts, because each step of an asynchronous iteration takes time. */
   async * pages ({ snapshot, layers }: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell[]> {
-    const { table, from, to, reverse, limit, withoutValues, probe } = options
+    const { table, reverse, limit, withoutValues, probe } = options
     const pending = pendingCells(layers, options)
     const prefix = this.#prefix(table)
-    const range = { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
+    const range = this.#rangeOf(options)
     if (Buffer.compare(range.gte, range.lt) >= 0) return
     const before = reverse === true ? (a: string, b: string) => a > b : (a: string, b: string) => a < b
     let next = 0
