@@ -512,7 +512,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
-    return (this.#buffer.metadata(name) ?? this.#rows.metadata(name) ?? this.cell(name, 'row', key))?.row
+    return (this.#buffer.metadata(name) ?? this.#rows.metadata(name) ?? this.#storedCell(name, 'row', key))?.row
   }
 
   rangeNow (request: RangeRequest): NamedCell[] | undefined {

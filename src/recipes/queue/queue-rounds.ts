@@ -6,7 +6,7 @@ interface Done { readonly item: QueueItem, readonly onSent: () => void, readonly
 
 /**
  * Gathers the items whose handlers succeed in one turn of the event loop, so that their acknowledgements and the next take share a log
- * entry. A round ends early when no handler is running. It then also shares the entry with the other writes of this turn, such as pushes.
+ * entry. A round ends early when no handler is running. It then leaves together with the other writes of this turn, such as pushes.
  */
 export class Rounds {
   #running = 0

@@ -41,6 +41,8 @@ export class Overlay {
   /** Most cells are small rows. These are packed, and the map has their offset in `#rows`. */
   readonly #cells = new LazyMap<string, Cell | number>()
   readonly #rows = new Arena()
+  /** Offsets of packed rows that were forgotten. New rows take their places, so the items that pass through a queue need no more room. */
+  #vacated: number[] | undefined
   /** The names of the cells in order. It exists only after a range was read. */
   #names: SortedNames | undefined
   #unpackedBytes = 0
@@ -105,7 +107,7 @@ export class Overlay {
     if (typeof before === 'object') this.#unpackedBytes -= sizeOf(before)
     const { row } = cell
     if (row !== undefined && row.value.length <= MAX_PACKED_VALUE) {
-      const at = packRow(this.#rows, row, row.value, typeof before === 'number' ? before : undefined)
+      const at = packRow(this.#rows, row, row.value, typeof before === 'number' ? before : this.#vacated?.pop())
       if (at !== before) this.#cells.set(name, at)
     } else {
       this.#cells.set(name, keptCell(cell))
@@ -117,6 +119,7 @@ export class Overlay {
   forget (name: string): void {
     const before = this.#cells.get(name)
     if (typeof before === 'object') this.#unpackedBytes -= sizeOf(before)
+    else if (before !== undefined) (this.#vacated ??= []).push(before)
     if (this.#cells.delete(name)) this.#names?.delete(name)
   }
 

@@ -26,7 +26,7 @@ const NOTHING = new Uint8Array(0)
  * Writes a row, and returns its offset.
  *
  * @param value - the row's value, or undefined to keep only its metadata
- * @param previous - offset of an earlier row of the same key, which is overwritten if it is large enough
+ * @param previous - offset of a row that is no longer needed, which is overwritten if it is large enough
  */
 export function packRow (arena: Arena, row: KvRow, value: Uint8Array | undefined, previous?: number): number {
   const length = value?.length ?? 0

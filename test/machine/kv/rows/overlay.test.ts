@@ -35,6 +35,20 @@ it('an overlay returns cells that stay the same when their keys are written agai
   }))
 })
 
+it('an overlay gives the room of a forgotten row to one new row that fits', () => {
+  const overlay = new Overlay()
+  const set = (name: string, value: string): void => { overlay.set(name, { table: 'row', key: bytes(name), row: { ...rowOf(1), value: bytes(value) } }) }
+  for (const name of ['a', 'b', 'c']) set(name, name.repeat(4))
+  const size = overlay.bytes
+  overlay.forget('a')
+  set('d', 'ddd')
+  expect(overlay.bytes).toBe(size)
+  set('e', 'eeee')
+  overlay.forget('b')
+  set('f', 'f'.repeat(60))
+  expect([...overlay].map(([, { row }]) => row?.value)).toEqual(['cccc', 'ddd', 'eeee', 'f'.repeat(60)].map(value => bytes(value)))
+})
+
 it('an overlay does not grow when a key is overwritten', () => {
   const overlay = new Overlay()
   const sizes = new Set<number>()
