@@ -128,7 +128,9 @@ describe('a machine with bounds', () => {
     }
     await apply(ahead, pushes(3))
     await restore(machine, store, ahead)
-    expect(decodeKvResult(await apply(machine, takeOf(5)))).toMatchObject({ items: [{ sequence: 1 }, { sequence: 2 }, { sequence: 3 }] })
+    // Not a take, which scans the store when it misses an item.
+    await apply(machine, { type: 'put', key: keyOf(2), value: bytes('again') })
+    expect(await machine.row(keyOf(2))).toMatchObject({ createRevision: 2, version: 2 })
   })
 
   it('reports damage if the store answers a lookup with a key of another range', async () => {
