@@ -4,7 +4,7 @@ import { now } from '../../test/support/rpc.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { startHashicorp } from '../systems/hashicorp-system.js'
 import { EtcdLoader, NodeLoader } from '../support/loader.js'
-import { describeErrors, median } from '../support/measure.js'
+import { describeErrors, median, warmupTurns } from '../support/measure.js'
 import { findEtcd, findHashicorp } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { watchUsage } from '../support/usage.js'
@@ -74,7 +74,7 @@ export class Bench implements AsyncDisposable {
     for (const operation of ['write', 'read'] as const) {
       if (!this.options.parts.includes(`${operation}s`)) continue
       for (const { load } of this.#contestants) await load?.fill({ keys: this.options.keys, valueBytes: this.options.valueBytes })
-      for (const contestant of this.#contestants) await this.#warmUp(contestant, operation)
+      await this.#warmUp(operation)
       for (const concurrency of this.options.concurrency) await this.#level(operation, concurrency)
     }
     if (this.options.parts.includes('failover')) {
@@ -112,11 +112,14 @@ export class Bench implements AsyncDisposable {
     await load.open(await system.target())
   }
 
-  /** Puts load on the system before the measurement, so that Node's compiler has done its work. */
-  async #warmUp ({ name, measure }: Contestant, operation: Operation): Promise<void> {
+  /** Puts load on the systems before the measurement, so that Node's compiler has done its work. */
+  async #warmUp (operation: Operation): Promise<void> {
     const { warmupSeconds, keys, valueBytes } = this.options
-    this.say(`warming up ${name} with ${operation}s for ${warmupSeconds} s`)
-    await measure({ operation, concurrency: WARMUP_CONCURRENCY, warmupMs: 0, measureMs: warmupSeconds * 1_000, keys, valueBytes })
+    this.say(`warming up each system with ${operation}s for ${warmupSeconds} s`)
+    const load = { operation, concurrency: WARMUP_CONCURRENCY, warmupMs: 0, keys, valueBytes }
+    for (const measureMs of warmupTurns(warmupSeconds)) {
+      for (const { measure } of this.#contestants) await measure({ ...load, measureMs })
+    }
   }
 
   /** Measures each system several times, in turns, and keeps the median round. Other programs may disturb single rounds. */

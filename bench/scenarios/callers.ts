@@ -4,7 +4,7 @@ import { figure } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
 import { GoProgram } from '../support/go-program.js'
 import { hasWrk, measureHttp } from '../support/http-load.js'
-import { describeErrors, median, sumErrors } from '../support/measure.js'
+import { describeErrors, median, sumErrors, warmupTurns } from '../support/measure.js'
 import { watchUsage } from '../support/usage.js'
 import { buildHttpLoad, findEtcd } from '../systems/peers.js'
 import { etcdContestant, raftmeshContestant } from './caller-contestants.js'
@@ -122,14 +122,15 @@ async function compare (
   }
   const timing = { warmupMs: SETTLE_MS, measureMs: options.seconds * 1_000 }
   // For each load, because each runs other code, which V8 compiles only after some thousand calls.
-  const warmups = await inTurns('warm-up', { warmupMs: 0, measureMs: options.callersWarmupSeconds * 1_000 })
+  const warmups: CallerRun[][] = []
+  for (const measureMs of warmupTurns(options.callersWarmupSeconds)) warmups.push(await inTurns('warm-up', { warmupMs: 0, measureMs }))
   const rounds: CallerRun[][] = []
   for (let round = 1; round <= options.rounds; round++) rounds.push(await inTurns(`round ${round}`, timing))
   const maxima = contestants.map((_, i) => median(rounds.map(runs => runs[i]), ({ perSecond }) => perSecond))
   const rate = Math.min(...maxima.map(({ perSecond }) => perSecond)) / 2
   const pacedRuns = rate > 0 && (!http || paced !== undefined) ? await inTurns('fixed rate', { ...timing, rate }) : []
   const systems = contestants.map(({ name, system }, i): CallerScore => {
-    const all = [warmups, ...rounds, pacedRuns].flatMap(runs => runs.at(i) ?? [])
+    const all = [...warmups, ...rounds, pacedRuns].flatMap(runs => runs.at(i) ?? [])
     return {
       name,
       version: name === 'baseline' ? options.baseline ?? '' : system.version,

@@ -6,7 +6,7 @@ import { programPath } from '../../test/support/program.js'
 import { figure, table } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
 import { EtcdLoader } from '../support/loader.js'
-import { countErrors, describeErrors, median } from '../support/measure.js'
+import { countErrors, describeErrors, median, warmupTurns } from '../support/measure.js'
 import { programOf } from '../support/program-of.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { findEtcd } from '../systems/peers.js'
@@ -115,9 +115,9 @@ async function inTurns (
   const results: RecipeResult[] = []
   for (const { name: load, ...shape } of loads.filter(({ name }) => wanted.test(name))) {
     // For each load, because each runs other code, which V8 compiles only after some thousand calls.
-    for (const { name, measure } of contestants) {
-      say(`warming up ${name} for ${warmupSeconds} s`)
-      await measure({ ...shape, warmupMs: 0, measureMs: warmupSeconds * 1_000 })
+    say(`warming up each system for ${warmupSeconds} s`)
+    for (const measureMs of warmupTurns(warmupSeconds)) {
+      for (const { measure } of contestants) await measure({ ...shape, warmupMs: 0, measureMs })
     }
     const rates = contestants.map((): number[] => [])
     for (let round = 0; round < rounds; round++) {

@@ -1,6 +1,18 @@
 import { createHistogram } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 
+/** Longest turn of one system in a warm-up, in ms. */
+const WARMUP_TURN_MS = 2_500
+
+/**
+ * Divides a warm-up into the lengths of its turns, in ms. The systems must take turns here too, because V8 discards compiled code in a
+ * process that has been idle for some seconds.
+ */
+export function warmupTurns (seconds: number): number[] {
+  const turns = Math.ceil(seconds * 1_000 / WARMUP_TURN_MS)
+  return Array.from({ length: turns }, () => seconds * 1_000 / turns)
+}
+
 export interface Measurement {
   readonly operations: number
   readonly seconds: number
