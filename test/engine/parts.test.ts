@@ -8,6 +8,7 @@ import { tickPlan } from '../../src/engine/loop/options.js'
 import { Peers } from '../../src/engine/loop/peers.js'
 import { Ticker } from '../../src/engine/loop/ticker.js'
 import { defer } from '../../src/base/async/deferred.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 import { entry } from './support/proposals.js'
 import { SimClock } from './support/sim-clock.js'
 import { uncaughtErrors } from '../base/async/support/uncaught.js'
@@ -285,6 +286,25 @@ describe('the apply queue', () => {
     for (const one of range(1, 2)) queue.push([{ ...one, data: new Uint8Array(64 * 1024) }])
     queue.run(() => false)
     expect(pages).toEqual([[1, 1], [2, 2]])
+  })
+
+  it('lets go of applied entries, even if more than a page always waits', async () => {
+    const { queue } = made()
+    const push = (from: number, to: number): WeakRef<Entry> => {
+      const entries = range(from, to)
+      queue.push(entries)
+      return new WeakRef(entries[0])
+    }
+    const first = push(1, 1_000)
+    for (let next = 1_001; next < 10_000; next += 512) {
+      push(next, next + 511)
+      queue.run(() => true)
+    }
+    await settle()
+    collectGarbage()
+    expect(first.deref()).toBeUndefined()
+    queue.run(() => false)
+    expect(queue.applied).toBe(10_216)
   })
 
   it('refuses a gap and a repetition', () => {

@@ -118,7 +118,9 @@ export class ApplyQueue {
   }
 
   #nextPage (): readonly Entry[] {
-    if (this.#batches.length > 1 && this.#bytes < SMALL_PAGE_BYTES) this.#batches.push(this.#batches.drain().flat())
+    // Never add to a batch that is applied in part. Under steady load it would not end, and would keep all its entries in memory.
+    const joins = this.#offset === 0 && this.#batches.length > 1 && this.#bytes < SMALL_PAGE_BYTES
+    if (joins) this.#batches.push(this.#batches.drain().flat())
     const batch = this.#batches.first as readonly Entry[]
     const most = Math.min(this.#offset + PAGE, batch.length)
     // A page ends with a mark, so that the state of exactly that index can be looked at.
