@@ -11,8 +11,9 @@ import type { KeySpan, KvState } from '../../machine/types.js'
 import type { PendingWrite } from '../protocol/pending-write.js'
 import type { Answer, Query } from '../protocol/queries.js'
 
-/** Time in ms after which a consumer that was called and has sent no take counts as gone. */
+/** Shortest and longest time in ms after which a consumer that was called and has sent no take counts as gone. */
 export const CALL_MS = 100
+export const MAX_CALL_MS = 800
 
 interface Change { readonly changed: Promise<void>, readonly end: () => void }
 
@@ -60,6 +61,8 @@ export class IdleConsumers {
   readonly #lines = new Map<string, Line>()
   /** Time in ms from the last call to its take. */
   responseMs = 0
+  /** Follows the slowest consumers. If it were shorter than their round trip, each push would call all of them. */
+  #callMs = CALL_MS
 
   constructor (private readonly init: IdleConsumersInit) {}
 
@@ -135,6 +138,7 @@ export class IdleConsumers {
     call.timer = undefined
     call.room = 0
     this.responseMs = this.init.clock.now() - call.at
+    this.#allow(Math.max(2 * this.responseMs, 0.9 * this.#callMs))
     return () => { if (line.calls.delete(call)) this.#serve(line) }
   }
 
@@ -170,7 +174,7 @@ export class IdleConsumers {
     for (const { limit, after, answer } of [...line.consumers].sort((a, b) => a.after - b.after)) {
       if (left <= 0) break
       if (after >= revision) continue
-      const timer = clock.setTimer(CALL_MS, () => { this.#overdue(line, call) })
+      const timer = clock.setTimer(this.#callMs, () => { this.#overdue(line, call) })
       const call: Call = { limit, at: clock.now(), room: Math.max(0, limit - left), timer }
       line.calls.add(call)
       left -= limit
@@ -183,10 +187,13 @@ export class IdleConsumers {
   #overdue (line: Line, call: Call): void {
     line.calls.delete(call)
     this.responseMs = CALL_MS
+    this.#allow(2 * (this.init.clock.now() - call.at))
     const { ready, free, revision } = this.#supply(line)
     if (Math.min(ready, free) > 0) for (const { after, answer } of line.consumers) if (after < revision) answer('take')
     this.#closeIfEmpty(line)
   }
+
+  #allow (ms: number): void { this.#callMs = Math.min(Math.max(ms, CALL_MS), MAX_CALL_MS) }
 
   /** `free`: the number of items that the limits allow, apart from the rate. `promised`: the number that the calls may take. */
   #supply (line: Line): { ready: number, free: number, promised: number, revision: number } {

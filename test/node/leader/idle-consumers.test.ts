@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { silentLog } from '../../../src/base/log.js'
 import { decodeBundle, encodeBundle, encodeKvCommand, isBundle } from '../../../src/machine/index.js'
-import { CALL_MS, IdleConsumers } from '../../../src/node/leader/idle-consumers.js'
+import { CALL_MS, IdleConsumers, MAX_CALL_MS } from '../../../src/node/leader/idle-consumers.js'
 import { MAX_HOLD_MS } from '../../../src/node/member/requests/round-pacer.js'
 import { SharedEntries } from '../../../src/node/member/requests/shared-writes.js'
 import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
@@ -121,6 +121,28 @@ describe('the leader', () => {
     expect(leader.heard).toEqual(['a take'])
     await leader.clock.advance(1)
     expect(leader.heard).toEqual(['a take', 'b take', 'c take'])
+  })
+
+  it('learns the round trip of distant consumers, and then calls only one of them for an item', async () => {
+    const leader = new Leader()
+    const calledForOnePush = async (takeAfterMs: number): Promise<number> => {
+      const stop = new AbortController()
+      leader.heard.length = 0
+      for (const name of 'abc') leader.wait(name, 1, stop.signal)
+      await leader.apply(PUSH)
+      await leader.clock.advance(takeAfterMs)
+      const called = leader.heard.length
+      await leader.apply(TAKE)
+      stop.abort()
+      await leader.clock.advance(0)
+      return called
+    }
+    const called = []
+    for (let i = 0; i < 5; i++) called.push(await calledForOnePush(3 * CALL_MS))
+    expect(called).toEqual([3, 3, 1, 1, 1])
+    for (let i = 0; i < 20; i++) await calledForOnePush(1)
+    expect(await calledForOnePush(CALL_MS)).toBe(3)
+    for (let i = 0; i < 5; i++) expect(await calledForOnePush(MAX_CALL_MS)).toBe(3)
   })
 
   it('skips a consumer that has aborted, and keeps nothing when it stops leading', async () => {
