@@ -34,7 +34,8 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
       throw new InvalidArgumentError(`Each item of pushMany must be an object such as { value }, got ${describe(item)}`)
     }
     const own = { ...item }
-    return whenReady(codec.encode(own.value, `The item at index ${index} for queue ${name}`), ({ text }) => ({ ...own, value: text }))
+    const what = `The ${'value' in own ? '' : 'missing field `value` of the '}item at index ${index} for queue ${name}`
+    return whenReady(codec.encode(own.value, what), ({ text }) => ({ ...own, value: text }))
   }
 
   return {

@@ -242,6 +242,7 @@ describe('a queue of a JSON view', () => {
     const queue = other.json(z.number()).queue('q')
     await expect(queue.pushMany([{ value: 1 }, { value: 'two' as never }])).rejects.toThrow('The item at index 1 for queue q does not match')
     await expect(queue.pushMany([1 as never])).rejects.toThrow('must be an object such as { value }')
+    await expect(queue.pushMany([{ fruit: 'pears' } as never])).rejects.toThrow('missing field `value` of the item at index 0')
     expect(other.sent.size).toBe(0)
     await world.run(queue.pushMany([{ value: 1, priority: 2 }, { value: 2, delay: '1h' }]))
     expect(await world.run(queue.list('ready'))).toMatchObject([{ value: 1, priority: 2, errors: [] }])
