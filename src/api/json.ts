@@ -3,7 +3,7 @@ import { InvalidArgumentError, InvalidValueError, messageOf } from '../errors.js
 
 /**
  * Strictness of a conversion to or from JSON. `lenient` accepts the same values as `JSON.parse` and `JSON.stringify`. `exact` refuses
- * values that the conversion would change.
+ * values that the conversion would change. Both leave out a property whose value is undefined, because it reads as undefined again.
  */
 export type JsonMode = 'lenient' | 'exact'
 
@@ -55,6 +55,8 @@ export function formatJson (value: unknown, what: string, mode: JsonMode): strin
 /** A replacer for `JSON.stringify`. It takes the value from its holder, because the second argument is already the result of `toJSON`. */
 function refuseChange (this: Record<string, unknown>, key: string): unknown {
   const value = this[key]
+  // In an array, undefined would become null.
+  if (value === undefined && !Array.isArray(this)) return undefined
   const found = describeNonJson(value)
   if (found === undefined) return value
   const where = key === '' ? 'it' : Array.isArray(this) ? `element ${key}` : `the property ${JSON.stringify(key)}`

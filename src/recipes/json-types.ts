@@ -94,7 +94,7 @@ export interface JsonUpdateOptions extends WriteOptions {
  * two differ only if a schema has defaults or transformations: the input is stored, and each read applies the schema to it.
  *
  * A write throws InvalidValueError and writes nothing if the value does not match the schema, or if JSON would change it, as it does with
- * undefined, NaN, a bigint, a Date or a Map.
+ * NaN, a bigint, a Date or a Map. A property whose value is undefined is left out. Anywhere else, undefined is refused.
  */
 export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys'> {
   set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>

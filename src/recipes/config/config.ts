@@ -51,13 +51,13 @@ export type ConfigEvent =
 
 export interface ConfigWriteOptions extends WriteOptions {
   /** Fields of your own to store with this version, such as its author. Strings only. Default: none. */
-  metadata?: ConfigMetadata | undefined
+  metadata?: Partial<ConfigMetadata> | undefined
 }
 export interface UpdateOptions extends ConfigWriteOptions { expectedVersion: number }
 export interface ConfigDeleteOptions extends ConfigWriteOptions { expectedVersion?: number | undefined }
 
 /** One change of a batch. It is subject to the same checks as the method of that name. */
-export type ConfigChange = { key: string, metadata?: ConfigMetadata | undefined } & (
+export type ConfigChange = { key: string, metadata?: Partial<ConfigMetadata> | undefined } & (
   | { type: 'create', value: Value }
   | { type: 'update', value: Value, expectedVersion: number }
   | { type: 'delete', expectedVersion?: number | undefined }
@@ -182,8 +182,8 @@ export class Config {
   #change (change: ConfigChange): Change {
     checkOptions(change ?? null, ['type', 'key', 'value', 'expectedVersion', 'metadata'], 'a change')
     checkOneOf(change.type, ['create', 'update', 'delete'], undefined, 'The type of a change')
-    const { key, type, metadata = {} } = change
-    checkMetadata(metadata)
+    const { key, type } = change
+    const metadata = checkMetadata(change.metadata)
     const value = type === 'delete' ? undefined : toBytes(change.value, 'The value')
     const stored = encodeStored({ value, metadata })
     if (type === 'create') return { key, stored, check: head => { this.#checkNew(key, head) } }
@@ -263,8 +263,11 @@ export class Config {
   #name (key: string): string { return `${key} of project ${this.project}` }
 }
 
-function checkMetadata (metadata: unknown): void {
-  if (isMetadata(metadata)) return
+/** Returns the metadata without the fields that are undefined. */
+function checkMetadata (metadata: unknown = {}): ConfigMetadata {
+  const isObject = typeof metadata === 'object' && metadata !== null
+  const given = isObject ? Object.fromEntries(Object.entries(metadata).filter(([, field]) => field !== undefined)) : undefined
+  if (isMetadata(given)) return given
   throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
 }
 

@@ -35,7 +35,7 @@ describe('keys of a JSON view', () => {
   const cycle: { self?: unknown } = {}
   cycle.self = cycle
   it.each<[string, unknown]>([
-    ['it is undefined', undefined], ['it is NaN', NaN], ['it is a bigint', 1n], ['"a" is undefined', { a: undefined }],
+    ['it is undefined', undefined], ['it is NaN', NaN], ['it is a bigint', 1n], ['element 1 is undefined', { a: [1, undefined] }],
     ['element 1 is Infinity', { a: [1, Infinity] }], ['element 0 is undefined', new Array(1)], ['"at" is an instance of Date', { at: new Date(0) }],
     ['instance of Map', new Map([[1, 2]])], ['instance of Buffer', Buffer.of(1)], ['"toJSON" is a function', { toJSON: () => 1 }], ['circular', cycle]
   ])('refuse a value that JSON would change: %s', async (message, value) => {
@@ -45,6 +45,22 @@ describe('keys of a JSON view', () => {
       expect(result).toMatchObject({ reason: { name: 'InvalidValueError', message: expect.stringContaining(message) } })
     }
     expect(other.sent.size).toBe(0)
+  })
+
+  it('leave out a property whose value is undefined, in keys, items and jobs', async () => {
+    const json = kv.json(z.object({ 'to': z.array(z.object({ name: z.string().optional() })), 'cc': z.string().default('nobody'), '': z.null().optional() }))
+    const value = { 'to': [{ name: undefined }], 'cc': undefined, '': undefined }
+    await world.run(Promise.all([
+      json.set('a', value), json.batch([{ type: 'set', key: 'b', value }]), json.queue('q').push(value), json.queue('q').pushMany([{ value }]),
+      json.cron.add({ ...job(), data: value })
+    ]))
+    expect(await world.run(json.update('c', () => value))).toStrictEqual({ to: [{}], cc: 'nobody' })
+    const stored = [
+      ...[...(await world.run(kv.scan())).rows, ...await world.run(kv.queue('q').peek())].map(({ value }) => value),
+      (await world.run(kv.cron.get('j')))?.data
+    ]
+    expect(stored.map(bytes => Buffer.from(bytes).toString())).toEqual(Array(6).fill('{"to":[{}]}'))
+    await expect(kv.json(User).set('k', { name: undefined as never })).rejects.toThrow('does not match the schema: name: ')
   })
 
   it('accept plain objects of another realm, and those without a prototype', async () => {

@@ -95,7 +95,7 @@ describe('configuration', () => {
     await world.run(config.create('k', 'v', { metadata: { author: 'ann' } }))
     await world.run(config.update('k', 'w', { expectedVersion: 1 }))
     await world.run(config.delete('k', { metadata: { author: 'bob', reason: 'ünused' } }))
-    await world.run(config.batch([{ type: 'create', key: 'k', value: 'x', metadata: { author: 'cat' } }]))
+    await world.run(config.batch([{ type: 'create', key: 'k', value: 'x', metadata: { author: 'cat', reason: undefined } }]))
     const metadata = [{ author: 'ann' }, {}, { author: 'bob', reason: 'ünused' }, { author: 'cat' }]
     expect((await world.run(config.history('k'))).map(version => version.metadata)).toEqual([...metadata].reverse())
     for (const expected of metadata) expect((await world.run(watch.next())).value).toMatchObject({ metadata: expected })
