@@ -39,8 +39,10 @@ export class Workers {
     }
     const warn = (message: string, error: unknown): void => { logFailure(ports.log, { kind: 'handler', source: work, message, error }) }
     const report = (error: Error, name: string): void => {
-      if (onError === undefined) warn(`the work for ${pool}/${name} has failed`, error)
-      else Promise.resolve().then(() => onError(error, name)).catch((thrown: unknown) => { warn('onError has thrown', thrown) })
+      const message = `the work for ${pool}/${name} has failed`
+      const onThrown = (thrown: unknown): void => { warn(`${message} (${error.message}), and onError failed too`, thrown) }
+      if (onError === undefined) warn(message, error)
+      else Promise.resolve().then(() => onError(error, name)).catch(onThrown)
     }
     const onClosed = (): void => { this.#open.delete(work) }
     const worker = new Worker({ ...this.init, work, run, graceMs, report }, ttl, [signal, ports.shutdown], onClosed)

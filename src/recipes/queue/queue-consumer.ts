@@ -47,7 +47,7 @@ export interface ConsumeOptions extends AbortOptions {
    * replaces `backoff`.
    */
   retry?: RetryOptions | undefined
-  /** Called with each error of the handler. The consumer does not wait for it. */
+  /** Called with each error of the handler, which is then neither logged nor a warning. The consumer does not wait for it. */
   onError?: ((error: unknown, item: QueueItem) => unknown) | undefined
   /** Name of this consumer as the holder of items and in their failures, in at most 128 bytes. Default: the peer id of this node. */
   worker?: string | undefined

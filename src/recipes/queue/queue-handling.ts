@@ -101,12 +101,8 @@ export class Handling {
   async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {
     // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
     if (error instanceof LockLostError && hasEnded(item)) throw error
-    const { backoff, retry, worker, onError, context: { random, signal: closed } } = this.init
-    // A handler that gives up because its node stops has done what it should.
-    if (!closed.aborted) this.#warn(`the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`, error)
-    Promise.resolve().then(() => onError?.(error, item)).catch((thrown: unknown) => {
-      this.#warn(`onError failed for ${this.#nameOf(item)}`, thrown)
-    })
+    const { backoff, retry, worker, context: { random, signal: closed } } = this.init
+    this.#report(item, error)
     if (hasEnded(item) || closed.aborted) return
     const final = error instanceof FinalError
     const waitsHere = retry === undefined && !final
@@ -124,6 +120,20 @@ export class Handling {
         await this.#hold(item, Math.min(wait, MAX_BACKOFF_MS))
       }
       await this.#giveUp(item, async () => { await item.release() }, stopExtending)
+    }
+  }
+
+  /** Passes the error of a handler to `onError`, or else to the log. */
+  #report (item: QueueItem, error: unknown): void {
+    const { onError, context: { signal: closed } } = this.init
+    const message = `the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`
+    if (onError !== undefined) {
+      Promise.resolve().then(() => onError(error, item)).catch((thrown: unknown) => {
+        this.#warn(`${message} (${messageOf(error)}), and onError failed too`, thrown)
+      })
+    } else if (!closed.aborted) {
+      // A handler that gives up because its node stops has done what it should.
+      this.#warn(message, error)
     }
   }
 

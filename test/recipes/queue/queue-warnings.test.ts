@@ -1,0 +1,27 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { World } from '../support/world.js'
+import type { Failure } from '../../../src/base/log.js'
+import type { ConsumeOptions } from '../../../src/recipes/queue/queue.js'
+
+const failed = 'the handler failed for item 1 of queue q, on attempt 1'
+
+it.each<[string, ConsumeOptions['onError'], string[][]]>([
+  ['is logged without onError', undefined, [[failed, 'no paper']]],
+  ['is not logged if onError gets it', () => {}, []],
+  ['is logged if onError rejects', async () => await Promise.reject(new Error('no ink')), [[`${failed} (no paper), and onError failed too`, 'no ink']]]
+])('the failure of a handler %s', async (_, onError, expected) => {
+  const world = new World()
+  onTestFinished(() => { world.close() })
+  const client = world.client()
+  const logged: string[][] = []
+  const failure = ({ message, error }: Failure): void => { logged.push([message, (error as Error).message]) }
+  Object.assign(client['context'], { log: Object.assign(vi.fn(), { error: vi.fn(), failure }) })
+  const queue = client.queue('q')
+  await world.run(queue.push('letter'))
+  const stop = new AbortController()
+  await world.run(queue.consume(({ attempts }) => {
+    if (attempts === 1) throw new Error('no paper')
+    stop.abort()
+  }, { onError, signal: stop.signal }))
+  expect(logged).toEqual(expected)
+})
