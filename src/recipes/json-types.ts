@@ -8,7 +8,8 @@ import type {
   QueueState
 } from './queue/queue.js'
 import type {
-  Changes, Key, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, WatchOptions, WriteOptions, Written
+  Changes, Comparison, Key, KeyRange, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, TxnOperation,
+  TxnOperationResult, TxnResult, WatchOptions, WriteOptions, Written
 } from './key-value.js'
 
 /** The part of Standard Schema (https://standardschema.dev) that raftmesh uses. Schemas of zod, valibot and ArkType have it. */
@@ -60,6 +61,35 @@ export type JsonScanOptions = Omit<ScanOptions, 'keysOnly'>
 export type JsonBatchOperation<T> =
   | { type: 'set', key: Key, value: T, lease?: number | undefined, ttl?: SetOptions['ttl'] }
   | { type: 'delete', key: Key }
+
+/** A condition on one key. `value` is compared as JSON text, so the order of its properties matters. */
+export interface JsonComparison<T> extends Omit<Comparison, 'value'> { value?: T | undefined }
+
+/**
+ * An operation of a transaction, with a JSON value. The `queue` of a push is a name, or a queue of any JSON view of the namespace. With a
+ * name, the item has the type and the schema of the transaction's view. With a queue, it has those of the queue.
+ */
+export type JsonTxnOperation<T, Target = string> =
+  | JsonBatchOperation<T>
+  | Exclude<TxnOperation, { type: 'set' | 'delete' | 'append' | 'scan' | 'push' }>
+  | { type: 'append', prefix: Key, value: T, lease?: number | undefined }
+  | { type: 'scan', limit?: number | undefined } & KeyRange
+  | {
+    type: 'push', queue: Target, value: Target extends { push: (value: infer Item) => unknown } ? Item : T
+  } & Omit<Extract<TxnOperation, { type: 'push' }>, 'type' | 'queue' | 'value'>
+
+/** A transaction whose values are JSON. `Then` and `Else` are inferred: they list the `queue` of each operation. */
+export interface JsonTxn<T, Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]> {
+  compare?: ReadonlyArray<JsonComparison<T>> | undefined
+  then?: readonly [...{ [I in keyof Then]: JsonTxnOperation<T, Then[I]> }] | undefined
+  else?: readonly [...{ [I in keyof Else]: JsonTxnOperation<T, Else[I]> }] | undefined
+}
+
+export type JsonTxnOperationResult<T> =
+  | Exclude<TxnOperationResult, { type: 'get' | 'scan' }>
+  | { readonly type: 'get', readonly row: JsonRow<T> | undefined }
+  | { readonly type: 'scan', readonly rows: ReadonlyArray<JsonRow<T>>, readonly more: boolean }
+export interface JsonTxnResult<T> extends Omit<TxnResult, 'results'> { readonly results: ReadonlyArray<JsonTxnOperationResult<T>> }
 
 export type JsonWatchEvent<T> = JsonKey & (
   | { readonly type: 'set', readonly revision: number, readonly row: JsonRow<T> }
@@ -116,6 +146,10 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
    */
   update: (key: Key, change: (current: T | undefined) => Input | Promise<Input>, options?: JsonUpdateOptions) => Promise<T>
   batch: (operations: ReadonlyArray<JsonBatchOperation<Input>>, options?: WriteOptions) => Promise<Written>
+  /** Runs a transaction. Nothing is sent if a value in either branch is invalid. An invalid row in the result has an `error`. */
+  txn: <Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]>(
+    txn: JsonTxn<Input, Then, Else>, options?: WriteOptions
+  ) => Promise<JsonTxnResult<T>>
   scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>
   rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>
   watch: (options?: WatchOptions) => Promise<JsonWatch<T>>

@@ -1,6 +1,5 @@
 import { describe } from '../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
-import { MAX_COMMAND_BYTES } from '../../base/size-limits.js'
 import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
 import { formatJson, parseJson } from '../../api/json.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
@@ -78,19 +77,28 @@ export function whenReady<A extends object, B> (value: A | Promise<A>, next: (va
  *
  * @throws TooLargeError as soon as no namespace would accept the list
  */
-export async function encodeList<A, B extends object> (
+export function encodeList<A, B extends object> (
   items: readonly A[], most: number, what: string, encode: (item: A, index: number) => B | Promise<B>
-): Promise<B[]> {
+): B[] | Promise<B[]> {
   checkLength(items, most, what)
   let bytes = 0
   const counted = (item: B): B => {
     checkListBytes(bytes += leastBytes(item), what)
     return item
   }
-  const encodeOne = async (index: number): Promise<B> => await whenReady(encode(items[index], index), counted)
-  const encoded: Array<Promise<B>> = []
-  for (let i = 0; i < items.length && bytes <= MAX_COMMAND_BYTES; i++) encoded.push(encodeOne(i))
-  return await Promise.all(encoded)
+  return allReady(Array.from(items, (item, index) => () => whenReady(encode(item, index), counted)))
+}
+
+/** Calls the steps until one throws, and returns their results. Returns a promise only if a step does, or if one throws. */
+export function allReady<B extends object> (steps: ReadonlyArray<() => B | Promise<B>>): B[] | Promise<B[]> {
+  const results: Array<B | Promise<B>> = []
+  try {
+    for (const step of steps) results.push(step())
+  } catch (error) {
+    // Not thrown, because the promises of earlier steps may still reject, and need a handler.
+    results.push(Promise.reject(error))
+  }
+  return results.some(isPromise) ? Promise.all(results) : results as B[]
 }
 
 /** Does not use `instanceof`, because a schema may run in another realm. */

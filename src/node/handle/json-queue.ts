@@ -57,7 +57,8 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
       await whenReady(codec.encode(value, `The item for queue ${name}`), async ({ text }) => await queue.push(text, options)),
     pushMany: async (items, options) => {
       if (!Array.isArray(items)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
-      return await queue.pushMany(await encodeList(items, MAX_TXN_OPS, 'The list of pushMany', encodeItem), options)
+      const encoded = encodeList(items, MAX_TXN_OPS, 'The list of pushMany', encodeItem)
+      return await whenReady(encoded, async own => await queue.pushMany(own, options))
     },
     list: async (state, options) => await Promise.all((await queue.list(state, options)).map(async entry =>
       await codec.decodeField(entry, 'value', itemName(entry.sequence)))),

@@ -1,23 +1,21 @@
-import { describe, withOwnBytes } from '../../base/arguments.js'
+import { describe } from '../../base/arguments.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { showKey } from '../../api/validate.js'
 import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
 import { encodeList, JsonCodec, whenReady } from './json-codec.js'
 import { jsonCron } from './json-cron.js'
+import { withOrigin } from './json-origins.js'
 import { jsonQueue } from './json-queue.js'
+import { checkScan, encodeOperation, keyFields, toRow, valueOf } from './json-rows.js'
+import { transactJson } from './json-txn.js'
 import { updateJson } from './json-update.js'
-import { toKey, toText } from './kv-operations.js'
+import { toKey } from './kv-operations.js'
 import type {
-  JsonBatchOperation, JsonKey, JsonLiveEvent, JsonLiveSubscription, JsonRow, JsonScanOptions, JsonView, JsonWatch, JsonWatchEvent,
-  StandardSchema
+  JsonBatchOperation, JsonLiveEvent, JsonLiveSubscription, JsonRow, JsonView, JsonWatch, JsonWatchEvent, StandardSchema
 } from '../../recipes/json-types.js'
 import type { Recipes } from '../../recipes/recipes.js'
-import type { BatchOperation, LiveEvent, LiveSubscription, Row, ScanOptions, Watch, WatchEvent } from '../../recipes/key-value.js'
+import type { BatchOperation, LiveEvent, LiveSubscription, Row, Watch, WatchEvent } from '../../recipes/key-value.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
-
-const valueOf = (key: Uint8Array): string => `The value of ${showKey(key)}`
-const keyFields = (key: Uint8Array): JsonKey => ({ key: toText(key), keyBytes: key })
 
 /** Returns the view of a handle in which values are JSON. */
 export function jsonView<T, Input> (
@@ -47,8 +45,9 @@ export function jsonView<T, Input> (
     batch: async (operations, options) => {
       if (!Array.isArray(operations)) throw new InvalidArgumentError(`batch needs an array of operations, got ${describe(operations)}`)
       const encode = (operation: JsonBatchOperation<unknown>): BatchOperation | Promise<BatchOperation> => encodeOperation(codec, operation)
-      return await kv.batch(await encodeList(operations, MAX_BATCH_OPERATIONS, 'The batch', encode), options)
+      return await whenReady(encodeList(operations, MAX_BATCH_OPERATIONS, 'The batch', encode), async own => await kv.batch(own, options))
     },
+    txn: async (txn, options) => await transactJson(kv, codec, txn, options),
     scan: async options => {
       const page = await kv.scan(checkScan(options))
       return { ...page, rows: await Promise.all(page.rows.map(async row => await toRow(codec, row))) }
@@ -58,28 +57,9 @@ export function jsonView<T, Input> (
     publish: async (topic, data, options) =>
       await whenReady(codec.encode(data, `The message for topic "${topic}"`), async ({ text }) => await kv.publish(topic, text, options)),
     subscribe: async (topic, options) => new ParsedSubscription(codec, await kv.subscribe(topic, options)),
-    queue: (...args) => jsonQueue(context, codec, recipes.queue(...args)),
+    queue: (...args) => withOrigin(jsonQueue(context, codec, recipes.queue(...args)), { namespace: kv.namespace, name: args[0], codec }),
     cron: jsonCron(codec, recipes.cron)
   }
-}
-
-function checkScan (options: JsonScanOptions | undefined): ScanOptions | undefined {
-  if ((options as ScanOptions | undefined)?.keysOnly === true) {
-    throw new InvalidArgumentError('A JSON view cannot scan with keysOnly: use keys(), or scan() of the handle')
-  }
-  return options
-}
-
-/** Encodes the value of an operation. It leaves all other checks to `batch` of the handle. */
-function encodeOperation<T> (codec: JsonCodec<T>, operation: JsonBatchOperation<unknown>): BatchOperation | Promise<BatchOperation> {
-  if (operation?.type !== 'set') return withOwnBytes(operation)
-  const key = toKey(operation.key)
-  const own = { ...operation, key }
-  return whenReady(codec.encode(own.value, valueOf(key)), ({ text }) => ({ ...own, value: text }))
-}
-
-async function toRow<T> (codec: JsonCodec<T>, row: Row): Promise<JsonRow<T>> {
-  return await codec.decodeField({ ...row, ...keyFields(row.key) }, 'value', valueOf(row.key))
 }
 
 async function * toRows<T> (codec: JsonCodec<T>, rows: AsyncIterable<Row>): AsyncGenerator<JsonRow<T>> {
