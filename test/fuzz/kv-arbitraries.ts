@@ -17,11 +17,14 @@ const op: fc.Arbitrary<KvOp> = fc.oneof(
   fc.record({ type: type('put'), key, value, ttl: some }),
   fc.record({ type: type('put'), key, value }), fc.record({ type: type('put'), key, value, lease }), fc.record({ type: type('delete'), key }))
 
+const result = fc.oneof(value, fc.constantFrom('too-large', 'quota', 'disk', 'invalid'))
+
 const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   op,
   fc.record({ type: type('push'), queue, value, priority: count, delay: fc.constant(0), at: fc.integer({ min: 1, max: 2 ** 50 }) }),
   fc.record({ type: type('push'), queue, id: key, value, priority: count, delay: count }, { requiredKeys: ['type', 'queue', 'value', 'priority', 'delay'] }),
   fc.record({ type: type('ack'), queue, lease: count, sequence: count }),
+  fc.record({ type: type('ack'), queue, lease: count, sequence: count, result }),
   fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some }, { requiredKeys: ['type', 'key', 'by'] }),
   fc.record({ type: type('scan'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count, withoutValues: fc.constant(true) }, { requiredKeys: ['type', 'from', 'limit'] }),
   fc.record({ type: type('count'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count }, { requiredKeys: ['type', 'from'] }),
@@ -41,6 +44,10 @@ const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   fc.record({ type: type('queue-take'), queue, limit: count, visibility: count, taker: fc.record({ claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), repeated: fc.boolean(), worker: fc.string() }) }),
   fc.record({ type: fc.constantFrom('queue-ack', 'queue-release'), queue, lease: count, items }),
   fc.record({ type: type('queue-release'), queue, lease: count, items, untried: fc.constant(true) }),
+  fc.record({ type: type('queue-ack'), queue, lease: count, items, result }),
+  fc.record({ type: type('queue-keep'), queue, count, age: count }, { requiredKeys: ['type', 'queue'] }),
+  fc.record({ type: type('queue-progress'), queue, lease: count, sequence: count, value }),
+  fc.record({ type: type('queue-prune'), queue, to: count }),
   fc.record({ type: type('queue-redrive'), queue, limit: count }),
   fc.record({ type: fc.constantFrom('queue-discard', 'queue-remove', 'queue-retry'), queue, items }),
   fc.record({ type: type('queue-fail'), queue, lease: count, sequence: count, final: fc.boolean(), delay: count, worker: fc.string(), message: fc.string() }),

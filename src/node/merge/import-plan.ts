@@ -1,4 +1,6 @@
+import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { decodeItem, QUEUE_ROWS } from '../../machine/kv/rules/queue-rows.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import type { IdPage } from './other-ids.js'
@@ -165,6 +167,9 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 /** `table` is the letter of the row: see queue-rows.ts. */
 function queueKind (row: KvRow, queue: string, table: string, { fullQueues, timings, hasClock = false }: ImportPart): Kind {
   if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
+  if (table === 'k') return { type: keepsItems(decodeKeep(row.value) ?? QUEUE_KEEP.defaults) ? 'row' : 'ended' }
+  // The sequence of a finished item means another item in this group.
+  if (table === 'f') return { type: 'quarantine' }
   if (table === 'd' || table === 'l' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
   if (table !== 'r' && table !== 't' && table !== 'w') return { type: 'ended' }
   if (fullQueues.has(queue) || (table === 'w' && !hasClock)) return { type: 'quarantine' }

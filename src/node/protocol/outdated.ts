@@ -17,6 +17,9 @@ export function outdatedError (feature: string, namespace: string, peers: readon
 export function featureOf (command: KvCommand): string {
   if (command.type === 'session' || command.type === 'owned') return featureOf(decodeKvCommand(command.command))
   if (command.type === 'quota-set') return 'A quota'
+  if (command.type === 'queue-keep') return 'The setting keep of a queue'
+  if (command.type === 'queue-progress') return 'The progress of an item'
+  if (command.type === 'queue-ack') return 'The result of an item'
   if (command.type === 'put') return 'The ttl of a key'
   return command.type === 'txn' || command.type === 'batch' ? 'An operation of this write' : `The command "${command.type}"`
 }

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/machine/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
+import { queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
@@ -85,6 +86,18 @@ describe('the import of the ids of queues', () => {
     return taken.items.map(({ value }) => text(value))
   }
   const ids = (name: string): string[] => Array.from({ length: 7 }, (_, i) => `${name}${i}`)
+
+  it('comes with the setting keep, and puts finished items into quarantine', async () => {
+    const { winner, loser } = await pair()
+    await loser.do({ type: 'queue-keep', queue: 'a', count: 5 })
+    await push(loser, 'a', 'done')
+    await finish(loser, 'a')
+    await importState(winner.ports(loser), 'keep-both')
+    const keys = queueKeys('a')
+    expect(await winner.machine.get(keys.keep)).toEqual(await loser.machine.get(keys.keep))
+    for (const key of [keys.finished(1), keys.place(0), keys.finishedCounters]) expect(await winner.machine.get(key)).toBeUndefined()
+    expect(text(await winner.machine.get(Buffer.concat([quarantinePrefix(SOURCE), keys.finished(1)])))).toContain('done')
+  })
 
   it('keeps those of finished items, also of a queue without items, and loses no waiting item', async () => {
     const { winner, loser } = await pair()

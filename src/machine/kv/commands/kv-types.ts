@@ -1,4 +1,4 @@
-import type { StoredLimits, StoredSettings } from './queue-options.js'
+import type { StoredKeep, StoredLimits, StoredSettings } from './queue-options.js'
 
 /**
  * The types of the key-value machine: its commands, results and changes. Every member must always read a command the same way, and change
@@ -188,8 +188,19 @@ export type QueueCommand =
   | { readonly type: 'queue-push', readonly queue: string, readonly id?: Uint8Array, readonly value: Uint8Array }
   /** Takes up to `limit` items. They are attached to a new lease of `visibility` milliseconds, whose id is the revision. */
   | { readonly type: 'queue-take', readonly queue: string, readonly limit: number, readonly visibility: number, readonly taker?: TakeClaim }
-  /** Deletes items that are done: those of `items` that `lease` still holds, or all that it holds if `items` is empty. */
-  | { readonly type: 'queue-ack', readonly queue: string, readonly lease: number, readonly items: readonly number[] }
+  /** Ends items that are done: those of `items` that `lease` still holds, or all if `items` is empty. `result`: only for a single item. */
+  | {
+    readonly type: 'queue-ack', readonly queue: string, readonly lease: number, readonly items: readonly number[],
+    readonly result?: ItemResult
+  }
+  /** Changes which finished items are kept. Missing options stay as they are. */
+  | { readonly type: 'queue-keep', readonly queue: string } & Partial<StoredKeep>
+  /** Replaces the progress of an item that `lease` holds. */
+  | {
+    readonly type: 'queue-progress', readonly queue: string, readonly lease: number, readonly sequence: number, readonly value: Uint8Array
+  }
+  /** Deletes the first finished items whose places in the order of finishing are below `to`, and counts them. */
+  | { readonly type: 'queue-prune', readonly queue: string, readonly to: number }
   /**
    * Returns items to their places in the queue, for the next consumer. `untried`: nobody has received them, so this attempt does not count.
    */
@@ -224,6 +235,11 @@ export type QueueCommand =
   /** Returns dead items to their places. */
   | { readonly type: 'queue-retry', readonly queue: string, readonly items: readonly number[] }
 
+/** Why a result was not stored: its size, the quota, a short disk, or a value that cannot be encoded. */
+export type DropReason = 'too-large' | 'quota' | 'disk' | 'invalid'
+/** The result of a finished item, or the reason why it was dropped. */
+export type ItemResult = Uint8Array | DropReason
+
 export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 
 /** An operation of a transaction on a queue. */
@@ -237,7 +253,7 @@ export type QueueOp =
     readonly delay: number, readonly at?: number
   }
   /** Deletes an item that is done. The transaction is refused unless `lease` holds the item. */
-  | { readonly type: 'ack', readonly queue: string, readonly lease: number, readonly sequence: number }
+  | { readonly type: 'ack', readonly queue: string, readonly lease: number, readonly sequence: number, readonly result?: ItemResult }
 
 export type TxnOpResult =
   | { readonly type: 'push', readonly sequence: number, readonly fresh: boolean }
@@ -286,7 +302,7 @@ export type KvResult =
   | { readonly ok: true, readonly type: 'pushed', readonly revision: number, readonly sequence: number, readonly fresh: boolean }
   /** `count` items were deleted. The purge goes on at the sequence `next`. */
   | { readonly ok: true, readonly type: 'purged', readonly revision: number, readonly count: number, readonly next: number }
-  /** `lease`: only if an earlier copy of the take has granted it. */
+  /** `lease`: only if an earlier copy of a take with a claim has granted it, or if the queue keeps results: see rules/queue-take.ts. */
   | { readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[], readonly lease?: number }
   /** `excess`: only for `quota-exceeded`. */
   | { readonly ok: false, readonly reason: RefusalReason, readonly excess?: QuotaExcess }
@@ -364,6 +380,8 @@ export interface View {
   inSteps?: <T>(steps: Steps<T>) => T
   /** Whether the namespace had a quota before this command. It needs no read. */
   readonly hasQuota: boolean
+  /** Growth that counts as usage, but for which the quota does not refuse this command. Rules add to it. Undefined without a quota. */
+  readonly excused?: { bytes: number, keys: number }
   /** Number of all leases. */
   readonly leases: number
   /** Returns the number of leases that `owner` had before this command. */

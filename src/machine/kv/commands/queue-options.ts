@@ -1,4 +1,5 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
+import { MAX_QUEUE_DELAY } from './queue-codec.js'
 import type { Input, Output } from './kv-bytes.js'
 
 /** A stored option of a queue, which is an integer. `set`: the first command set that has it. `isDuration`: users may write `10s`. */
@@ -74,6 +75,12 @@ export const QUEUE_LIMITS = new OptionTable({
   paused: { min: 0, max: 1, default: 0, set: NEEDED_SETS.kvCommands },
   ...CONSUMER_LIMITS.options
 })
+/** Which finished items a queue keeps. 0 is no limit, and with both at 0 it keeps none. */
+export const QUEUE_KEEP = new OptionTable({
+  count: { min: 0, max: 1_000_000, default: 0, set: NEEDED_SETS.followedJobs },
+  age: { min: 0, max: MAX_QUEUE_DELAY, default: 0, set: NEEDED_SETS.followedJobs, isDuration: true }
+})
 
+export type StoredKeep = typeof QUEUE_KEEP.defaults
 export type StoredSettings = typeof QUEUE_SETTINGS.defaults
 export type StoredLimits = typeof QUEUE_LIMITS.defaults

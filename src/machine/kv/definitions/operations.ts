@@ -1,6 +1,7 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { readName } from '../commands/queue-codec.js'
+import { readResult, writeResult } from '../commands/result-codec.js'
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
 import { deleteKey } from '../rules/write-row.js'
@@ -126,10 +127,17 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.queues.push(op)
   },
   ack: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
-    uses: (uses, { queue }) => { uses.queue(queue) },
-    write: (out, { queue, lease, sequence }) => out.byte(33).text(queue).number(lease).number(sequence),
-    read: { 33: input => ({ type: 'ack', queue: readName(input), lease: input.number(), sequence: input.number() }) },
+    set: ({ result }) => result === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.followedJobs,
+    needsTime: false, takesSpace: ({ result }) => result instanceof Uint8Array, hasSmallResult: true, attachesLease: false,
+    uses: (uses, { queue, result }) => {
+      uses.queue(queue)
+      if (result instanceof Uint8Array) uses.value(result)
+    },
+    write: (out, { queue, lease, sequence, result }) => {
+      out.byte(result === undefined ? 33 : 35).text(queue).number(lease).number(sequence)
+      return result === undefined ? out : writeResult(out, result)
+    },
+    read: { 33: readAck, 35: input => ({ ...readAck(input), result: readResult(input) }) },
     result: { write: out => out.byte(33), read: { 33: () => ({ type: 'ack' }) } },
     run: (txn, op) => txn.queues.ack(op)
   }
@@ -138,6 +146,10 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
 /** Returns the definition of an operation, or of the operation that has a result. */
 export function operationOf ({ type }: TxnOp | TxnOpResult): OperationDefinition<TxnOp, TxnOpResult> {
   return OPERATIONS[type] as OperationDefinition<TxnOp, TxnOpResult>
+}
+
+function readAck (input: Input): OpOf<'ack'> {
+  return { type: 'ack', queue: readName(input), lease: input.number(), sequence: input.number() }
 }
 
 function readPush (input: Input, isDated: boolean): OpOf<'push'> {

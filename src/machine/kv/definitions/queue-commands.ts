@@ -1,12 +1,14 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName } from '../commands/queue-codec.js'
-import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
+import { QUEUE_KEEP, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
+import { MAX_PROGRESS_BYTES, readResult, writeResult } from '../commands/result-codec.js'
 import { writeClaim } from '../commands/txn-codec.js'
 import { isItemId, Queue } from '../rules/queue.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
 import { take } from '../rules/queue-take.js'
 import { noLeases } from './definition.js'
+import type { Input } from '../commands/kv-bytes.js'
 import type { CommandOf, KvResult, QueueCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition } from './definition.js'
 
@@ -38,6 +40,10 @@ const TIDIES = { needsTime: false, takesSpace: false, obeysQuota: false, grantsL
 
 const isNewQueue = ({ queue }: QueueCommand, view: View): boolean => view.rowMetadata(queueKeys(queue).counters) === undefined
 const isCount = (count: number): boolean => count >= 1 && count <= MAX_QUEUE_ITEMS
+
+function readAck (input: Input): CommandOf<'queue-ack'> {
+  return { type: 'queue-ack', queue: readName(input), lease: input.number(), items: input.numbers() }
+}
 
 /** The commands of queues. Each has the queue's name after its tag. */
 export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefinition<CommandOf<T>> } = {
@@ -74,11 +80,41 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: take
   }),
   'queue-ack': ofQueue({
-    ...TIDIES, set: 1,
-    write: (out, { queue, lease, items }) => out.byte(19).text(queue).number(lease).numbers(items),
-    read: { 19: input => ({ type: 'queue-ack', queue: readName(input), lease: input.number(), items: input.numbers() }) },
-    isValid: ({ items }) => items.length <= MAX_QUEUE_ITEMS,
-    run: (queue, { lease, items }) => queue.settle(lease, items, 'done')
+    ...TIDIES, set: ({ result }) => result === undefined ? 1 : NEEDED_SETS.followedJobs,
+    takesSpace: ({ result }) => result instanceof Uint8Array,
+    uses: (uses, { result }) => { if (result instanceof Uint8Array) uses.value(result) },
+    write: (out, { queue, lease, items, result }) => {
+      out.byte(result === undefined ? 19 : 32).text(queue).number(lease).numbers(items)
+      return result === undefined ? out : writeResult(out, result)
+    },
+    read: { 19: readAck, 32: input => ({ ...readAck(input), result: readResult(input) }) },
+    isValid: ({ items, result }) => result === undefined ? items.length <= MAX_QUEUE_ITEMS : items.length === 1,
+    run: (queue, { lease, items, result }) => queue.settle(lease, items, 'done', result)
+  }),
+  'queue-keep': ofQueue({
+    set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    write: (out, command) => QUEUE_KEEP.write(out.byte(33).text(command.queue), command),
+    read: { 33: input => ({ type: 'queue-keep', queue: readName(input), ...QUEUE_KEEP.read(input) }) },
+    isValid: command => QUEUE_KEEP.allows(command),
+    run: (queue, command) => queue.finished.configure(command)
+  }),
+  'queue-progress': ofQueue({
+    set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false,
+    write: (out, { queue, lease, sequence, value }) => out.byte(34).text(queue).number(lease).number(sequence).raw(value),
+    read: {
+      34: input => ({
+        type: 'queue-progress', queue: readName(input), lease: input.number(), sequence: input.number(), value: input.rest()
+      })
+    },
+    isValid: ({ value }) => value.length <= MAX_PROGRESS_BYTES,
+    run: (queue, command) => queue.finished.setProgress(command)
+  }),
+  'queue-prune': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.followedJobs,
+    write: (out, { queue, to }) => out.byte(35).text(queue).number(to),
+    read: { 35: input => ({ type: 'queue-prune', queue: readName(input), to: input.number() }) },
+    isValid: () => true,
+    run: (queue, { to }) => ({ ok: true, type: 'counted', revision: queue.context.revision, count: queue.finished.purge(to) })
   }),
   'queue-release': ofQueue({
     ...TIDIES, set: 1,

@@ -125,7 +125,7 @@ export function withoutTake (takes: readonly RecentTakes[], take: RecentTakes, p
 
 function partOf ({ time }: RecentTakes, period: number): number { return Math.floor(time / Math.ceil(period / PERIOD_PARTS)) }
 
-function upTo (input: Input, most = MAX_NUMBER): number {
+export function upTo (input: Input, most = MAX_NUMBER): number {
   const value = input.number()
   if (value > most) throw input.fail(`a number is ${value}`)
   return value

@@ -26,6 +26,14 @@ import type { ItemTable } from '../commands/kv-types.js'
  *
  *   h<lease>   the holder of the items that are taken under this lease
  *
+ * Only a queue that keeps finished items or has seen a progress has these (see queue-finished.ts):
+ *
+ *   k             the setting `keep`; if missing, the others are not read
+ *   g             counters of finished items and of progress
+ *   f<sequence>   a finished item with its result
+ *   e<place>      the sequence of a finished item, so that items can be pruned in the order of their ends
+ *   y<sequence>   the progress of a taken item
+ *
  * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
  * the group.
  */
@@ -37,6 +45,11 @@ export interface QueueKeys {
   readonly extras: Uint8Array
   readonly notes: (sequence: number) => Uint8Array
   readonly holder: (lease: number) => Uint8Array
+  readonly keep: Uint8Array
+  readonly finishedCounters: Uint8Array
+  readonly finished: (sequence: number) => Uint8Array
+  readonly place: (place: number) => Uint8Array
+  readonly progress: (sequence: number) => Uint8Array
   readonly priority: (priority: number, sequence: number) => Uint8Array
   /** Returns the prefix of the keys of a table's items. */
   readonly items: (table: ItemTable) => Uint8Array
@@ -90,6 +103,7 @@ const NOTHING = new Uint8Array(0)
 const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
+  keep: 0x6b, finishedCounters: 0x67, finished: 0x66, place: 0x65, progress: 0x79,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70, holder: 0x68
 } as const
@@ -151,6 +165,11 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     extras: under(tags.extras, NOTHING),
     notes: sequence => numbered(tags.notes, sequence),
     holder: lease => numbered(tags.holder, lease),
+    keep: under(tags.keep, NOTHING),
+    finishedCounters: under(tags.finishedCounters, NOTHING),
+    finished: sequence => numbered(tags.finished, sequence),
+    place: place => numbered(tags.place, place),
+    progress: sequence => numbered(tags.progress, sequence),
     priority: (priority, sequence) => under(tags.priority, concat(Uint8Array.of(priority), u64(sequence))),
     items: table => under(tags[table], NOTHING),
     item: (table, sequence) => numbered(tags[table], sequence),

@@ -4,6 +4,7 @@ import { u64 } from '../../../base/codec.js'
 import { DATES, DueKind, schedule, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
 import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
+import { FinishedItems } from './queue-finished.js'
 import {
   decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, sequenceOf, withoutRowsOfSet4
 } from './queue-rows.js'
@@ -27,6 +28,7 @@ export class QueueState {
   readonly settings: QueueSettings
   /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
   #storedExtras: Uint8Array | undefined
+  #finished: FinishedItems | undefined
 
   constructor (readonly view: View, keys: QueueKeys, readonly context: CommandContext) {
     // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
@@ -37,6 +39,8 @@ export class QueueState {
     this.extras = decodeExtras(extras)
     this.#storedExtras = extras === undefined ? undefined : encodeExtras(this.extras)
   }
+
+  get finished (): FinishedItems { return this.#finished ??= new FinishedItems(this.view, this.keys, this.context) }
 
   /** Number of items in all tables. */
   get length (): number { return this.counters.ready + this.counters.taken + this.counters.dead + this.extras.delayed }
@@ -107,6 +111,7 @@ export class QueueState {
     deleteKey(this.view, this.keys.item(table, sequence))
     this.#count(table, -1)
     if (table === 'ready' && this.extras.levels.length > 0) this.unindex(this.notes(sequence).priority, sequence)
+    if (table === 'taken') this.finished.dropProgress(sequence)
     if (table === 'delayed') unschedule(this.view, this.#dueEntry(sequence))
   }
 

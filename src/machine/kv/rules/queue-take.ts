@@ -23,6 +23,8 @@ export function take (queue: QueueState, command: Take): KvResult {
   if (result.ok && result.type === 'taken' && result.items.length > 0) {
     const holder = { ...taker, since: context.time ?? 0, countedAt: queue.extras.takes.at(-1)?.time ?? 0 }
     queue.write(keys.holder(context.revision), encodeHolder(holder), context.revision)
+    // A consumer sends results only if the take names its lease. Older consumers can read that too, unlike a new field.
+    if (queue.finished.areKept) return { ...result, lease: context.revision }
   } else if (result.ok && taker.repeated) {
     // A delayed copy must find nothing either, because nobody waits for its result. Without room for a lease, it can take nothing now.
     grant(view, visibility, context, { claim })

@@ -11,7 +11,7 @@ import {
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
 import { deleteKey } from './write-row.js'
-import type { CommandContext, CommandOf, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, View } from '../commands/kv-types.js'
+import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, View } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { StoredItem } from './queue-rows.js'
@@ -50,8 +50,8 @@ export class QueueOperations {
     }
   }
 
-  ack ({ queue, lease, sequence }: OpOf<'ack'>): OutcomeOf<'ack'> {
-    return this.#open(queue).settle(lease, [sequence], 'done').ok ? { type: 'ack' } : 'not-held'
+  ack ({ queue, lease, sequence, result }: OpOf<'ack'>): OutcomeOf<'ack'> {
+    return this.#open(queue).settle(lease, [sequence], 'done', result).ok ? { type: 'ack' } : 'not-held'
   }
 
   push (op: OpOf<'push'>): OutcomeOf<'push'> {
@@ -96,11 +96,12 @@ export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext
   return true
 }
 
-/** Handles a due time of a queue. The subject is the key of a delayed item, or of the counters if the rate may allow a take again. */
+/** Handles a due time of a queue. The subject is the key of a delayed item, or of the counters for a rate or for pruning. */
 export const queueDue: DueHandler = (view, { due, subject }, context) => {
   const keys = queueOfRow(subject)
   if (keys === undefined) return 0
   const queue = new Queue(view, keys, context)
+  if (equalBytes(subject, keys.finishedCounters)) return queue.finished.onDue(due)
   if (equalBytes(subject, keys.counters)) {
     if (queue.counters.ready > 0) queue.save()
     return 0
@@ -164,11 +165,14 @@ export class Queue extends QueueState {
   }
 
   /** Ends the lease's hold on its items: those in `items`, or all if it is empty. If the lease then holds nothing else, it ends, too. */
-  settle (lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | CommandOf<'queue-fail'>): KvResult {
+  settle (
+    lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | CommandOf<'queue-fail'>, result?: ItemResult
+  ): KvResult {
     const taken = this.#takenBy(lease, items)
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
     for (const sequence of taken) {
       if (why === 'done') {
+        this.finished.add(sequence, result)
         this.delete('taken', sequence)
         continue
       }
@@ -276,6 +280,8 @@ export class Queue extends QueueState {
 
   /** Runs a step of `queue-delete`. */
   dissolve (to: number): KvResult {
+    const pruned = this.finished.dissolve()
+    if (pruned > 0) return { ok: true, type: 'counted', revision: this.context.revision, count: pruned }
     const forgotten = this.counters.firstId < to ? this.forgetIds(MAX_PURGED_ITEMS, to) : 0
     if (forgotten > 0) return this.#counted(forgotten)
     const { settings, limits, extras, counters } = this.keys

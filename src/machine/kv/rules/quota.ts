@@ -68,7 +68,7 @@ export function runMetered (view: View, isLimited: boolean, context: CommandCont
     const quota = result.ok && meter.touched.size > 0 ? quotaAt(view) : undefined
     if (quota === undefined) return result
     const { grown, added } = measure(view, quota, meter.touched.values())
-    const excess = isLimited ? excessOf(quota, grown, added) : undefined
+    const excess = isLimited ? excessOf(quota, less(grown, meter.excused), less(added, meter.excused)) : undefined
     if (excess !== undefined) return { ok: false, reason: 'quota-exceeded', excess }
     if (added.bytes !== 0 || added.keys !== 0) {
       saveQuota(view, { ...quota, bytes: quota.bytes + added.bytes, keys: quota.keys + added.keys })
@@ -82,6 +82,8 @@ export function runMetered (view: View, isLimited: boolean, context: CommandCont
 }
 
 interface Amount { bytes: number, keys: number }
+
+const less = (amount: Amount, part: Amount): Amount => ({ bytes: amount.bytes - part.bytes, keys: amount.keys - part.keys })
 
 /** A row as it was before the command. `modRevision` is 0 if it did not exist. */
 interface Touched { readonly key: Uint8Array, readonly modRevision: number, readonly bytes: number }
@@ -120,6 +122,7 @@ function excessOf (quota: QuotaRecord, grown: Amount, added: Amount): QuotaExces
 /** A view that notes the state of each row before the command first changes it. */
 class MeteredView implements View {
   touched = new Map<string, Touched>()
+  excused: Amount = { bytes: 0, keys: 0 }
 
   constructor (private readonly view: View) {}
 
@@ -155,13 +158,14 @@ class MeteredView implements View {
 
   inSteps<T> (steps: Steps<T>): T {
     // After a pause, the steps go on with the view of their first call.
-    const { result, touched } = runSteps(this.view, this.#withTouched(steps))
+    const { result, touched, excused } = runSteps(this.view, this.#withTouched(steps))
     this.touched = touched
+    this.excused = excused
     return result
   }
 
-  * #withTouched<T> (steps: Steps<T>): Steps<{ result: T, touched: Map<string, Touched> }> {
-    return { result: yield * steps, touched: this.touched }
+  * #withTouched<T> (steps: Steps<T>): Steps<{ result: T, touched: Map<string, Touched>, excused: Amount }> {
+    return { result: yield * steps, touched: this.touched, excused: this.excused }
   }
 
   #touch (key: Uint8Array): void {

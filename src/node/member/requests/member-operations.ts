@@ -8,6 +8,7 @@ import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { takesSpace } from '../../../machine/index.js'
+import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
 import { CatchUp } from './catch-up.js'
 import { checkKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
@@ -191,7 +192,9 @@ export class MemberOperations {
     }
     const { options: { isBookkeeping }, node: { space } } = this.init
     if (isBookkeeping !== undefined) this.#allowance ??= new ReserveAllowance(isBookkeeping, space?.gauge.reserveBytes ?? 0)
-    return write.check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
+    // An acknowledgement must succeed, so it loses its result instead.
+    return write.replace(({ decoded }) => withoutResults(decoded))
+      .check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
   }
 
   #entriesOf (group: GroupHandle): SharedEntries {

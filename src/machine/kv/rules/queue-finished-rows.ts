@@ -1,0 +1,68 @@
+import { Output } from '../commands/kv-bytes.js'
+import { MAX_WORKER_NAME } from '../commands/queue-codec.js'
+import { QUEUE_KEEP } from '../commands/queue-options.js'
+import { readResult, writeResult } from '../commands/result-codec.js'
+import { decodeRow, upTo } from './queue-extras.js'
+import type { ItemResult } from '../commands/kv-types.js'
+import type { StoredKeep } from '../commands/queue-options.js'
+
+/** The rows of a queue that only `queue-keep` and `queue-progress` give rise to. See queue-rows.ts. */
+
+/** All items with a place below `until` had finished at `time` of the group's clock. */
+export interface AgeMark { readonly until: number, readonly time: number }
+
+/** The counters of finished items and of progress. Finished items have the places from `first` to `next`, without gaps. */
+export interface FinishedCounters {
+  first: number
+  next: number
+  /** Number of items with a progress. If it is 0, no command has to look for one. */
+  progress: number
+  /** Due time of the queue's entry for pruning, or 0. */
+  wake: number
+  /** The oldest first. */
+  marks: AgeMark[]
+}
+
+export interface StoredFinished {
+  /** Time of day of the acknowledgement by the leader's clock, or 0. It is for people, and decides nothing. */
+  readonly time: number
+  readonly worker: string
+  readonly result: ItemResult | undefined
+  /** The value of the row that the item had while it was taken. */
+  readonly item: Uint8Array
+}
+
+/** Returns whether a setting keeps any items. */
+export const keepsItems = ({ count, age }: StoredKeep): boolean => count > 0 || age > 0
+
+export function encodeKeep (keep: StoredKeep): Uint8Array { return QUEUE_KEEP.write(new Output(), keep).finish() }
+
+export function decodeKeep (value: Uint8Array | undefined): StoredKeep | undefined {
+  const keep = decodeRow(value, input => QUEUE_KEEP.read(input))
+  return keep !== undefined && QUEUE_KEEP.allows(keep) ? { ...QUEUE_KEEP.defaults, ...keep } : undefined
+}
+
+export function encodeFinishedCounters ({ first, next, progress, wake, marks }: FinishedCounters): Uint8Array {
+  const out = new Output().number(first).number(next - first).number(progress).number(wake)
+  return out.list(marks, ({ until, time }) => { out.number(until).number(time) }).finish()
+}
+
+export function decodeFinishedCounters (value: Uint8Array | undefined): FinishedCounters {
+  return decodeRow(value, input => {
+    const first = upTo(input)
+    const [next, progress, wake] = [first + upTo(input, QUEUE_KEEP.options.count.max * 2), upTo(input), upTo(input)]
+    return { first, next, progress, wake, marks: input.list(2, () => ({ until: upTo(input), time: upTo(input) })) }
+  }) ?? { first: 0, next: 0, progress: 0, wake: 0, marks: [] }
+}
+
+export function encodeFinished ({ time, worker, result, item }: StoredFinished): Uint8Array {
+  const out = new Output().number(time).text(worker).flag(result !== undefined)
+  return (result === undefined ? out : writeResult(out, result)).raw(item).finish()
+}
+
+/** A value that cannot be decoded becomes an item without a result. */
+export function decodeFinished (value: Uint8Array): StoredFinished {
+  return decodeRow(value, input => ({
+    time: input.number(), worker: input.text(MAX_WORKER_NAME), result: input.flag() ? readResult(input) : undefined, item: input.rest()
+  })) ?? { time: 0, worker: '', result: undefined, item: value }
+}

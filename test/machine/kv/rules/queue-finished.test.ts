@@ -1,0 +1,168 @@
+import { describe, expect, it } from 'vitest'
+import { prefixEnd } from '../../../../src/base/bytes.js'
+import { MAX_RESULT_BYTES } from '../../../../src/machine/kv/commands/result-codec.js'
+import { withoutResults } from '../../../../src/machine/kv/definitions/dropped-results.js'
+import { decodeKvCommand, encodeKvCommand, neededSet, takesSpace } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { DUE_ROWS, dueOf, TIMES } from '../../../../src/machine/kv/rules/clock.js'
+import { MAX_PRUNED_ITEMS } from '../../../../src/machine/kv/rules/queue-finished.js'
+import { decodeFinished, encodeKeep } from '../../../../src/machine/kv/rules/queue-finished-rows.js'
+import { queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'
+import { Random } from '../../../simulation/random.js'
+import { bytes } from '../../../storage/support.js'
+import { MemoryKv } from '../../memory-view.js'
+import type { ItemResult, KvCommand, KvResult, KvRow, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+
+const queue = 'q'
+const keys = queueKeys(queue)
+const txn = (...then: TxnOp[]): KvCommand => ({ type: 'txn', compare: [], then, else: [] })
+const ack = (lease: number, sequence: number, result?: ItemResult): KvCommand => ({ type: 'queue-ack', queue, lease, items: [sequence], result })
+const progress = (lease: number, sequence: number): KvCommand => ({ type: 'queue-progress', queue, lease, sequence, value: bytes('1') })
+const NOT_HELD = { ok: false, reason: 'not-held' }
+
+class Driver {
+  readonly kv = new MemoryKv()
+
+  constructor (keep?: { count?: number, age?: number }) { if (keep !== undefined) this.run({ type: 'queue-keep', queue, ...keep }) }
+
+  run (command: KvCommand): KvResult { return this.kv.apply(command).result }
+
+  take (): [lease: number, sequence: number] {
+    const result = this.run({ type: 'queue-take', queue, limit: 1, visibility: 1_000 })
+    if (!result.ok || result.type !== 'taken') throw new Error('the take was refused')
+    return [result.revision, result.items[0].sequence]
+  }
+
+  hold (): [lease: number, sequence: number] {
+    this.run({ type: 'queue-push', queue, value: bytes('item') })
+    return this.take()
+  }
+
+  finish (count: number): void { for (let i = 0; i < count; i++) this.run(ack(...this.hold())) }
+
+  /** Ticks if an entry is due, as a leader does. */
+  tick (now: number): void {
+    if (!this.under(DUE_ROWS).some(({ key }) => dueOf(key, TIMES) <= now)) return
+    this.run({ type: 'stamped', stamp: { now, wall: 0, term: 1 }, command: encodeKvCommand({ type: 'tick' }) })
+  }
+
+  under (prefix: Uint8Array): KvRow[] { return this.kv.rows({ from: prefix, to: prefixEnd(prefix) }) }
+  get done (): Array<number | undefined> { return this.under(keys.finished(0).slice(0, -8)).map(({ key }) => sequenceOf(key)) }
+
+  result (sequence: number): string | undefined {
+    const { result } = decodeFinished((this.kv.row(keys.finished(sequence)) as KvRow).value)
+    return result instanceof Uint8Array ? `=${Buffer.from(result).toString()}` : result
+  }
+}
+
+describe('finished items', () => {
+  it('leave no row in a queue without keep, and none before set 7', () => {
+    const [plain, old] = [new Driver(), new Driver()]
+    plain.run(ack(...plain.hold(), bytes('r')))
+    expect(plain.under(keys.prefix).map(({ key }) => key)).toEqual([keys.counters])
+    old.kv.commandSet = 6
+    old.run({ type: 'put', key: keys.keep, value: encodeKeep({ count: 5, age: 0 }) })
+    old.finish(1)
+    expect(old.done).toEqual([])
+    expect([ack(1, 1), ack(1, 1, 'disk'), txn({ type: 'ack', queue, lease: 1, sequence: 1, result: 'disk' })].map(neededSet)).toEqual([1, 7, 7])
+  })
+
+  it('are announced by a take with a claim, which then names its lease', () => {
+    for (const q of [new Driver(), new Driver({ count: 1 })]) {
+      const keeps = q.kv.revision > 0
+      q.run({ type: 'queue-push', queue, value: bytes('item') })
+      const taken = q.run({ type: 'queue-take', queue, limit: 1, visibility: 1_000, taker: { claim: new Uint8Array(16), repeated: false, worker: 'w' } })
+      expect((taken as { lease?: number }).lease).toBe(keeps ? q.kv.revision : undefined)
+    }
+  })
+
+  it.each([1, 2, 3])('have the result of the one ack that succeeded, and the last to finish stay (seed %i)', seed => {
+    const [q, random] = [new Driver({ count: 7 }), new Random(seed)]
+    q.run({ type: 'queue-configure', queue, maxAttempts: 0 })
+    const takes: Array<[number, number]> = []
+    const held = new Set<number>()
+    const model = new Map<number, string | undefined>()
+    for (let step = 0; step < 300; step++) {
+      if (takes.length === 0 || random.chance(0.3)) held.add(takes[takes.push(q.hold()) - 1][0])
+      const [lease, sequence] = takes[random.int(Math.max(0, takes.length - 6), takes.length - 1)]
+      const choice = random.int(0, 4)
+      const result = choice === 0 ? undefined : bytes(`r${step}`)
+      const command = [ack(lease, sequence), ack(lease, sequence, result), txn({ type: 'ack', queue, lease, sequence, result }),
+        { type: 'queue-release', queue, lease, items: [sequence] } as const, progress(lease, sequence)][choice]
+      const { ok } = q.run(command)
+      expect(ok).toBe(held.has(lease))
+      if (!ok || choice === 4) continue
+      held.delete(lease)
+      expect(q.kv.row(keys.progress(sequence))).toBeUndefined()
+      if (choice === 3) held.add(takes[takes.push(q.take()) - 1][0])
+      else model.set(sequence, result === undefined ? undefined : `=r${step}`)
+      expect(new Map(q.done.map(done => [done, q.result(done ?? 0)]))).toEqual(new Map([...model].slice(-7)))
+    }
+    expect(model.size).toBeGreaterThan(20)
+  })
+
+  it('are pruned after their age and never before, although a plain ack has no time', () => {
+    const q = new Driver({ age: 64_000 })
+    q.finish(1)
+    q.tick(500_000)
+    q.finish(1)
+    q.tick(502_000)
+    const seen = [564_000, 564_001, 566_000, 566_001].map(now => { q.tick(now); return q.done })
+    expect(seen).toEqual([[1, 2], [2], [2], []])
+    expect(q.under(DUE_ROWS)).toEqual([])
+  })
+
+  it('are pruned in bounded steps when the setting is lowered or removed', () => {
+    const q = new Driver({ count: 1_000 })
+    q.finish(MAX_PRUNED_ITEMS + 20)
+    q.run({ type: 'queue-keep', queue, count: 5 })
+    expect([10, 20].map(now => { q.tick(now); return q.done.length })).toEqual([20, 5])
+    q.run({ type: 'queue-keep', queue, count: 0 })
+    q.tick(30)
+    expect([q.under(keys.prefix).map(({ key }) => key), q.under(DUE_ROWS)]).toEqual([[keys.counters, keys.keep], []])
+  })
+
+  it('are deleted with their queue, also by the commands of an older client', () => {
+    const q = new Driver({ count: 10, age: 1_000 })
+    q.finish(3)
+    expect(q.run({ type: 'queue-prune', queue, to: 1 })).toMatchObject({ count: 1 })
+    expect([0, 1].map(() => q.run({ type: 'queue-delete', queue, to: 4 }))).toMatchObject([{ count: 2 }, { count: 0 }])
+    expect([q.under(keys.prefix), q.under(DUE_ROWS)]).toEqual([[], []])
+  })
+
+  it('lose a result that is too large or exceeds the quota, and the ack succeeds', () => {
+    const q = new Driver({ count: 10 })
+    q.run(ack(...q.hold(), new Uint8Array(MAX_RESULT_BYTES + 1)))
+    const [a, b, c, d] = [q.hold(), q.hold(), q.hold(), q.hold()]
+    const inTxn = ([lease, sequence]: number[]): TxnOp => ({ type: 'ack', queue, lease, sequence, result: bytes('r'.repeat(100)) })
+    q.run({ type: 'quota-set', limits: { bytes: 1_000_000 } })
+    const used = (): number => quotaAt(q.kv.view)?.bytes ?? 0
+    const before = used()
+    q.run({ type: 'quota-set', limits: { bytes: before + 150, keys: 1 } })
+    expect(q.run(txn(inTxn(a), inTxn(b))).ok).toBe(true)
+    expect(q.run(txn(inTxn(c), { type: 'put', key: bytes('k'), value: bytes('v') }))).toMatchObject({ reason: 'quota-exceeded' })
+    expect([q.run(txn(inTxn(c))).ok, q.run(ack(...d, bytes('r'))).ok]).toEqual([true, true])
+    expect([1, 2, 3, 4, 5].map(sequence => q.result(sequence)?.slice(0, 9))).toEqual(['too-large', '=rrrrrrrr', 'quota', 'quota', 'quota'])
+    expect(used()).toBe(q.under(keys.prefix).reduce((sum, { key, value }) => sum + key.length + value.length, 0))
+  })
+
+  it('lose their results on a short disk, so that the ack takes no space', () => {
+    const inTxn = txn({ type: 'ack', queue, lease: 1, sequence: 1, result: bytes('r') })
+    const session: KvCommand = { type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encodeKvCommand(inTxn) }
+    for (const command of [ack(1, 1, bytes('r')), inTxn, session]) {
+      expect([command, decodeKvCommand(withoutResults(command) as Uint8Array)].map(takesSpace)).toEqual([true, false])
+    }
+    expect(decodeKvCommand(withoutResults(ack(1, 1, bytes('r'))) as Uint8Array)).toMatchObject({ result: 'disk' })
+    expect(withoutResults(ack(1, 1))).toBeUndefined()
+  })
+})
+
+it('progress is written only by the holder, and ends with its lease', () => {
+  const q = new Driver()
+  const [lease, sequence] = q.hold()
+  expect([q.run(progress(lease + 1, sequence)), q.run(progress(0, sequence))]).toEqual([NOT_HELD, NOT_HELD])
+  q.run(progress(lease, sequence))
+  expect(q.kv.row(keys.progress(sequence))).toBeDefined()
+  q.run({ type: 'revoke', leases: [lease], expired: true })
+  expect([q.kv.row(keys.progress(sequence)), q.run(progress(lease, sequence))]).toEqual([undefined, NOT_HELD])
+})
