@@ -93,6 +93,16 @@ export class CompactedError extends RaftMeshError {
 }
 /** The job, queue item, version or other thing that was asked for does not exist. */
 export class NotFoundError extends RaftMeshError { static override readonly name: string = 'NotFoundError' }
+/**
+ * An item of a queue has no result to wait for. `reason`: it is a dead letter, it is gone, its queue keeps no results, or it is done and
+ * its result was dropped.
+ */
+export class NoResultError extends NotFoundError {
+  static override readonly name: string = 'NoResultError'
+  constructor (message: string, readonly reason: 'dead' | 'gone' | 'not-kept' | 'dropped', options?: ErrorOptions) {
+    super(message, options)
+  }
+}
 /** The lease expired, was revoked, or never existed. */
 export class LeaseNotFoundError extends RaftMeshError { static override readonly name: string = 'LeaseNotFoundError' }
 /** A lease that this program kept alive is lost, or may be lost. Everything that it held is lost with it. */

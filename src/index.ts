@@ -38,6 +38,8 @@ export type {
   ReleaseOptions, TakenItems, FailOptions, ItemOptions, NewItem, PurgeOptions, QueueCounts, QueueEntryDetails, QueueFailure, QueueLimits,
   QueueState, RetryOptions
 } from './recipes/queue/queue.js'
+export type { AckOptions, FinishedItems, GetItemOptions, KeepSetting, QueueItemStatus } from './recipes/queue/queue.js'
+export { NoResultError } from './errors.js'
 export { FinalError } from './recipes/queue/queue.js'
 export type { QueueOperation } from './recipes/key-value.js'
 export type { CommandSession, CommandTarget, SessionCommandOptions } from './recipes/command-session.js'

@@ -5,7 +5,7 @@ import type {
 } from './cron/types.js'
 import type {
   ConsumeOptions, DeadLetters, ItemOptions, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueEntryDetails, QueueItem,
-  QueueState
+  QueueState, AckOptions, FinishedItems, GetItemOptions, QueueItemStatus
 } from './queue/queue.js'
 import type {
   Changes, Comparison, Key, KeyRange, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, TxnOperation,
@@ -71,7 +71,8 @@ export interface JsonComparison<T> extends Omit<Comparison, 'value'> { value?: T
  */
 export type JsonTxnOperation<T, Target = string> =
   | JsonBatchOperation<T>
-  | Exclude<TxnOperation, { type: 'set' | 'delete' | 'append' | 'scan' | 'push' }>
+  | Exclude<TxnOperation, { type: 'set' | 'delete' | 'append' | 'scan' | 'push' | 'ack' }>
+  | { type: 'ack', item: Extract<TxnOperation, { type: 'ack' }>['item'], result?: unknown }
   | { type: 'append', prefix: Key, value: T, lease?: number | undefined }
   | { type: 'scan', limit?: number | undefined } & KeyRange
   | {
@@ -159,13 +160,21 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
 
 /** Keys, topics, queues and scheduled jobs of a member or a client, with JSON values. */
 export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input> {
-  queue: (name: string) => JsonQueue<T, Input>
+  /** `Result` is the type of what the handlers return. The schema of the view does not check it. */
+  queue: <Result = unknown>(name: string) => JsonQueue<T, Input, Result>
   readonly cron: JsonCron<T, Input>
 }
 
 export interface JsonQueueEntry<T> extends Omit<QueueEntry, 'value'>, JsonContent<T> {}
 export interface JsonQueueEntryDetails<T> extends Omit<QueueEntryDetails, 'value'>, JsonContent<T> {}
-export interface JsonQueueItem<T> extends Omit<QueueItem, 'value'>, JsonContent<T> {}
+export interface JsonQueueItem<T, Result = unknown> extends Omit<QueueItem, 'value' | 'ack'>, JsonContent<T> {
+  // A method, so that an item with a typed result is also an item with an unknown one.
+  ack (options?: AckOptions<Result>): Promise<void>
+}
+export interface JsonQueueItemStatus<T, Result = unknown> extends Omit<QueueItemStatus, 'value' | 'result'>, JsonContent<T> {
+  /** The result of a finished item. Reading it throws InvalidValueError if it is not JSON. */
+  readonly result?: Result | undefined
+}
 export interface JsonNewItem<T> extends ItemOptions { value: T }
 
 export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
@@ -174,19 +183,25 @@ export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
 }
 
 /** A queue whose items are JSON. */
-export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue,
+export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue,
   'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' |
   'delete'
 > {
   push: (value: Input, options?: PushOptions) => Promise<Pushed>
   /** Adds all items or none. Nothing is sent if one of the values is invalid. */
   pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>
-  pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T>>>
+  pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>
   /**
    * Handles the valid items. An invalid item is reported as a warning and does not hold up the others. It returns to the queue when its
    * visibility ends, and becomes a dead letter after `maxAttempts`.
    */
-  consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: JsonConsumeOptions<T>) => Promise<void>
+  consume: (
+    handler: (item: JsonQueueItem<T, Result>) => Result | void | PromiseLike<Result | void>, options?: JsonConsumeOptions<T>
+  ) => Promise<void>
+  get: (item: string | number, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>
+  /** Like `result` of a queue of bytes. If an item may be acknowledged without a result, `Result` should include undefined. */
+  result: (item: string | number, options?: AbortOptions) => Promise<Result>
+  readonly finished: Omit<FinishedItems, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>> }
   list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>
   peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>
   readonly deadLetters: Omit<DeadLetters, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>> }

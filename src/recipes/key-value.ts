@@ -178,8 +178,8 @@ export interface ItemOptions {
 export type QueueOperation =
   /** Pushes an item. If the queue is full, the transaction throws BusyError and changes nothing. */
   | { type: 'push', queue: string, value: Value } & ItemOptions
-  /** Acknowledges a taken item. If it is no longer held, the transaction throws LockLostError and changes nothing. */
-  | { type: 'ack', item: { readonly queue: string, readonly token: number, readonly sequence: number } }
+  /** Acknowledges a taken item, with its `result`. If it is no longer held, the transaction throws LockLostError and changes nothing. */
+  | { type: 'ack', item: { readonly queue: string, readonly token: number, readonly sequence: number }, result?: Value | undefined }
 
 export type TxnOperation = BatchOperation | QueueOperation
   | { type: 'get', key: Key }

@@ -1,3 +1,4 @@
+import { formatJson, parseJson } from '../../api/json.js'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
@@ -5,12 +6,17 @@ import { consume } from '../../recipes/queue/queue-consumer.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkFunction, encodeList, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
-import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem } from '../../recipes/json-types.js'
-import type { NewItem, Queue, QueueEntry, QueueItem } from '../../recipes/queue/queue.js'
+import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../recipes/json-types.js'
+import type { AckOptions, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
+/** Returns the result of an item as JSON text. No schema applies to it. */
+export function encodeResult (result: unknown): string | undefined {
+  return result === undefined ? undefined : formatJson(result, 'The result', 'exact')
+}
+
 /** Returns the view of a queue in which items are JSON. */
-export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input> {
+export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input, Result> {
   const { name } = queue
 
   const itemName = (sequence: number): string => `Item ${sequence} of queue ${name}`
@@ -18,9 +24,25 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
   const toEntry = async ({ sequence, id, value, attempts }: QueueEntry): Promise<JsonQueueEntry<T>> =>
     await codec.decodeField({ sequence, id, value, attempts }, 'value', itemName(sequence))
 
+  const parseResult = (result: Uint8Array | undefined, item: string | number): Result =>
+    (result === undefined ? undefined : parseJson(result, `The result of item ${item} of queue ${name}`, 'exact')) as Result
+
+  const toStatus = async ({ result, ...fields }: QueueItemStatus): Promise<JsonQueueItemStatus<T, Result>> => {
+    const status = await codec.decodeField(fields, 'value', itemName(fields.sequence))
+    try {
+      return result === undefined ? status : Object.assign(status, { result: parseResult(result, fields.sequence) })
+    } catch (error) {
+      // One invalid result must not hide the other items of a list.
+      return Object.defineProperty(status, 'result', { enumerable: false, get: () => { throw error } })
+    }
+  }
+
   const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => {
     const methods = {
-      queue: name, token: item.token, errors: item.errors, ack: item.ack.bind(item), extend: item.extend.bind(item),
+      queue: name, token: item.token, errors: item.errors, progress: item.progress.bind(item), extend: item.extend.bind(item),
+      ack: async (options?: AckOptions<unknown>) => {
+        await item.ack(options?.result === undefined ? options as AckOptions : { ...options, result: encodeResult(options.result) })
+      },
       release: item.release.bind(item), fail: item.fail.bind(item)
     }
     // A getter, because the item checks the clock whenever its signal is read.
@@ -42,6 +64,12 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
     name,
     taken: queue.taken,
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
+    finished: { ...queue.finished, list: async options => await Promise.all((await queue.finished.list(options)).map(toStatus)) },
+    get: async (item, options) => {
+      const status = await queue.get(item, options)
+      return status === undefined ? undefined : await toStatus(status)
+    },
+    result: async (item, options) => parseResult(await queue.result(item, options), item),
     length: queue.length.bind(queue),
     counts: queue.counts.bind(queue),
     limits: queue.limits.bind(queue),
@@ -79,7 +107,7 @@ export function jsonQueue<T, Input> (context: RecipeContext, codec: JsonCodec<T>
         return taken.filter(item => parsed.has(item))
       }
       const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
-      await consume({ name, select }, context, item => handler(viewOf(item)), {
+      await consume({ name, select, encodeResult }, context, item => handler(viewOf(item)), {
         ...options, onError: onError === undefined ? undefined : (error, item) => onError(error, viewOf(item))
       })
     }

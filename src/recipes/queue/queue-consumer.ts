@@ -65,7 +65,7 @@ export interface RetryOptions {
 
 type Handler = (item: QueueItem) => unknown
 
-interface Source {
+interface Source extends Pick<HandlingInit, 'encodeResult'> {
   readonly name: string
   /** Returns those of the taken items that are to be handled. The others stay taken until their visibility ends. */
   readonly select?: (items: TakenItem[]) => Promise<TakenItem[]>
@@ -86,7 +86,8 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   setMaxListeners(0, signal)
   const taker = new Taker(context, queue.name)
   const giveBack = async (items: readonly QueueItem[]): Promise<void> => { await taker.giveBack(items) }
-  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, giveBack, ending: signal }))
+  const { encodeResult } = queue
+  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, encodeResult, giveBack, ending: signal }))
   const { visibility, worker } = checked
   const pop = async (limit: number): Promise<TakenItem[]> => {
     const items = await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))

@@ -3,11 +3,13 @@ import { backoffMs } from '../../base/async/backoff.js'
 import { LockLostError, MembershipError, messageOf, RaftMeshError } from '../../errors.js'
 import { FinalError } from './queue-failures.js'
 import { hasEnded, lossOf, TakenItem } from './queue-item.js'
+import { toResult } from './queue-results.js'
 import { Rounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
+import type { ItemResult } from '../../machine/kv/commands/kv-types.js'
 import type { QueueItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
 
@@ -32,6 +34,8 @@ export interface HandlingInit {
   /** Returns items to the queue without an attempt. Never rejects. */
   readonly giveBack: (items: readonly QueueItem[]) => Promise<void>
   readonly handler: (item: QueueItem) => unknown
+  /** Turns the return value of a handler into bytes or text. It may throw. */
+  readonly encodeResult?: ((result: unknown) => unknown) | undefined
   readonly onError: ((error: unknown, item: QueueItem) => unknown) | undefined
 }
 
@@ -83,11 +87,13 @@ export class Handling {
   /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
   async #call (item: TakenItem): Promise<Outcome> {
     const { context: { clock, work }, handler, timeout } = this.init
-    const run = async (): Promise<Outcome> =>
-      await counted(work, 'handlers', () => Promise.resolve(item).then(handler)).then(() => undefined, (error: unknown) => ({ error }))
+    let late: Outcome
+    const run = async (): Promise<Outcome> => await counted(work, 'handlers', () => Promise.resolve(item).then(handler)).then(result => {
+      if (result !== undefined && late === undefined) TakenItem.offerResult(item, () => this.#encode(item, result))
+      return undefined
+    }, (error: unknown) => ({ error }))
     if (timeout === undefined) return await run()
     using own = TakenItem.separateSignal(item)
-    let late: Outcome
     own.limit(clock, timeout, () => {
       const error = new RaftMeshError(`The handler of ${this.#nameOf(item)} was aborted: it took more than ${timeout} ms`)
       late = { error }
@@ -96,6 +102,16 @@ export class Handling {
     const running = run()
     await untilSettled(clock, timeout + Math.min(timeout, MAX_WIND_DOWN_MS), running)
     return late ?? await running
+  }
+
+  /** Never throws: the work is done, whatever the handler has returned. */
+  #encode (item: QueueItem, result: unknown): ItemResult | undefined {
+    try {
+      return toResult(this.init.encodeResult?.(result) ?? result)
+    } catch (error) {
+      this.#warn(`the result of ${this.#nameOf(item)} is dropped`, error)
+      return 'invalid'
+    }
   }
 
   async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {

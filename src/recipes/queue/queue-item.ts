@@ -3,19 +3,27 @@ import { setMaxListeners } from 'node:events'
 import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
 import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
+import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter } from './queue-requests.js'
+import { runAck, toProgress, toResult } from './queue-results.js'
 import { isTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
-import type { QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
+import type { ItemResult, QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
+import type { Value } from '../key-value.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ReleaseOptions extends AbortOptions {
   /** The item was not tried, so this attempt does not count. */
   untried?: boolean | undefined
+}
+
+export interface AckOptions<Result = Value> extends AbortOptions {
+  /** Stored with the acknowledgement, if the queue has the setting `keep`. */
+  result?: Result | undefined
 }
 
 const ACK_RETRY_MS = 100
@@ -50,7 +58,12 @@ export interface QueueItem extends QueueEntry {
    * Acknowledges the item, which deletes it from the queue. If the response is lost, retries while the item is certainly still held, even
    * if the caller gives up waiting. Throws LockLostError if the item is no longer held: then it was handled again, or will be.
    */
-  ack: (options?: AbortOptions) => Promise<void>
+  ack: (options?: AckOptions) => Promise<void>
+  /**
+   * Reports how far the work is, as any JSON value of at most 1,024 bytes. It returns at once. The newest value is written at most twice a
+   * second, and only while the item is held. If the group refuses it, that is a warning.
+   */
+  progress: (progress: unknown) => void
   /** Holds the item, and those that were taken with it, for another `visibility` ms. */
   extend: (options?: AbortOptions) => Promise<void>
   /** Returns the item to its place in the queue for the next consumer. Does nothing if it is already lost. */
@@ -93,7 +106,7 @@ export class VisibilityLease {
 
   constructor (
     readonly context: RecipeContext, readonly queue: string, readonly lease: number, readonly ttl: number, sent: number,
-    items: readonly StoredItem[]
+    items: readonly StoredItem[], readonly keepsResults = false
   ) {
     for (const { sequence } of items) this.#open.add(sequence)
     this.#deadline = sent + ttl
@@ -182,6 +195,8 @@ export class TakenItem implements QueueItem {
   /** Whether an acknowledgement was sent whose outcome is unknown. */
   #isOutcomeUnknown = false
   #ownSignal: AbortSignal | undefined
+  #result: ItemResult | undefined
+  #progress: ProgressWriter | undefined
 
   constructor (
     visibility: VisibilityLease, readonly sequence: number, readonly id: string | undefined, readonly value: Uint8Array,
@@ -211,6 +226,11 @@ export class TakenItem implements QueueItem {
     return linked
   }
 
+  /** Gives an item the result for its acknowledgement. Calls `encode` only if that result would be sent. */
+  static offerResult (item: TakenItem, encode: () => ItemResult | undefined): void {
+    if (item.#visibility.keepsResults && item.#end === undefined && item.#acking === undefined) item.#result ??= encode()
+  }
+
   /**
    * Acknowledges those of the items that have not ended, with one command for each take. Returns the outcome for each item. If only some
    * items of a take are still held, all of them get a LockLostError, because the result does not name them. So `ack` has its own command.
@@ -219,6 +239,8 @@ export class TakenItem implements QueueItem {
     const takes = new Map<VisibilityLease, TakenItem[]>()
     for (const item of items) {
       if (!(item instanceof TakenItem) || item.#end !== undefined || item.#acking !== undefined || item.#isOutcomeUnknown) continue
+      // An item with a result has a command of its own.
+      if (item.#result !== undefined) continue
       const take = takes.get(item.#visibility)
       if (take === undefined) takes.set(item.#visibility, [item])
       else take.push(item)
@@ -228,13 +250,21 @@ export class TakenItem implements QueueItem {
     return items.map(async item => { if (!hasEnded(item)) await item.ack() })
   }
 
-  async ack (options?: AbortOptions): Promise<void> {
-    checkOptions(options, ['signal'], 'the options of ack')
+  async ack (options?: AckOptions): Promise<void> {
+    checkOptions(options, ['result', 'signal'], 'the options of ack')
     options?.signal?.throwIfAborted()
     if (this.#end === 'acked') return
     this.#checkNotEnded()
+    if (options?.result !== undefined) this.#result = toResult(options.result)
     // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
     await raceSignal(this.#acking ?? this.#startAck([this]), options?.signal)
+  }
+
+  progress (progress: unknown): void {
+    const value = toProgress(progress)
+    const isHeld = (): boolean => this.#end === undefined && this.#visibility.isSurelyHeld
+    this.#progress ??= new ProgressWriter(this.#context, { queue: this.queue, lease: this.token, sequence: this.sequence, isHeld })
+    this.#progress.report(value)
   }
 
   async extend (options?: AbortOptions): Promise<void> {
@@ -295,10 +325,11 @@ export class TakenItem implements QueueItem {
   /** Returns the number of items that were still held. */
   async #sendAck (items: readonly TakenItem[]): Promise<number> {
     const { signal, clock, random } = this.#context
-    const command = { type: 'queue-ack' as const, queue: this.queue, lease: this.token, items: items.map(({ sequence }) => sequence) }
+    const sequences = items.map(({ sequence }) => sequence)
+    const command = { type: 'queue-ack' as const, queue: this.queue, lease: this.token, items: sequences, result: this.#result }
     for (let tries = 0; ; tries++) {
       try {
-        const answer = await this.#context.run(command, { signal, attemptMs: attemptMsAfter(tries) })
+        const answer = await runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries) })
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
         const isHeld = this.#visibility.isSurelyHeld

@@ -32,6 +32,8 @@ export interface QueueEntryDetails extends QueueEntry {
   readonly holder?: string | undefined
   /** Time in ms since a taken item was taken, by the time of day of this machine and of the leader. Missing like `holder`. */
   readonly age?: number | undefined
+  /** The last progress that the holder of a taken item has reported in this attempt. */
+  readonly progress?: unknown
 }
 
 /** Returns the items of a state in the order of their sequences. */
@@ -41,19 +43,26 @@ export async function listEntries (
   return (await readRows(context, keys, state, options)).map(toEntry)
 }
 
-async function readRows ({ kv }: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions): Promise<readonly Row[]> {
+async function readRows (context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions): Promise<readonly Row[]> {
+  return await readPage(context, sequence => keys.item(state, sequence), options)
+}
+
+/** Returns a page of the rows whose keys are `keyOf` a sequence. */
+export async function readPage (
+  { kv }: RecipeContext, keyOf: (sequence: number) => Uint8Array, options: PeekOptions
+): Promise<readonly Row[]> {
   checkOptions(options, ['limit', 'after', 'signal'], 'the options of a list of items')
   const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
   const { rows } = await kv.scan({
-    prefix: keys.items(state),
+    prefix: keyOf(0).slice(0, -8),
     limit: checkInteger(options.limit ?? 10, 1, 1_000, 'limit'),
-    ...(after === undefined ? {} : { after: keys.item(state, after) }),
+    ...(after === undefined ? {} : { after: keyOf(after) }),
     signal: options.signal
   })
   return rows
 }
 
-function toEntry ({ key, value: stored }: Row): QueueEntry {
+export function toEntry ({ key, value: stored }: Pick<Row, 'key' | 'value'>): QueueEntry {
   const { id, value, attempts } = decodeItem(stored)
   return { sequence: sequenceOf(key) ?? 0, id: idText(id), value, attempts }
 }
@@ -62,16 +71,33 @@ function toEntry ({ key, value: stored }: Row): QueueEntry {
 export async function listDetails (
   context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
 ): Promise<QueueEntryDetails[]> {
-  const rows = await readRows(context, keys, state, options)
-  const { signal } = options
+  return await withDetails(context, keys, state, await readRows(context, keys, state, options), options.signal)
+}
+
+/** Returns the items of rows of one state, with their notes, holders and progress. */
+export async function withDetails (
+  context: RecipeContext, keys: QueueKeys, state: QueueState, rows: readonly Row[], signal: AbortSignal | undefined
+): Promise<QueueEntryDetails[]> {
   const leases = state === 'taken' ? [...new Set(rows.map(({ lease }) => lease))] : []
   const holders = new Map(await Promise.all(leases.map(async lease => [lease, await readHolder(context, keys, lease, signal)] as const)))
   return await Promise.all(rows.map(async row => {
     const entry = toEntry(row)
     const { priority, failures, dueWall } = decodeNotes(await context.kv.get(keys.notes(entry.sequence), { signal }))
+    const progress = state === 'taken' ? readProgress(await context.kv.get(keys.progress(entry.sequence), { signal })) : {}
     const dueIn = state === 'delayed' ? Math.max(0, dueWall - context.clock.wall()) : undefined
-    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...holders.get(row.lease) }
+    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...holders.get(row.lease), ...progress }
   }))
+}
+
+function readProgress (stored: Uint8Array | undefined): Pick<QueueEntryDetails, 'progress'> {
+  if (stored === undefined) return {}
+  const text = new TextDecoder().decode(stored)
+  try {
+    return { progress: JSON.parse(text) }
+  } catch {
+    // A client in another language may have reported plain text.
+    return { progress: text }
+  }
 }
 
 async function readHolder (

@@ -3,6 +3,7 @@ import { checkDuration, checkInteger, checkOptions, describe, viewBytes } from '
 import { checkName, encodeText } from '../shared/names.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../../machine/kv/commands/queue-codec.js'
 import { MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
+import { toResult } from './queue-results.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { QueueOp } from '../../machine/kv/commands/kv-types.js'
 import type { ItemOptions, QueueOperation } from '../key-value.js'
@@ -16,13 +17,14 @@ export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 
     const queue = checkName(op.queue, `The queue of ${what}`)
     return { type: 'push', queue, value: viewBytes(op.value, `The value of ${what}`), ...checkItemOptions(op, clock) }
   }
-  checkOptions(op, ['type', 'item'], what)
+  checkOptions(op, ['type', 'item', 'result'], what)
   if (typeof op.item !== 'object' || op.item === null) {
     throw new InvalidArgumentError(`The item of ${what} must be an item that was taken from a queue, got ${describe(op.item)}`)
   }
   const { queue, token, sequence } = op.item
   checkName(queue, `The queue of the item of ${what}`)
-  return { type: 'ack', queue, lease: checkToken(token), sequence: checkSequence(sequence) }
+  const result = op.result === undefined ? {} : { result: toResult(op.result) }
+  return { type: 'ack', queue, lease: checkToken(token), sequence: checkSequence(sequence), ...result }
 }
 
 /** Checks the options of a new item. */

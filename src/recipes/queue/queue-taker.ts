@@ -96,13 +96,13 @@ export class Taker {
     }
   }
 
-  async #hold ({ items, lease, sentAt }: Take, visibility: number, signal: AbortSignal): Promise<TakenItem[]> {
+  async #hold ({ items, lease, sentAt, keepsResults }: Take, visibility: number, signal: AbortSignal): Promise<TakenItem[]> {
     const { clock, log, kv: { leases } } = this.context
     const sent = await startOfLease({ clock, log, leases }, { id: lease, ttl: visibility, sentAt }, signal)
     // The items are taken, so they are handed out even if their failures cannot be read.
     const errors = items.some(({ attempts }) => attempts > 1) ? await this.#failuresOf(items, visibility / 4, signal) : []
     signal.throwIfAborted()
-    const held = new VisibilityLease(this.context, this.queue, lease, visibility, sent, items)
+    const held = new VisibilityLease(this.context, this.queue, lease, visibility, sent, items, keepsResults)
     // Copied, because the values are views of one result, and each item may go to another handler.
     return items.map(({ sequence, id, value, attempts }, i) =>
       new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? []))

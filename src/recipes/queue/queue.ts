@@ -1,6 +1,7 @@
 import { ITEM_TABLES } from '../../machine/kv/commands/queue-codec.js'
-import { CONSUMER_LIMITS, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
+import { CONSUMER_LIMITS, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
 import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
+import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import {
   decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys
 } from '../../machine/kv/rules/queue-rows.js'
@@ -15,15 +16,19 @@ import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { listDetails, listEntries, searchId } from './queue-listing.js'
 import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS } from './queue-operations.js'
 import { checkVisibility } from './queue-item.js'
+import { Lookup } from './queue-lookup.js'
 import { runExpecting } from './queue-requests.js'
+import { keepChanges, runAck, toProgress, toResult } from './queue-results.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
-import type { QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
+import type { QueueKeys, QueueSettings as StoredSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
-import type { QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
+import type { GetItemOptions, QueueItemStatus } from './queue-lookup.js'
+import type { KeepSetting } from './queue-results.js'
+import type { AckOptions, QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
 import type { Changes, ItemOptions, Removable, Value, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -32,8 +37,13 @@ import type { Duration } from '../../base/values.js'
 
 export { FinalError } from './queue-failures.js'
 export type {
-  ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueSettings,
-  QueueState, ReleaseOptions, RetryOptions
+  ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueState,
+  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus
+}
+
+export interface QueueSettings extends StoredSettings {
+  /** Which finished items are kept with their results. Default: none. */
+  readonly keep?: KeepSetting
 }
 
 export interface PushOptions extends ItemOptions, WriteOptions {}
@@ -48,7 +58,12 @@ export interface Pushed { readonly sequence: number, readonly fresh: boolean }
 export interface QueueLength { readonly ready: number, readonly taken: number, readonly dead: number }
 
 /** Numbers of items in each state, and whether the queue is paused. */
-export interface QueueCounts extends QueueLength { readonly delayed: number, readonly paused: boolean }
+export interface QueueCounts extends QueueLength {
+  readonly delayed: number
+  readonly paused: boolean
+  /** Number of finished items. Missing if the queue keeps none. */
+  readonly done?: number
+}
 
 /** Limits for all consumers of a queue together. */
 export interface QueueLimits {
@@ -79,14 +94,24 @@ export interface DeadLetters {
   remove: (sequences: readonly number[], options?: WriteOptions) => Promise<number>
 }
 
+/** The items that a queue keeps after their acknowledgement, because of its setting `keep`. They do not count towards `maxLength`. */
+export interface FinishedItems {
+  /** Returns finished items with their results, in the order of their pushes. */
+  list: (options?: PeekOptions) => Promise<QueueItemStatus[]>
+  /** Deletes the items that have finished before the call, and resolves with their number. */
+  purge: (options?: WriteOptions) => Promise<number>
+}
+
 /**
  * Ends the hold on items by the token under which they were taken, for programs that pass items on to another process. To hold them longer,
  * pass the token to `leases.keepAlive`. `ack` and `release` resolve with the number of items that were still held. All methods throw
  * LockLostError if there were none.
  */
 export interface TakenItems {
-  /** Acknowledges the items, which deletes them from the queue. */
-  ack: (token: number, sequences: readonly number[], options?: WriteOptions) => Promise<number>
+  /** Acknowledges the items, which deletes them from the queue. A `result` needs a single item. */
+  ack: (token: number, sequences: readonly number[], options?: AckOptions & WriteOptions) => Promise<number>
+  /** Replaces the progress of an item with a JSON value. Each call is a write, so the caller limits their rate. */
+  progress: (token: number, sequence: number, progress: unknown, options?: WriteOptions) => Promise<void>
   /** Returns the items to their places in the queue. `untried`: this attempt does not count. */
   release: (token: number, sequences: readonly number[], options?: { untried?: boolean | undefined } & WriteOptions) => Promise<number>
   /** Like `release` for one item, and the item keeps the error. */
@@ -105,6 +130,8 @@ export class Queue {
   readonly name: string
   readonly deadLetters: DeadLetters
   readonly taken: TakenItems
+  readonly finished: FinishedItems
+  readonly #lookup: Lookup
   readonly #context: RecipeContext
   readonly #keys: QueueKeys
   readonly #taker: Taker
@@ -114,6 +141,11 @@ export class Queue {
     this.#context = context
     this.#keys = queueKeys(name)
     this.#taker = new Taker(context, name)
+    this.#lookup = new Lookup(context, name, this.#keys)
+    this.finished = {
+      list: async options => await this.#lookup.listFinished(options),
+      purge: async options => await this.#purgeFinished(options)
+    }
     this.deadLetters = {
       list: async options => await listEntries(context, this.#keys, 'dead', options),
       retry: async (sequences, options) => await this.#retry(sequences, options),
@@ -122,8 +154,18 @@ export class Queue {
     }
     this.taken = {
       ack: async (token, sequences, options) => {
-        checkOptions(options, WRITE, 'the options of ack')
-        return (await this.#run('counted', { type: 'queue-ack', queue: name, ...checkTaken(token, sequences) }, options)).count
+        checkOptions(options, ['result', ...WRITE], 'the options of ack')
+        const { result, ...write } = options ?? {}
+        const ack = { type: 'queue-ack' as const, queue: name, ...checkTaken(token, sequences) }
+        if (result === undefined) return (await this.#run('counted', ack, write)).count
+        if (ack.items.length > 1) throw new InvalidArgumentError('A result belongs to one item: acknowledge each item by itself')
+        await runAck(context, { ...ack, result: toResult(result) }, write)
+        return 1
+      },
+      progress: async (token, sequence, progress, options) => {
+        checkOptions(options, WRITE, 'the options of progress')
+        const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
+        await this.#run('written', { type: 'queue-progress', ...item, value: toProgress(progress) }, options)
       },
       release: async (token, sequences, { untried, ...options } = {}) => {
         checkOptions(options, WRITE, 'the options of release')
@@ -196,9 +238,29 @@ export class Queue {
    * Handles items until `signal` aborts, up to `concurrency` of them at a time. An item is held while its handler runs, acknowledged when
    * the handler succeeds, and released when it throws. Resolves when the last handler has ended, and the items that no handler has seen
    * are given back untried. Transient errors are retried, others are thrown.
+   *
+   * With the setting `keep`, the bytes or text that the handler returns are the result of the item.
    */
   async consume (handler: (item: QueueItem) => unknown, options: ConsumeOptions = {}): Promise<void> {
     await consume({ name: this.name }, this.#context, handler, options)
+  }
+
+  /**
+   * Returns an item in any state by its sequence or its id, or undefined if there is none. An id is found while the queue remembers it: see
+   * the setting `dedupe`.
+   */
+  async get (item: string | number, options?: GetItemOptions): Promise<QueueItemStatus | undefined> {
+    return await this.#lookup.get(item, options)
+  }
+
+  /**
+   * Waits until an item is done, and returns its result, or undefined if it was acknowledged without one. It works in any process, and goes
+   * on through changes of the leader.
+   *
+   * @throws NoResultError if the item becomes a dead letter or is gone, if its result was dropped, or if the queue has no setting `keep`
+   */
+  async result (item: string | number, options?: AbortOptions): Promise<Uint8Array | undefined> {
+    return await this.#lookup.result(item, options)
   }
 
   /** Returns ready items without taking them, in the order of their pushes. */
@@ -214,10 +276,13 @@ export class Queue {
   /** Returns the numbers of items in all states. */
   async counts (options?: AbortOptions): Promise<QueueCounts> {
     checkOptions(options, ['signal'], 'the options of counts')
-    const { counters, extras, limits } = this.#keys
-    const values = await Promise.all([counters, extras, limits].map(async key => await this.#context.kv.get(key, options)))
+    const { counters, extras, limits, finishedCounters } = this.#keys
+    const wanted = [counters, extras, limits, finishedCounters, this.#keys.keep]
+    const values = await Promise.all(wanted.map(async key => await this.#context.kv.get(key, options)))
     const { ready, taken, dead } = decodeCounters(values[0])
-    return { ready, delayed: decodeExtras(values[1]).delayed, taken, dead, paused: decodeLimits(values[2]).paused === 1 }
+    const { first, next } = decodeFinishedCounters(values[3])
+    const done = next > first || keepsItems(decodeKeep(values[4]) ?? QUEUE_KEEP.defaults) ? { done: next - first } : {}
+    return { ready, delayed: decodeExtras(values[1]).delayed, taken, dead, paused: decodeLimits(values[2]).paused === 1, ...done }
   }
 
   async length (options?: AbortOptions): Promise<QueueLength> {
@@ -228,15 +293,26 @@ export class Queue {
 
   async settings (options?: AbortOptions): Promise<QueueSettings> {
     checkOptions(options, ['signal'], 'the options of settings')
-    return decodeSettings(await this.#context.kv.get(this.#keys.settings, options))
+    const values = await Promise.all([this.#keys.settings, this.#keys.keep].map(async key => await this.#context.kv.get(key, options)))
+    const keep = Object.entries(decodeKeep(values[1]) ?? {}).filter(([, value]) => value > 0)
+    return { ...decodeSettings(values[0]), ...keep.length > 0 ? { keep: Object.fromEntries(keep) } : {} }
   }
 
-  /** Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. */
-  async configure (settings: Changes<Removable<QueueSettings>>, options?: WriteOptions): Promise<void> {
-    checkOptions(settings, QUEUE_SETTINGS.names, 'the options of a queue')
+  /**
+   * Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. `keep` is
+   * replaced as a whole.
+   */
+  async configure (settings: Changes<Removable<StoredSettings & { keep: KeepSetting<Duration> }>>, options?: WriteOptions): Promise<void> {
+    checkOptions(settings, [...QUEUE_SETTINGS.names, 'keep'], 'the options of a queue')
     checkOptions(options, WRITE, 'the options of configure')
     // Only the changes are sent. Writing back all settings could undo a concurrent change of another one.
-    await this.#run('written', { type: 'queue-configure', queue: this.name, ...checkChanges(QUEUE_SETTINGS, settings) }, options)
+    const changes = checkChanges(QUEUE_SETTINGS, settings)
+    if (settings.keep !== undefined) {
+      // First, so that a group which refuses it has changed nothing.
+      await this.#run('written', { type: 'queue-keep', queue: this.name, ...checkChanges(QUEUE_KEEP, keepChanges(settings.keep)) }, options)
+      if (Object.values(changes).every(value => value === undefined)) return
+    }
+    await this.#run('written', { type: 'queue-configure', queue: this.name, ...changes }, options)
   }
 
   async limits (options?: AbortOptions): Promise<QueueLimits> {
@@ -286,8 +362,8 @@ export class Queue {
   }
 
   /**
-   * Deletes the queue: its items in all states, its ids, its settings and its limits. Resolves with the number of items. Items that are
-   * pushed during or after the call make a new queue.
+   * Deletes the queue: its items in all states, its ids, its settings and its limits. Resolves with the number of unfinished items. Items
+   * that are pushed during or after the call make a new queue.
    */
   async delete (options: WriteOptions = {}): Promise<number> {
     checkOptions(options, WRITE, 'the options of delete')
@@ -311,6 +387,18 @@ export class Queue {
       }
     }
     return { count, to }
+  }
+
+  async #purgeFinished (options: WriteOptions = {}): Promise<number> {
+    checkOptions(options, WRITE, 'the options of purge')
+    const { first, next } = decodeFinishedCounters(await this.#context.kv.get(this.#keys.finishedCounters, { signal: options.signal }))
+    let done = 0
+    while (done < next - first) {
+      const { count } = await this.#run('counted', { type: 'queue-prune', queue: this.name, to: next }, options)
+      if (count === 0) break
+      done += count
+    }
+    return done
   }
 
   async #sequenceOfId (id: string, signal: AbortSignal | undefined): Promise<number | undefined> {

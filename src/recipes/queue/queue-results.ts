@@ -1,0 +1,58 @@
+import { formatJson } from '../../api/json.js'
+import { checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { utf8Bytes } from '../../base/bytes.js'
+import { InvalidArgumentError, MembershipError, TooLargeError } from '../../errors.js'
+import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
+import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
+import type { CommandOf, ItemResult, KvAnswer } from '../../machine/kv/commands/kv-types.js'
+import type { Value } from '../key-value.js'
+import type { CommandOptions, RecipeContext } from '../shared/context.js'
+import type { Duration } from '../../base/values.js'
+
+/** Which finished items a queue keeps. An item is pruned as soon as either limit says so. */
+export interface KeepSetting<Age = number> {
+  /** Maximum number of finished items. Those that finished first are pruned first. Default and at most 1,000,000. */
+  readonly count?: number | undefined
+  /** Time in ms for which a finished item is kept. It may stay a thirty-second longer, or a second. Default: without limit. */
+  readonly age?: Age | undefined
+}
+
+/** Checks the shape of the setting `keep`, and returns both of its options. `null` stands for the default. */
+export function keepChanges (keep: KeepSetting<Duration> | null): Record<keyof KeepSetting, unknown> {
+  if (keep === null) return { count: null, age: null }
+  if (typeof keep === 'object') checkOptions(keep, QUEUE_KEEP.names, 'the setting keep')
+  if (typeof keep !== 'object' || (keep.count ?? keep.age) === undefined) {
+    throw new InvalidArgumentError(`keep must be an object such as { count: 1000, age: '7d' }, or null, got ${describe(keep)}`)
+  }
+  for (const name of QUEUE_KEEP.names) {
+    if (keep[name] === 0) throw new InvalidArgumentError(`keep.${name} is 0: leave it out for no limit, or set keep to null to keep nothing`)
+  }
+  return { count: keep.count ?? null, age: keep.age ?? null }
+}
+
+/** Returns a result as it is in the log. @throws InvalidArgumentError if it is neither bytes nor text */
+export function toResult (result: unknown): ItemResult | undefined {
+  if (result === undefined) return undefined
+  const bytes = toBytes(result as Value, 'The result')
+  return bytes.length > MAX_RESULT_BYTES ? 'too-large' : bytes
+}
+
+/** Returns a progress as it is stored. @throws InvalidArgumentError if it is no JSON value, or too large */
+export function toProgress (progress: unknown): Uint8Array {
+  const bytes = utf8Bytes(formatJson(progress, 'The progress', 'exact'))
+  if (bytes.length <= MAX_PROGRESS_BYTES) return bytes
+  throw new TooLargeError(`The progress has ${bytes.length} bytes as JSON, and at most ${MAX_PROGRESS_BYTES} are allowed: report less`)
+}
+
+/** Runs an ack. If the group refuses its result, sends the ack again without that. */
+export async function runAck (context: RecipeContext, ack: CommandOf<'queue-ack'>, options?: CommandOptions): Promise<KvAnswer> {
+  try {
+    return await context.run(ack, options)
+  } catch (error) {
+    if (ack.result === undefined) throw error
+    // A group without command set 7 keeps no items.
+    if (error instanceof MembershipError) return await context.run({ ...ack, result: undefined }, options)
+    if (!(error instanceof TooLargeError) || typeof ack.result === 'string') throw error
+    return await runAck(context, { ...ack, result: 'too-large' }, options)
+  }
+}
