@@ -50,6 +50,7 @@ export const layers = {
     rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
   },
   'keyv': { uses: ['recipes'] },
+  'nestjs': { uses: ['recipes', 'node', 'index.ts'] },
   'node-cron': { uses: ['recipes'] },
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {

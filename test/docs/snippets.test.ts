@@ -46,7 +46,7 @@ describe('the code in the README and the guide', () => {
   it('compiles with the strictest settings', async () => {
     const all = await snippets()
     expect(all.length).toBeGreaterThan(10)
-    const whole = program({ [`${root}test/docs/given.ts`]: given, ...Object.fromEntries(all.map(({ path, text }) => [path, text])) }, strictest)
+    const whole = program({ [`${root}test/docs/given.ts`]: given, ...Object.fromEntries(all.map(({ path, text }) => [path, text])) }, { ...strictest, experimentalDecorators: true })
     const wrong = all.flatMap(({ where, path }) => {
       const file = whole.getSourceFile(path)
       return [...whole.getSyntacticDiagnostics(file), ...whole.getSemanticDiagnostics(file)].filter(({ code }) => code !== LEFT_OUT).map(({ messageText, start = 0 }) => {

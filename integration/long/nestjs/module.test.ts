@@ -1,0 +1,99 @@
+import { Injectable, Scope } from '@nestjs/common'
+import { NestFactory } from '@nestjs/core'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { z } from 'zod'
+import { createNode } from '../../../src/index.js'
+import { CronHandler, QueueHandler, RAFTMESH_HANDLE, RAFTMESH_NODE, RaftmeshHealthIndicator, RaftmeshModule } from '../../../src/nestjs/index.js'
+import { temporaryDirectory } from '../../../test/storage/support.js'
+import type { DynamicModule, INestApplicationContext, Provider, Type } from '@nestjs/common'
+import type { Cluster, RaftNode } from '../../../src/index.js'
+import type { RaftmeshModuleOptions } from '../../../src/nestjs/index.js'
+
+const PATIENT = { timeout: 60_000 }
+const daily = { schedule: '@daily', delivery: 'at-most-once' } as const
+const NEVER_FORMS = { bootstrap: { mode: 'expect', expect: 3 } } as const
+
+const member = async (): Promise<RaftmeshModuleOptions> => ({ namespace: '/raft/shop', node: { dataDir: await temporaryDirectory() } })
+
+/** Returns a class with one decorated method. */
+function provider (decorator: MethodDecorator, handler: (argument: never) => unknown = () => {}): Type {
+  class Jobs { handle (argument: never): unknown { return handler(argument) } }
+  decorator(Jobs.prototype, 'handle', { value: Jobs.prototype.handle })
+  return Jobs
+}
+
+async function start (options: RaftmeshModuleOptions, providers: Provider[] = [], more: DynamicModule[] = []): Promise<INestApplicationContext> {
+  const module = { module: class AppModule {}, imports: [RaftmeshModule.forRoot(options), ...more], providers }
+  const app = await NestFactory.createApplicationContext(module, { logger: false, abortOnError: false })
+  onTestFinished(async () => { await app.close() })
+  return app
+}
+
+const handleOf = (app: INestApplicationContext): Cluster => app.get(RAFTMESH_HANDLE)
+const healthOf = async (app: INestApplicationContext): Promise<object> =>
+  (await app.get(RaftmeshHealthIndicator).isHealthy('raft', { timeout: '10s' })).raft
+
+describe('a start that fails', () => {
+  const scoped = provider(QueueHandler('mail'))
+  Injectable({ scope: Scope.REQUEST })(scoped)
+  const other = Object.defineProperty(provider(CronHandler('report', daily)), 'name', { value: 'Other' })
+
+  it.each<[string, object, Provider[], RegExp]>([
+    ['a wrong namespace', { namespace: 'shop' }, [], /"shop"/],
+    ['a wrong grace', { grace: 'soon' }, [], /grace must be/],
+    ['an unknown option', { dataDir: '.' }, [], /Unknown option "dataDir"/],
+    ['both join and client', { client: {} }, [], /both join and client/],
+    ['a wrong schedule', {}, [provider(CronHandler('report', { ...daily, schedule: 'often' }))], /^Jobs.handle: .*often/],
+    ['a wrong option of a cron worker', {}, [provider(CronHandler('report', { ...daily, concurrency: 0 }))], /^Jobs.handle: concurrency/],
+    ['a wrong option of a consumer', {}, [provider(QueueHandler('mail', { concurency: 2 } as never))], /^Jobs.handle: Unknown option/],
+    ['a schema for bytes', {}, [provider(QueueHandler('mail', { bytes: true, schema: z.string() }))], /either schema or bytes/],
+    ['a handler for each request', {}, [scoped], /default scope/],
+    ['two methods for one job', {}, [provider(CronHandler('report', daily)), other], /Jobs.handle and Other.handle both declare/]
+  ])('names %s without a group, and frees the data directory', async (_, wrong, providers, message) => {
+    const options = await member()
+    await expect(start({ ...options, join: NEVER_FORMS, ...wrong }, providers)).rejects.toThrow(message)
+    await using node = await createNode(options.node)
+    expect(node.libp2p.status).toBe('started')
+  })
+
+  it('refuses a second import of the module', async () => {
+    await expect(start(await member(), [], [RaftmeshModule.forRoot(await member())])).rejects.toThrow('imports RaftmeshModule twice')
+  })
+})
+
+it('refuses a static method', () => {
+  expect(() => QueueHandler('mail')(class {}, 'handle', { value: () => {} })).toThrow('needs an instance method')
+})
+
+it('gives a job the options of the newest declaration, and leaves it paused', async () => {
+  const options = await member()
+  const first = await start(options, [provider(CronHandler('report', { ...daily, timeZone: 'Asia/Tokyo', timeout: '1m', retries: { max: 1 } }))])
+  await expect.poll(async () => await handleOf(first).cron.get('report'), PATIENT).toMatchObject({ timeout: 60_000 })
+  await handleOf(first).cron.pause('report')
+  await first.close()
+  const { cron } = handleOf(await start(options, [provider(CronHandler('report', { ...daily, schedule: '@hourly' }))]))
+  await expect.poll(async () => await cron.get('report'), PATIENT).toMatchObject({ schedule: '@hourly', timeZone: 'UTC', paused: true, retries: { max: 5 } })
+  expect((await cron.get('report'))?.timeout).toBeUndefined()
+})
+
+it('runs handlers for JSON and bytes on a client, and none in a process without workers', async () => {
+  const seen: unknown[] = []
+  const host = await start({ ...await member(), workers: false }, [provider(QueueHandler('mail'), () => seen.push('on the host'))])
+  await handleOf(host).json().queue('mail').push('anna')
+  await handleOf(host).queue('files').push(Uint8Array.of(255))
+  const note = ({ value }: { value: unknown }): void => { seen.push(value instanceof Uint8Array ? [...value] : value) }
+  const client = await start({ namespace: '/raft/shop', node: { bootstrap: host.get<RaftNode>(RAFTMESH_NODE).addresses() }, client: {} }, [
+    provider(QueueHandler('mail', { schema: z.string().transform(name => name.toUpperCase()) }), note),
+    class Inherited extends provider(QueueHandler('files', { bytes: true }), note) {}
+  ])
+  await expect.poll(() => seen, PATIENT).toHaveLength(2)
+  expect(seen).toEqual(expect.arrayContaining(['ANNA', [255]]))
+  expect(await healthOf(client)).toEqual({ status: 'up' })
+  await host.close()
+  expect(await healthOf(client)).toMatchObject({ status: 'down' })
+})
+
+it('is down after a worker has ended with an error', async () => {
+  const app = await start(await member(), [provider(CronHandler('report', { ...daily, ttl: -1 }))])
+  await expect.poll(async () => await healthOf(app), PATIENT).toEqual({ status: 'down', message: expect.stringContaining('Jobs.handle') as string })
+})

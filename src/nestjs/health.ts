@@ -1,0 +1,51 @@
+import { checkDuration, checkOptions } from '../base/arguments.js'
+import { systemClock } from '../base/async/clock.js'
+import { LinkedSignal } from '../base/async/signals.js'
+import { asError, UnavailableError } from '../errors.js'
+import { checkName } from '../recipes/shared/names.js'
+import type { Duration } from '../index.js'
+import type { RunningNode } from './running-node.js'
+
+/** Options of {@link RaftmeshHealthIndicator.isHealthy}. */
+export interface HealthOptions {
+  /** Time in ms in which the group must respond. Default 1,000. */
+  timeout?: Duration | undefined
+}
+
+/** The result of a health check under its key, in the form of `@nestjs/terminus`. `message` says why the status is `down`. */
+export type RaftmeshHealth<Key extends string = string> = Record<Key, { status: 'up' | 'down', message?: string | undefined }>
+
+/** A readiness check for `@nestjs/terminus`. It also works without that package. The module provides it. */
+export class RaftmeshHealthIndicator {
+  readonly #running: RunningNode
+
+  /** @internal */
+  constructor (running: RunningNode) { this.#running = running }
+
+  /**
+   * Returns `up` if a majority of the group confirms its leader now, this node serves its namespaces, and no worker has ended with an
+   * error. It is `down` from the beginning of a shutdown. Each call costs one request, and writes nothing.
+   */
+  async isHealthy<Key extends string> (key: Key, options: HealthOptions = {}): Promise<RaftmeshHealth<Key>> {
+    checkName(key, 'The key of a health check')
+    checkOptions(options, ['timeout'], 'the options of isHealthy')
+    const message = await this.#whyDown(checkDuration(options.timeout, 1_000, 'timeout', { min: 1, max: 3_600_000 }))
+    return { [key]: message === undefined ? { status: 'up' } : { status: 'down', message } } as RaftmeshHealth<Key>
+  }
+
+  /** Anybody may see the result, so it names no members, addresses or paths. */
+  async #whyDown (timeoutMs: number): Promise<string | undefined> {
+    const { node, handle, failedWorkers, isStopping } = this.#running
+    if (isStopping) return 'The application is shutting down'
+    if (failedWorkers.length > 0) return `The worker of ${failedWorkers.join(' and ')} has ended: see the log for the cause`
+    // A member that has just lost its majority still knows a leader, and a client knows nothing without a request.
+    using limit = new LinkedSignal([])
+    limit.limit(systemClock, timeoutMs, () => new UnavailableError(`No response within ${timeoutMs} ms`))
+    try {
+      await handle.barrier({ signal: limit.signal })
+    } catch (error) {
+      return `No majority of the group has responded (${asError(error).name})`
+    }
+    return node.isReady() ? undefined : 'This node does not serve all of its namespaces'
+  }
+}

@@ -1,0 +1,109 @@
+import { Logger } from '@nestjs/common'
+import { checkBoolean, checkOptions } from '../base/arguments.js'
+import { retry } from '../base/async/backoff.js'
+import { systemClock } from '../base/async/clock.js'
+import { timeLimit } from '../base/async/signals.js'
+import { InvalidArgumentError } from '../errors.js'
+import { createNode } from '../index.js'
+import { checkGrace } from '../node/service/drain.js'
+import { isTransient } from '../recipes/shared/waiting.js'
+import type { OnApplicationShutdown } from '@nestjs/common'
+import type { Client, ClientOptions, Cluster, CreateNodeOptions, DrainOptions, JoinOptions, RaftNode, StopOptions } from '../index.js'
+
+/** Options of {@link RaftmeshModule.forRoot}. */
+export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, 'leave'> {
+  /** Name of the namespace, such as `/raft/shop`. */
+  namespace: string
+  /** Options of `createNode`. A member needs `dataDir`. Without a `logger`, the node writes to Nest's, and leaves out its debug lines. */
+  node: CreateNodeOptions
+  /** Options of `join`. */
+  join?: JoinOptions | undefined
+  /** Makes this process a client with these options, and not a member. `{}` takes the defaults. */
+  client?: ClientOptions | undefined
+  /** Whether this process runs the decorated methods. Default true. */
+  workers?: boolean | undefined
+}
+
+/** Time that a stopping application waits for a group that does not respond, in ms. It is longer than an election. */
+const LAST_WAIT_MS = 5_000
+
+export const logger = new Logger('Raftmesh')
+
+/** The node of an application, from its start to its stop. */
+export class RunningNode implements OnApplicationShutdown {
+  /** The handlers whose workers have ended with an error. */
+  readonly failedWorkers: string[] = []
+  #isStopped = false
+
+  constructor (readonly node: RaftNode, readonly handle: Cluster | Client, readonly options: RaftmeshModuleOptions) {}
+
+  /** Starts the node and opens the namespace. It does not wait for the group, so the application can answer its probes meanwhile. */
+  static async start (options: RaftmeshModuleOptions): Promise<RunningNode> {
+    checkModuleOptions(options)
+    const { namespace, client, join } = options
+    const node = await createNode({
+      ...options.node,
+      logger: options.node.logger ?? {
+        debug: () => {}, info: line => { logger.log(line) }, warn: line => { logger.warn(line) }, error: line => { logger.error(line) }
+      }
+    })
+    try {
+      return new RunningNode(node, client === undefined ? await node.join(namespace, join) : node.client(namespace, client), options)
+    } catch (error) {
+      await node.stop()
+      throw error
+    }
+  }
+
+  get isStopping (): boolean { return this.#isStopped || this.node.raft.isDraining }
+
+  /** Ends the handlers. Reads and writes go on. */
+  async drain (): Promise<void> {
+    if (this.#isStopped) return
+    const { abandoned } = await this.node.raft.drain({ grace: this.options.grace })
+    if (abandoned > 0) logger.warn(`The application stops while ${abandoned} of its handlers run: obey their signal, or raise grace`)
+    this.#stopWithoutGroup()
+  }
+
+  async onApplicationShutdown (): Promise<void> { await this.stop({ leave: this.options.leave }) }
+
+  async stop (options?: StopOptions): Promise<void> {
+    this.#isStopped = true
+    await this.node.stop(options)
+  }
+
+  /** Repeats a call while the group has no leader or cannot be reached. */
+  async whenServed (call: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+    await retry(call, {
+      clock: systemClock,
+      random: Math.random,
+      backoff: { minMs: 50, maxMs: 1_000 },
+      signal,
+      check: error => { if (this.#isStopped || !isTransient(error)) throw error }
+    })
+  }
+
+  /** Calls wait without a limit for a group that is forming, and Nest waits for the hooks and requests that have made them. */
+  #stopWithoutGroup (): void {
+    const signal = timeLimit(systemClock, LAST_WAIT_MS)
+    this.whenServed(async () => await this.handle.barrier({ signal }), signal).catch(async () => {
+      // Any earlier error is a response, and the calls of the application get it, too.
+      if (this.#isStopped || !signal.aborted) return
+      logger.warn(`The group of ${this.handle.namespace} does not respond. The node stops now, so that waiting calls end`)
+      await this.stop({ leave: this.options.leave })
+    }).catch((error: unknown) => { logger.error(error) })
+  }
+}
+
+function checkModuleOptions (options: RaftmeshModuleOptions): void {
+  checkOptions(options ?? null, ['namespace', 'node', 'join', 'client', 'workers', 'grace', 'leave'], 'the options of RaftmeshModule')
+  if (typeof options.node !== 'object' || options.node === null) {
+    throw new InvalidArgumentError("RaftmeshModule needs the option node: pass the options of createNode, such as { dataDir: './data' }")
+  }
+  if (options.join !== undefined && options.client !== undefined) {
+    throw new InvalidArgumentError('RaftmeshModule has both join and client: keep join for a member, or client for a process without data')
+  }
+  checkBoolean(options.workers, true, 'workers')
+  checkBoolean(options.leave, false, 'leave')
+  checkGrace(options)
+}
