@@ -97,3 +97,11 @@ it('is down after a worker has ended with an error', async () => {
   const app = await start(await member(), [provider(CronHandler('report', { ...daily, ttl: -1 }))])
   await expect.poll(async () => await healthOf(app), PATIENT).toEqual({ status: 'down', message: expect.stringContaining('Jobs.handle') as string })
 })
+
+it('stores what a method returns as the result of its item', async () => {
+  const double = provider(QueueHandler('numbers'), async ({ value }: { value: number }) => ({ doubled: 2 * value }))
+  const numbers = handleOf(await start(await member(), [double])).json<number>().queue('numbers')
+  await numbers.configure({ keep: { count: 10 } })
+  const { sequence } = await numbers.push(21)
+  expect(await numbers.result(sequence)).toEqual({ doubled: 42 })
+})
