@@ -133,7 +133,7 @@ class NoiseReader {
 
   #decrypt (ciphertext: Uint8Array, isFreedLater: boolean): void {
     const plaintext = asPlainBytes(this.open(ciphertext))
-    // noise decrypts short messages in place.
+    // noise decrypts short messages in place, and all messages if the runtime lacks its cipher.
     if (plaintext.buffer !== ciphertext.buffer) this.noise.onData(markFreeable(plaintext))
     else this.noise.onData(isFreedLater ? plaintext.slice() : plaintext)
   }

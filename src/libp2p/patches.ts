@@ -2,10 +2,10 @@
  * All changes that raftmesh makes to the internals of libp2p, noise and yamux, behind one switch: the option `patchLibp2p`. Workarounds
  * that use only public interfaces, such as the repeated identify, do not depend on it.
  */
-import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { gateInbound } from './inbound-gate.js'
 import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
+import { portableNoise } from './noise-crypto.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
 
@@ -20,7 +20,7 @@ export interface Libp2pPatches {
 
 const patched: Libp2pPatches = { noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer }
 const stock: Libp2pPatches = {
-  noise,
+  noise: portableNoise,
   yamux: init => () => new GuardedMuxerFactory(yamux(init)()),
   guardMuxers: () => {},
   endAddressTimer: () => {}

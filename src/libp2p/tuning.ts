@@ -1,12 +1,13 @@
 import { Socket } from 'node:net'
-import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { free, isWorthFreeing } from '../base/memory/free.js'
 import { hasFields } from './known-object.js'
+import { portableNoise } from './noise-crypto.js'
 import { addNoiseShortcuts } from './noise-shortcuts.js'
 import { addSendShortcut } from './shortcuts.js'
 import { addYamuxShortcuts } from './yamux-shortcuts.js'
 import { manageWindows, WindowBudget } from './yamux-windows.js'
+import type { noise } from '@chainsafe/libp2p-noise'
 import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
@@ -33,7 +34,7 @@ type Secured = Awaited<ReturnType<Encrypter['secureInbound']>>
 
 /** Replaces `noise()` in libp2p's `connectionEncrypters`. */
 export function tunedNoise (...args: Parameters<typeof noise>): Factory<typeof noise> {
-  const stock = noise(...args)
+  const stock = portableNoise(...args)
   return components => {
     const encrypter = stock(components)
     const { secureInbound, secureOutbound } = encrypter
