@@ -1,3 +1,4 @@
+import { byteString } from '../../base/bytes.js'
 import { messageOf } from '../../errors.js'
 import { decodeKvCommand, isPlainWrite } from '../../machine/index.js'
 import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
@@ -6,6 +7,7 @@ import { toSpan } from '../protocol/spans.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { KvCommand, KvRow, QueuePush } from '../../machine/kv/commands/kv-types.js'
+import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { KeySpan, KvState } from '../../machine/types.js'
 import type { PendingWrite } from '../protocol/pending-write.js'
@@ -94,7 +96,8 @@ export class IdleConsumers {
     if (this.#lines.size === 0) return undefined
     const pushes = new Map<Line, number>()
     const takes: Line[] = []
-    for (const command of write.commands) if (!isPlainWrite(command.bytes)) this.#count(command.decoded, pushes, takes)
+    const tied = new Set<string>()
+    for (const command of write.commands) if (!isPlainWrite(command.bytes)) this.#count(command.decoded, pushes, takes, tied)
     const arrived = takes.flatMap(line => this.#takeArrived(line) ?? [])
     let hasCalled = false
     // A write with a take of its own probably takes what it pushes.
@@ -113,14 +116,23 @@ export class IdleConsumers {
     }
   }
 
-  /** Counts the takes, and the pushes that will probably add a ready item. A call in vain costs a take, and makes its consumer back off. */
-  #count (command: KvCommand, pushes: Map<Line, number>, takes: Line[]): void {
-    const pushTo = ({ queue, id }: Pick<QueuePush, 'queue' | 'id'>): void => {
+  /**
+   * Counts the takes, and the pushes that will probably add a ready item. A call in vain costs a take, and makes its consumer back off.
+   *
+   * @param tied - the rows of the keys and pending ids that earlier pushes of the write have
+   */
+  #count (command: KvCommand, pushes: Map<Line, number>, takes: Line[], tied: Set<string>): void {
+    const pushTo = ({ queue, id, key, pendingId }: Pick<QueuePush, 'queue' | 'id'> & Ties): void => {
       const line = this.#lines.get(queue)
       if (line === undefined || (id !== undefined && this.#row(line, line.keys.id(id)) !== undefined)) return
+      for (const row of [pendingId && line.keys.pending(pendingId), key && line.keys.last(key)]) {
+        if (row === undefined) continue
+        if (tied.has(byteString(row)) || this.#row(line, row) !== undefined) return
+        tied.add(byteString(row))
+      }
       pushes.set(line, (pushes.get(line) ?? 0) + 1)
     }
-    if (command.type === 'session') this.#count(decodeKvCommand(command.command), pushes, takes)
+    if (command.type === 'session') this.#count(decodeKvCommand(command.command), pushes, takes, tied)
     else if (command.type === 'queue-push') pushTo(command)
     else if (command.type === 'txn' && command.compare.length === 0) {
       for (const op of command.then) if (op.type === 'push' && op.delay === 0 && op.at === undefined) pushTo(op)

@@ -1,12 +1,14 @@
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
+import { hasTies } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, QUEUE_ROWS } from '../../machine/kv/rules/queue-rows.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
 import type { Compare, KvCommand, KvRow, QueuePush, TxnOp } from '../../machine/kv/commands/kv-types.js'
+import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
 export interface ImportPart {
@@ -22,6 +24,10 @@ export interface ImportPart {
   readonly ttls?: ReadonlyMap<KvRow, number>
   /** The priorities and delays of the rows that are items of queues. */
   readonly timings?: ReadonlyMap<KvRow, ItemTiming>
+  /** The keys and pending ids of the rows that are items of queues. */
+  readonly ties?: ReadonlyMap<KvRow, Ties>
+  /** Whether this group has command set 7. Without it, items with a key go to quarantine, and others lose their pending ids. */
+  readonly keepsTies?: boolean
   /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
   readonly hasClock?: boolean
   /** Whether the ids of the queues are imported after the last row. */
@@ -165,7 +171,8 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 }
 
 /** `table` is the letter of the row: see queue-rows.ts. */
-function queueKind (row: KvRow, queue: string, table: string, { fullQueues, timings, hasClock = false }: ImportPart): Kind {
+function queueKind (row: KvRow, queue: string, table: string, part: ImportPart): Kind {
+  const { fullQueues, timings, hasClock = false, keepsTies = false } = part
   if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
   if (table === 'k') return { type: keepsItems(decodeKeep(row.value) ?? QUEUE_KEEP.defaults) ? 'row' : 'ended' }
   // The sequence of a finished item means another item in this group.
@@ -176,6 +183,9 @@ function queueKind (row: KvRow, queue: string, table: string, { fullQueues, timi
   const { id, value } = decodeItem(row.value)
   const item = { queue, value, ...(id === undefined ? {} : { id }) }
   const timing = timings?.get(row) ?? { priority: 0, delay: 0 }
+  const ties = part.ties?.get(row) ?? {}
+  if (hasTies(ties) && keepsTies) return { type: 'operation', op: { type: 'push', ...item, ...timing, ...ties } }
+  if (ties.key !== undefined) return { type: 'quarantine' }
   const isPlain = timing.priority + timing.delay === 0 && timing.at === undefined
   if (hasClock && !isPlain) return { type: 'operation', op: { type: 'push', ...item, ...timing } }
   return { type: 'push', push: { type: 'queue-push', ...item } }

@@ -3,7 +3,7 @@ import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
 import { planIds, planImport, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
-import { readItemTimings } from './other-items.js'
+import { readItemTies, readItemTimings } from './other-items.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
@@ -16,6 +16,8 @@ export interface ImporterPorts {
   readonly hasClock?: boolean
   /** Whether this group's command set can import the ids of finished items. Default: true. */
   readonly keepsIds?: boolean
+  /** Whether this group's command set has items with a key or a pending id. Default: true. */
+  readonly keepsTies?: boolean
   /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
   readonly wall?: (() => number) | undefined
   /** Reads a row of this group as this leader has applied it. */
@@ -29,7 +31,7 @@ const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
-  const { source, read, own, propose, hasClock, wall, keepsIds = true } = ports
+  const { source, read, own, propose, hasClock, wall, keepsIds = true, keepsTies = true } = ports
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
@@ -48,7 +50,9 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const more = page.more || rows.length < page.rows.length
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
-    const command = await planImport({ source, rows, more, progress, fullQueues, ttls, timings, hasClock, keepsIds }, own, onSplit)
+    const ties = await readItemTies(read, rows)
+    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, hasClock, keepsIds, keepsTies }
+    const command = await planImport(part, own, onSplit)
     const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
     // The refusal names no queue. So the page shrinks until it has only the item that finds no room.

@@ -229,6 +229,7 @@ export class Merger {
       hasClock: commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       wall: commandSetOf(group.status().configuration) >= NEEDED_SETS.dates ? undefined : () => this.init.clock.wall(),
       keepsIds: commandSetOf(group.status().configuration) >= NEEDED_SETS.importedIds,
+      keepsTies: commandSetOf(group.status().configuration) >= NEEDED_SETS.keyedJobs,
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),

@@ -2,9 +2,11 @@ import { byteString, equalBytes } from '../../base/bytes.js'
 import { MAX_TIME } from '../../machine/index.js'
 import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
 import { dateOf, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeLink } from '../../machine/kv/rules/queue-link-rows.js'
 import { queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import type { KvRow } from '../../machine/index.js'
 import type { ItemNotes } from '../../machine/kv/rules/queue-extras.js'
+import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { ReadRows } from './other-expiries.js'
 
@@ -19,21 +21,35 @@ interface Items { readonly keys: QueueKeys, readonly rows: Map<number, KvRow> }
  * @param now - time of the other group's replicated clock
  */
 export async function readItemTimings (read: ReadRows, rows: readonly KvRow[], now: number): Promise<Map<KvRow, ItemTiming>> {
-  const timings = new Map<KvRow, ItemTiming>()
+  return await readForItems(read, rows, 'notes', value => timingOf(decodeNotes(value), now))
+}
+
+/** Returns the keys and pending ids of those items in a page that have a link. */
+export async function readItemTies (read: ReadRows, rows: readonly KvRow[]): Promise<Map<KvRow, Ties>> {
+  return await readForItems(read, rows, 'link', value => {
+    const { key, pendingId } = decodeLink(value) ?? {}
+    return { key, pendingId }
+  })
+}
+
+async function readForItems<T> (
+  read: ReadRows, rows: readonly KvRow[], kind: 'notes' | 'link', decode: (value: Uint8Array) => T
+): Promise<Map<KvRow, T>> {
+  const found = new Map<KvRow, T>()
   for (const { keys, rows: items } of itemsByQueue(rows)) {
-    const last = keys.notes(Math.max(...items.keys()))
-    for (let from = keys.notes(Math.max(0, Math.min(...items.keys()) - 1)), more = true; more;) {
+    const last = keys[kind](Math.max(...items.keys()))
+    for (let from = keys[kind](Math.max(0, Math.min(...items.keys()) - 1)), more = true; more;) {
       const page = await read(from)
-      const notes = page.rows.filter(({ key }) => Buffer.compare(key, last) <= 0)
-      for (const { key, value } of notes) {
+      const own = page.rows.filter(({ key }) => Buffer.compare(key, last) <= 0)
+      for (const { key, value } of own) {
         const item = items.get(sequenceOf(key) ?? -1)
-        if (item !== undefined) timings.set(item, timingOf(decodeNotes(value), now))
+        if (item !== undefined) found.set(item, decode(value))
         from = key
       }
-      more = page.more && notes.length > 0 && notes.length === page.rows.length
+      more = page.more && own.length > 0 && own.length === page.rows.length
     }
   }
-  return timings
+  return found
 }
 
 function timingOf (notes: ItemNotes, now: number): ItemTiming {

@@ -61,6 +61,25 @@ describe('the leader', () => {
     expect(heard).toEqual(['a take', 'b take'].slice(0, count))
   })
 
+  it.each(['key', 'pendingId'])('calls one consumer for two pushes with the same %s, and nobody for a third', async option => {
+    const tied = (count: number): KvCommand => ({ ...pushes(0), then: pushes(count).then.map(op => ({ ...op, [option]: value })) })
+    const leader = leaderWith('a', 'b')
+    await leader.apply(tied(2))
+    expect(leader.heard).toEqual(['a take'])
+    await leader.apply(tied(1))
+    expect(leader.heard).toEqual(['a take'])
+  })
+
+  it('calls a consumer when the item before a blocked one is done', async () => {
+    const leader = new Leader()
+    await leader.apply({ ...pushes(0), then: pushes(2).then.map(op => ({ ...op, key: value })) })
+    await leader.apply(TAKE)
+    const lease = leader.group.kv.revision
+    leader.wait('a')
+    await leader.apply({ type: 'queue-ack', queue: 'q', lease, items: [] })
+    expect(leader.heard).toEqual(['a take'])
+  })
+
   it('calls nobody for a push whose id is known', async () => {
     const leader = new Leader()
     await leader.apply({ ...PUSH, id: value })

@@ -401,6 +401,42 @@ describe('the import of items with a priority or a delay', () => {
   })
 })
 
+describe('the import of items with a key or a pending id', () => {
+  const push = (value: string, ties: object): KvCommand =>
+    ({ type: 'txn', compare: [], then: [{ type: 'push', queue: 'q', value: bytes(value), priority: 0, delay: 0, ...ties }], else: [] })
+  const [key, pendingId] = [bytes('k'), bytes('p')]
+
+  async function rounds (group: Group): Promise<unknown[]> {
+    const taken = await group.do({ type: 'queue-take', queue: 'q', limit: 10, visibility: 1_000 })
+    if (!taken.ok || taken.type !== 'taken' || taken.items.length === 0) return []
+    await group.run({ type: 'queue-ack', queue: 'q', lease: taken.revision, items: [] })
+    return [taken.items.map(({ value }) => text(value)), ...await rounds(group)]
+  }
+
+  async function tied (): Promise<{ winner: Group, loser: Group }> {
+    const groups = await pair()
+    for (const value of ['k1', 'k2', 'k3', 'k4', 'k5']) await groups.loser.run(push(value, { key }))
+    await groups.loser.run({ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 })
+    await groups.loser.run(push('once', { pendingId }))
+    return groups
+  }
+
+  it('puts them behind the items of their keys, and keeps their pending ids', async () => {
+    const { winner, loser } = await tied()
+    await winner.run(push('own', { key }))
+    await importState(winner.ports(loser, { hasClock: true }), 'keep-both')
+    await winner.run(push('twice', { pendingId }))
+    expect(await rounds(winner)).toEqual([['own', 'once'], ['k1'], ['k2'], ['k3'], ['k4'], ['k5']])
+  })
+
+  it('puts items with a key in quarantine if this group lacks the command set', async () => {
+    const { winner, loser } = await tied()
+    await importState(winner.ports(loser, { hasClock: true, keepsTies: false }), 'keep-both')
+    expect(await rounds(winner)).toEqual([['once']])
+    expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('k2')
+  })
+})
+
 describe('the last writer of a key', () => {
   it('is in the group with the later time, and both values are kept if the times are equal or unknown', () => {
     const decide = (own: number | undefined, other: number | undefined): string => lastWriter({ modTime: own }, { modTime: other })

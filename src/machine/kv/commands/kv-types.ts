@@ -246,11 +246,12 @@ export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 export type QueueOp =
   /**
    * A push. Items with a higher `priority` are taken first. The item is ready after `delay` milliseconds, or at the date `at`, in ms since
-   * 1970. With a date, the delay is 0.
+   * 1970. With a date, the delay is 0. Items with the same `key` are handled one at a time, in order. The push adds nothing while an item
+   * with the same `pendingId` waits for its first take.
    */
   | {
     readonly type: 'push', readonly queue: string, readonly id?: Uint8Array, readonly value: Uint8Array, readonly priority: number,
-    readonly delay: number, readonly at?: number
+    readonly delay: number, readonly at?: number, readonly key?: Uint8Array, readonly pendingId?: Uint8Array
   }
   /** Deletes an item that is done. The transaction is refused unless `lease` holds the item. */
   | { readonly type: 'ack', readonly queue: string, readonly lease: number, readonly sequence: number, readonly result?: ItemResult }

@@ -4,6 +4,7 @@ import { readName } from '../commands/queue-codec.js'
 import { readResult, writeResult } from '../commands/result-codec.js'
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
+import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
 import { deleteKey } from '../rules/write-row.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { OpOf, TxnOp, TxnOpResult } from '../commands/kv-types.js'
@@ -113,13 +114,20 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.count(op)
   },
   push: {
-    set: ({ at }) => at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates,
+    set: op => hasTies(op) ? NEEDED_SETS.keyedJobs : op.at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates,
     needsTime: ({ delay }) => delay > 0, takesSpace: true, hasSmallResult: true, attachesLease: false,
-    uses: (uses, { queue, id = NO_ID, value }) => { uses.queue(queue); uses.itemId(id); uses.value(value) },
-    write: (out, { queue, priority, at, delay, id = NO_ID, value }) => {
-      return out.byte(at === undefined ? 32 : 34).text(queue).number(priority).number(at ?? delay).bytes(id).bytes(value)
+    uses: (uses, { queue, id = NO_ID, key, pendingId, value }) => {
+      uses.queue(queue)
+      for (const name of [id, key, pendingId]) if (name !== undefined) uses.itemId(name)
+      uses.value(value)
     },
-    read: { 32: input => readPush(input, false), 34: input => readPush(input, true) },
+    write: (out, op) => {
+      const { queue, priority, at, delay, id = NO_ID, value } = op
+      if (hasTies(op)) writeTies(out.byte(48), op).flag(at !== undefined)
+      else out.byte(at === undefined ? 32 : 34)
+      return out.text(queue).number(priority).number(at ?? delay).bytes(id).bytes(value)
+    },
+    read: { 32: input => readPush(input, false), 34: input => readPush(input, true), 48: readTiedPush },
     result: {
       write: (out, { sequence, fresh }) => out.byte(32).number(sequence).flag(fresh),
       read: { 32: input => ({ type: 'push', sequence: input.number(), fresh: input.flag() }) }
@@ -150,6 +158,12 @@ export function operationOf ({ type }: TxnOp | TxnOpResult): OperationDefinition
 
 function readAck (input: Input): OpOf<'ack'> {
   return { type: 'ack', queue: readName(input), lease: input.number(), sequence: input.number() }
+}
+
+function readTiedPush (input: Input): OpOf<'push'> {
+  const ties = readTies(input)
+  if (!hasTies(ties)) throw input.fail('an item has neither a key nor a pending id')
+  return { ...readPush(input, input.flag()), ...ties }
 }
 
 function readPush (input: Input, isDated: boolean): OpOf<'push'> {

@@ -18,7 +18,7 @@ export interface RecentTakes { readonly time: number, readonly count: number }
 /** The counters that do not fit into the row of counters, whose encoding is fixed. */
 export interface QueueExtras {
   delayed: number
-  /** Number of items with notes. If it is 0, no command has to look for them. */
+  /** Number of rows with the notes or the link of an item. If it is 0, no command has to look for them. */
   notes: number
   /** The highest priority first. */
   levels: PriorityLevel[]

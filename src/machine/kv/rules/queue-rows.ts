@@ -34,6 +34,13 @@ import type { ItemTable } from '../commands/kv-types.js'
  *   e<place>      the sequence of a finished item, so that items can be pruned in the order of their ends
  *   y<sequence>   the progress of a taken item
  *
+ * Only a push with a key or a pending id creates these (see queue-links.ts):
+ *
+ *   n<sequence>    the link of an item: its key, its pending id, and its neighbours with that key
+ *   z<key>         the sequence of the last item with this key
+ *   u<pending id>  the sequence of the item that has this pending id
+ *   q              the numbers of links and of blocked items
+ *
  * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
  * the group.
  */
@@ -56,6 +63,10 @@ export interface QueueKeys {
   readonly item: (table: ItemTable, sequence: number) => Uint8Array
   readonly id: (id: Uint8Array) => Uint8Array
   readonly order: (sequence: number) => Uint8Array
+  readonly link: (sequence: number) => Uint8Array
+  readonly last: (key: Uint8Array) => Uint8Array
+  readonly pending: (pendingId: Uint8Array) => Uint8Array
+  readonly linkCounts: Uint8Array
 }
 
 export interface QueueCounters {
@@ -104,6 +115,7 @@ const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
   keep: 0x6b, finishedCounters: 0x67, finished: 0x66, place: 0x65, progress: 0x79,
+  link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70, holder: 0x68
 } as const
@@ -173,6 +185,10 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     priority: (priority, sequence) => under(tags.priority, concat(Uint8Array.of(priority), u64(sequence))),
     items: table => under(tags[table], NOTHING),
     item: (table, sequence) => numbered(tags[table], sequence),
+    link: sequence => numbered(tags.link, sequence),
+    last: key => under(tags.last, key),
+    pending: pendingId => under(tags.pending, pendingId),
+    linkCounts: under(tags.linkCounts, NOTHING),
     id: id => under(tags.id, id),
     order: sequence => numbered(tags.order, sequence)
   }

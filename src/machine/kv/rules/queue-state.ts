@@ -1,12 +1,14 @@
 import { equalBytes, keyAfter } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { u64 } from '../../../base/codec.js'
-import { DATES, DueKind, schedule, unschedule } from './clock.js'
+import { DATES, DueKind, schedule, timeOf, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
 import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
 import { FinishedItems } from './queue-finished.js'
+import { QueueLinks } from './queue-links.js'
 import {
-  decodeCounters, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, sequenceOf, withoutRowsOfSet4
+  decodeCounters, decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf,
+  withoutRowsOfSet4
 } from './queue-rows.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { CommandContext, ItemTable, KvRow, View } from '../commands/kv-types.js'
@@ -26,11 +28,13 @@ export class QueueState {
   readonly counters: { -readonly [K in keyof QueueCounters]: QueueCounters[K] }
   readonly extras: QueueExtras
   readonly settings: QueueSettings
+  readonly links = new QueueLinks(this)
   /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
   #storedExtras: Uint8Array | undefined
   #finished: FinishedItems | undefined
 
-  constructor (readonly view: View, keys: QueueKeys, readonly context: CommandContext) {
+  /** @param unblocked - size of the blocked items that the command has made ready so far */
+  constructor (readonly view: View, keys: QueueKeys, readonly context: CommandContext, private readonly unblocked = { bytes: 0 }) {
     // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
     this.keys = hasSet(context, NEEDED_SETS.kvCommands) ? keys : withoutRowsOfSet4(keys)
     this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }
@@ -88,6 +92,14 @@ export class QueueState {
     const { priority } = table === 'ready' ? this.notes(sequence) : NO_NOTES
     if (priority > 0) this.#index(priority, sequence)
     if (table === 'delayed') schedule(this.view, this.#dueEntry(sequence), this.context)
+    else if (table === 'taken') this.links.taken(sequence)
+    else if (table === 'dead') this.links.died(sequence)
+  }
+
+  /** Adds an item that waits only for its key. It is among the delayed items, but has no due time. */
+  block (sequence: number, item: StoredItem): void {
+    this.write(this.keys.item('delayed', sequence), encodeItem(item))
+    this.#count('delayed', 1)
   }
 
   /**
@@ -119,6 +131,7 @@ export class QueueState {
   delete (table: ItemTable, sequence: number): void {
     this.remove(table, sequence)
     this.setNotes(sequence, NO_NOTES)
+    this.links.deleted(sequence)
   }
 
   notes (sequence: number): ItemNotes {
@@ -187,6 +200,9 @@ export class QueueState {
 
   /** Writes the counters, even if they are the same: waiting consumers watch their row. */
   save (): void {
+    // Only now, so that no item changes its table while a command goes through one.
+    this.links.takeUnblocked()?.forEach(sequence => { this.#unblock(sequence) })
+    this.links.save()
     const [extras, stored] = [encodeExtras(this.extras), this.#storedExtras]
     if (extras !== undefined && (stored === undefined || !equalBytes(extras, stored))) this.write(this.keys.extras, extras)
     if (extras === undefined && stored !== undefined) deleteKey(this.view, this.keys.extras)
@@ -197,6 +213,22 @@ export class QueueState {
   write (key: Uint8Array, value: Uint8Array, lease = 0): void {
     // This is never refused: a row gets a lease only if this command has granted it, or if the row has it already.
     putKey(this.view, { key, value, lease }, this.context)
+  }
+
+  /** Makes the first item of a key ready, unless it waits for a time. Beyond {@link MAX_TAKE_BYTES}, the next tick does that. */
+  #unblock (sequence: number): void {
+    const notes = this.notes(sequence)
+    if (notes.due + notes.dueWall > 0 || this.view.rowMetadata(this.keys.item('delayed', sequence)) === undefined) return
+    if (this.unblocked.bytes >= MAX_TAKE_BYTES) {
+      this.setNotes(sequence, { ...notes, due: Math.max(1, timeOf(this.view, this.context)) })
+      schedule(this.view, this.#dueEntry(sequence), this.context)
+      return
+    }
+    const { value } = this.row('delayed', sequence) as KvRow
+    this.unblocked.bytes += value.length
+    deleteKey(this.view, this.keys.item('delayed', sequence))
+    this.#count('delayed', -1)
+    this.putBack(sequence, decodeItem(value), true)
   }
 
   /** Never counts below 0, which could not be encoded. Rows that a program wrote directly were not counted. */

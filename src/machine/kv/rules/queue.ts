@@ -5,6 +5,7 @@ import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import { endTakeIfEmpty, holderOf } from './queue-holder.js'
+import { hasTies } from './queue-link-rows.js'
 import {
   decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_NAME, MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
@@ -14,13 +15,14 @@ import { deleteKey } from './write-row.js'
 import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, View } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
+import type { Ties } from './queue-link-rows.js'
 import type { StoredItem } from './queue-rows.js'
 import type { Found } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
 
-type NewItem = Pick<StoredItem, 'id' | 'value'> & { readonly priority?: number, readonly delay?: number, readonly at?: number }
+type NewItem = Pick<StoredItem, 'id' | 'value'> & Ties & { readonly priority?: number, readonly delay?: number, readonly at?: number }
 
 /** Makes a queue remember an id of another group, without an item. Ignores one that no push can have: a program has written its row. */
 export function adoptQueueId (view: View, { queue, id }: QueueId, context: CommandContext): void {
@@ -32,6 +34,7 @@ export function adoptQueueId (view: View, { queue, id }: QueueId, context: Comma
 export class QueueOperations {
   /** Number of pushes, by the name of the queue. */
   readonly #pushes = new Map<string, number>()
+  readonly #unblocked = { bytes: 0 }
 
   constructor (readonly view: View, readonly context: CommandContext) {}
 
@@ -73,7 +76,7 @@ export class QueueOperations {
   }
 
   /** Reads the counters again each time, because another operation may have written their row. */
-  #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context) }
+  #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context, this.#unblocked) }
 }
 
 /** Returns the name of the consumer that holds items under a lease with these keys. It is empty if it is not known. */
@@ -134,16 +137,21 @@ export class Queue extends QueueState {
     return { ok: true, type: 'pushed', revision: this.context.revision, sequence: added.sequence, fresh: added.fresh }
   }
 
-  /** Adds an item unless its id is known. Returns undefined if the queue is full. The caller saves the counters. */
-  add ({ id, value, priority = 0, delay = 0, at }: NewItem): { sequence: number, fresh: boolean } | undefined {
+  /** Adds an item unless its id or its pending id is known. Returns undefined if the queue is full. The caller saves the counters. */
+  add (item: NewItem): { sequence: number, fresh: boolean } | undefined {
+    const { id, value, priority = 0, delay = 0, at, pendingId } = item
     // With `dedupe` 0, ids from before that setting don't count, even if they are not all forgotten yet.
     const known = id === undefined || this.settings.dedupe === 0 ? undefined : this.sequenceOfId(id)
     if (known !== undefined) return { sequence: known, fresh: false }
+    const pending = pendingId === undefined ? undefined : this.links.pending(pendingId)
+    if (pending !== undefined) return { sequence: pending, fresh: false }
     if (this.length >= this.settings.maxLength) return undefined
     const sequence = this.counters.next++
     const wait = at !== undefined ? { dueWall: at } : delay > 0 ? this.#dueIn(delay) : undefined
     if (priority > 0 || wait !== undefined) this.setNotes(sequence, { ...NO_NOTES, priority, ...wait })
-    this.put(wait === undefined ? 'ready' : 'delayed', sequence, { attempts: 0, id, value })
+    const isBlocked = hasTies(item) && this.links.add(sequence, item)
+    if (isBlocked && wait === undefined) this.block(sequence, { attempts: 0, id, value })
+    else this.put(wait === undefined ? 'ready' : 'delayed', sequence, { attempts: 0, id, value })
     if (id !== undefined && this.settings.dedupe > 0) this.rememberId(id, sequence)
     return { sequence, fresh: true }
   }
@@ -195,13 +203,14 @@ export class Queue extends QueueState {
     this.save()
   }
 
-  /** Makes a delayed item ready, if its notes say that it `isDue`. Returns its size. */
+  /** Makes a delayed item ready, if its notes say that it `isDue`. A blocked item goes on waiting for its key. Returns its size. */
   promote (sequence: number, isDue: (notes: ItemNotes) => boolean): number {
     const [row, notes] = [this.row('delayed', sequence), this.notes(sequence)]
     if (row === undefined || !isDue(notes)) return 0
     this.remove('delayed', sequence)
     this.setNotes(sequence, { ...notes, due: 0, dueWall: 0 })
-    this.putBack(sequence, decodeItem(row.value), true)
+    if (this.links.isBlocked(sequence)) this.block(sequence, decodeItem(row.value))
+    else this.putBack(sequence, decodeItem(row.value), true)
     this.save()
     return row.value.length
   }
@@ -213,7 +222,9 @@ export class Queue extends QueueState {
       bytes += row.value.length
       if (count > 0 && bytes > MAX_TAKE_BYTES) break
       this.remove('dead', sequence)
-      this.putBack(sequence, { ...decodeItem(row.value), attempts: 0 })
+      const item = { ...decodeItem(row.value), attempts: 0 }
+      if (this.links.revive(sequence)) this.block(sequence, item)
+      else this.putBack(sequence, item)
       count++
     }
     return this.#counted(count)

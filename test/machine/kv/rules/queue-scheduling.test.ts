@@ -1,46 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { encodeKvCommand, neededSet, needsTime } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { neededSet } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { ITEM_TABLES } from '../../../../src/machine/kv/commands/queue-codec.js'
 import { DUE_ROWS } from '../../../../src/machine/kv/rules/clock.js'
 import { decodeExtras, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'
-import { decodeCounters, MAX_PURGED_ITEMS, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
-import { prefixEnd } from '../../../../src/base/bytes.js'
+import { decodeCounters, MAX_PURGED_ITEMS } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { Random } from '../../../simulation/random.js'
 import { bytes } from '../../../storage/support.js'
 import { MemoryKv, MemoryView } from '../../memory-view.js'
+import { Driver, fail, keys, push, queue, txn, value, wakes } from '../../queue-driver.js'
 import { ScheduledQueueModel } from '../../scheduled-queue-model.js'
 import type { Applied } from '../../memory-view.js'
-import type { ItemTable, KvCommand, KvResult, KvRow, TakeClaim, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
-
-const queue = 'q'
-const keys = queueKeys(queue)
-const value = bytes('x')
-const txn = (...then: TxnOp[]): KvCommand => ({ type: 'txn', compare: [], then, else: [] })
-const push = (priority = 0, delay = 0, id?: string): TxnOp => ({ type: 'push', queue, value, priority, delay, ...(id === undefined ? {} : { id: bytes(id) }) })
-const fail = (lease: number, sequence: number, delay = 0, final = false): KvCommand => ({ type: 'queue-fail', queue, lease, sequence, delay, final, worker: 'w', message: 'no' })
-
-class Driver {
-  now = 1
-  constructor (readonly kv = new MemoryKv()) {}
-
-  /** Runs a command as a leader proposes it. */
-  apply (command: KvCommand): Applied {
-    return this.kv.apply(needsTime(command) ? { type: 'stamped', stamp: { now: this.now, wall: 0, term: 1 }, command: encodeKvCommand(command) } : command)
-  }
-
-  run (command: KvCommand): KvResult { return this.apply(command).result }
-
-  take (limit: number, taker?: TakeClaim): { lease: number, sequences: number[] } {
-    const result = this.run({ type: 'queue-take', queue, limit, visibility: 1_000, taker })
-    if (!result.ok || result.type !== 'taken') throw new Error('the take was refused')
-    return { lease: result.revision, sequences: result.items.map(({ sequence }) => sequence) }
-  }
-
-  under (prefix: Uint8Array): KvRow[] { return this.kv.rows({ from: prefix, to: prefixEnd(prefix) }) }
-  in (table: ItemTable): number[] { return this.under(keys.items(table)).map(({ key }) => sequenceOf(key) ?? -1) }
-}
-
-const wakes = ({ changes }: Applied): boolean => changes.some(change => change.type === 'put' && Buffer.compare(change.row.key, keys.counters) === 0)
+import type { ItemTable, KvCommand, TakeClaim, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
 
 /** Runs a random command on the machine and on the model. */
 function step (q: Driver, model: ScheduledQueueModel, random: Random): void {
