@@ -42,6 +42,17 @@ describe('a queue over HTTP', () => {
     })
   })
 
+  it('takes items with a key and a pending id', async () => {
+    await post('queues/keyed?key=k', 'first')
+    await post('queues/keyed/batch', { items: [{ value: 'second', key: 'k', pendingId: 'p' }] })
+    await post('txn', { then: [{ type: 'push', queue: 'keyed', value: 'third', key: 'k' }] })
+    expect(await post('queues/keyed?pendingId=p', 'again')).toEqual({ sequence: 2, fresh: false })
+    expect(await http.json('/v1/queues/keyed?state=delayed')).toMatchObject({
+      ready: 1, delayed: 2, blocked: 2, items: [{ key: 'k', pendingId: 'p', behind: 1 }, { key: 'k', behind: 2 }]
+    })
+    expect(await http.json('/v1/queues/keyed', { method: 'DELETE' })).toEqual({ deleted: 3 })
+  })
+
   it('refuses wrong options, and then stores nothing', async () => {
     for (const query of ['priority=256', 'delay=soon', 'at=2030-01-01', 'delay=1s&at=2030-01-01T00:00:00Z']) {
       expect(await statusOf(`queues/wrong?${query}`, 'v'), query).toBe(400)

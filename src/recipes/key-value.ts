@@ -163,6 +163,16 @@ export interface ItemOptions {
    * Identifies the item, in at most 255 bytes. While the group remembers the id (see the setting `dedupe`), pushing it again adds nothing.
    */
   id?: string | undefined
+  /**
+   * A second kind of id, in at most 255 bytes. Pushing it again adds nothing while its item waits for its first take. It is free again once
+   * that item is taken or removed. All members need command set 7.
+   */
+  pendingId?: string | undefined
+  /**
+   * Items with the same key, of at most 255 bytes, are handled one at a time and in the order of their pushes. An item is `delayed` until
+   * those before it are acknowledged, removed or dead. All members need command set 7.
+   */
+  key?: string | undefined
   /** Items with a higher priority are taken first. Default 0, at most 255. */
   priority?: number | undefined
   /** Time in ms for which the item waits before it is ready. Default 0, at most 10 years. */

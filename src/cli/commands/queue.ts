@@ -22,6 +22,8 @@ interface Context { readonly signal: AbortSignal, readonly output: Output, reado
 type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
 
 const STATES: readonly QueueState[] = ['ready', 'delayed', 'taken', 'dead']
+/** Columns of a list that appear only if an item has the field. */
+const TIE_COLUMNS = [['PENDING ID', 'pendingId'], ['KEY', 'key'], ['BEHIND', 'behind']] as const
 const LIMIT_HELP = {
   concurrency: 'at most N items are taken at a time', rate: 'at most N items are taken in one period', period: 'length of that period'
 }
@@ -39,7 +41,8 @@ export async function pushItem (
   client: Recipes, { positionals: [, name = '', value = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const options = { priority: parsed.number('priority'), delay: parsed.number('delay'), at: timeOption(parsed, 'at') }
-  const pushed = await client.queue(name).push(await valueOrInput(value), { id: parsed.text('id'), ...options, signal })
+  const names = { id: parsed.text('id'), pendingId: parsed.text('pending-id'), key: parsed.text('key') }
+  const pushed = await client.queue(name).push(await valueOrInput(value), { ...names, ...options, signal })
   output.out(json ? toJson(pushed) : pushedText(pushed))
   return 0
 }
@@ -70,9 +73,13 @@ export async function listItems (
   const items = await client.queue(name).list(toState(state, parsed.command), page)
   const seconds = (ms: number | undefined): string => ms === undefined ? '' : `${Math.ceil(ms / 1_000)} s`
   const isTaken = state === 'taken'
-  const heads = ['ITEM', 'ID', 'ATTEMPTS', 'PRIORITY', ...isTaken ? ['HOLDER', 'AGE'] : ['DUE IN'], 'LAST ERROR', 'VALUE']
-  const cells = ({ sequence, id, attempts, priority, dueIn, holder, age, errors, value }: QueueEntryDetails): string[] => [
-    String(sequence), id ?? '', String(attempts), String(priority), ...isTaken ? [holder ?? '', seconds(age)] : [seconds(dueIn)],
+  const shown = TIE_COLUMNS.filter(([, field]) => items.some(item => item[field] !== undefined))
+  const heads = [
+    'ITEM', 'ID', ...shown.map(([head]) => head), 'ATTEMPTS', 'PRIORITY', ...isTaken ? ['HOLDER', 'AGE'] : ['DUE IN'], 'LAST ERROR', 'VALUE'
+  ]
+  const cells = ({ sequence, id, attempts, priority, dueIn, holder, age, errors, value, ...ties }: QueueEntryDetails): string[] => [
+    String(sequence), id ?? '', ...shown.map(([, field]) => String(ties[field] ?? '')),
+    String(attempts), String(priority), ...isTaken ? [holder ?? '', seconds(age)] : [seconds(dueIn)],
     errors.at(-1)?.message ?? '', Buffer.from(value).toString()
   ]
   if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
@@ -94,8 +101,9 @@ export const peekItems: RecipeHandler = async (client, { positionals: [, name = 
 
 export const queueLength: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const counts = await client.queue(name).counts({ signal })
-  const { ready, taken, dead, delayed, paused } = counts
-  const more = `${delayed > 0 ? `, ${delayed} delayed` : ''}${paused ? ', paused' : ''}`
+  const { ready, taken, dead, delayed, blocked, paused } = counts
+  const behind = blocked === undefined ? '' : ` (${blocked} behind a key)`
+  const more = `${delayed > 0 ? `, ${delayed} delayed${behind}` : ''}${paused ? ', paused' : ''}`
   output.out(json ? toJson(counts) : `${ready} ready, ${taken} taken, ${dead} dead${more}`)
   return 0
 }
@@ -223,6 +231,8 @@ export const queueCommands = {
     summary: 'add an item to a queue (VALUE - reads standard input)',
     options: {
       id: { type: 'string', value: 'ID', help: 'id of the item: pushing the same id again adds nothing' },
+      'pending-id': { type: 'string', value: 'ID', help: 'pushing the same pending id again adds nothing until the item is taken' },
+      key: { type: 'string', value: 'KEY', help: 'items with the same key are handled one at a time, in the order of their pushes' },
       priority: { type: 'string', value: 'N', help: 'from 0 (default) to 255: items with a higher priority are taken first' },
       delay: { type: 'string', value: 'MS', help: 'the item is not taken for this long' },
       at: { type: 'string', value: 'TIME', help: 'or not before this time, such as 2030-01-01T09:30:00+02:00' },

@@ -114,13 +114,16 @@ function drawList (app, open, page) {
 }
 
 function drawItem (app, name, item) {
-  const { sequence, id, attempts, priority, dueIn, holder, age, errors } = item
+  const { sequence, id, attempts, priority, key, pendingId, behind, dueIn, holder, age, errors } = item
   const value = item.value ?? `base64:${item.valueBase64}`
   const earlier = errors.slice(0, -1).reverse()
   return el('li', { 'data-key': sequence },
     el('div', { class: 'facts' },
       el('strong', null, `#${sequence}`),
       id !== undefined && el('span', { class: 'note' }, id),
+      pendingId !== undefined && el('span', { class: 'note' }, `pending id ${pendingId}`),
+      key !== undefined && el('span', { class: 'note' }, `key ${key}`),
+      behind !== undefined && el('span', { class: 'pill warn' }, `behind #${behind}`),
       priority > 0 && el('span', { class: 'pill' }, `priority ${priority}`),
       attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
       dueIn !== undefined && el('span', { class: 'pill warn' }, `due in ${duration(dueIn)}`),

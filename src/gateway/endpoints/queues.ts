@@ -17,7 +17,8 @@ const tag = 'Queues'
 const state = z.enum(['ready', 'delayed', 'taken', 'dead'])
 const counts = z.object({
   ready: z.int(),
-  delayed: z.int().describe('Items that wait for their time or for their next attempt'),
+  delayed: z.int().describe('Items that wait for their time, their next attempt or their key'),
+  blocked: z.int().optional().describe('Those delayed items that wait behind another item with their key. Missing if there are none'),
   taken: z.int(),
   dead: z.int().describe('Items that failed too often'),
   paused: z.boolean()
@@ -47,6 +48,9 @@ const errors = z.array(failure).describe('The last failures, oldest first')
 const details = item.extend({
   state,
   priority: z.int(),
+  key: z.string().optional(),
+  pendingId: z.string().optional(),
+  behind: z.int().optional().describe('Sequence of the item with the same key that a delayed item waits for'),
   errors,
   dueIn: z.number().optional().describe('Time in ms until a delayed item is ready'),
   holder: z.string().optional().describe('Name of the consumer that holds a taken item'),
@@ -61,8 +65,8 @@ const toFailureJson = ({ time, ...rest }: QueueFailure): z.output<typeof failure
   return { ...rest, time: time === undefined ? undefined : new Date(time).toISOString() }
 }
 const toDetailsJson = (entry: QueueEntryDetails): z.output<typeof details> => {
-  const { state, priority, dueIn, holder, age } = entry
-  return { ...toItemJson(entry), state, priority, errors: entry.errors.map(toFailureJson), dueIn, holder, age }
+  const { state, priority, key, pendingId, behind, dueIn, holder, age } = entry
+  return { ...toItemJson(entry), state, priority, key, pendingId, behind, errors: entry.errors.map(toFailureJson), dueIn, holder, age }
 }
 
 /** Returns the queue that a call changes. Throws NotAuthorizedError if the caller may not change it. */
@@ -73,7 +77,7 @@ function queueToChange (call: NamespaceCall): Queue {
 }
 
 /** Number of JSON values in the largest item of a batch. */
-const VALUES_PER_ITEM = 6
+const VALUES_PER_ITEM = 8
 
 const deleted = z.object({ deleted: z.int().describe('Number of items') })
 const settled = {

@@ -1,5 +1,6 @@
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeHolder } from '../../machine/kv/rules/queue-holder.js'
+import { decodeLink } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { readFailure } from './queue-failures.js'
@@ -17,7 +18,7 @@ export interface PeekOptions extends AbortOptions {
   after?: number | undefined
 }
 
-/** Where an item is: waiting to be taken, waiting for its time, held by a consumer, or among the dead letters. */
+/** Where an item is: waiting to be taken, waiting for its time or its key, held by a consumer, or among the dead letters. */
 export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead'
 
 /** An item with everything that the group knows about it. */
@@ -26,7 +27,15 @@ export interface QueueEntryDetails extends QueueEntry {
   readonly priority: number
   /** The last failures, the oldest first. */
   readonly errors: readonly QueueFailure[]
-  /** Time in ms until a delayed item is ready. It is an estimate, by the time of day of this machine and of the leader. */
+  readonly key?: string | undefined
+  /** Missing once the item was taken. */
+  readonly pendingId?: string | undefined
+  /** Sequence of the item with the same key that this delayed item waits for. */
+  readonly behind?: number | undefined
+  /**
+   * Time in ms until a delayed item is ready. It is an estimate, by the time of day of this machine and of the leader. Undefined if the
+   * item waits only for its key.
+   */
   readonly dueIn: number | undefined
   /** Name of the consumer that holds a taken item: its `worker`, or its peer id. Missing if it was taken without command set 6. */
   readonly holder?: string | undefined
@@ -82,11 +91,23 @@ export async function withDetails (
   const holders = new Map(await Promise.all(leases.map(async lease => [lease, await readHolder(context, keys, lease, signal)] as const)))
   return await Promise.all(rows.map(async row => {
     const entry = toEntry(row)
-    const { priority, failures, dueWall } = decodeNotes(await context.kv.get(keys.notes(entry.sequence), { signal }))
+    const [notes, ties] = await Promise.all([
+      context.kv.get(keys.notes(entry.sequence), { signal }), readLink(context, keys, entry.sequence, signal)
+    ])
+    const { priority, failures, dueWall } = decodeNotes(notes)
     const progress = state === 'taken' ? readProgress(await context.kv.get(keys.progress(entry.sequence), { signal })) : {}
-    const dueIn = state === 'delayed' ? Math.max(0, dueWall - context.clock.wall()) : undefined
-    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...holders.get(row.lease), ...progress }
+    const waitsForTime = state === 'delayed' && (ties.behind === undefined || dueWall > 0)
+    const dueIn = waitsForTime ? Math.max(0, dueWall - context.clock.wall()) : undefined
+    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...ties, ...holders.get(row.lease), ...progress }
   }))
+}
+
+async function readLink (
+  { kv }: RecipeContext, keys: QueueKeys, sequence: number, signal: AbortSignal | undefined
+): Promise<Pick<QueueEntryDetails, 'key' | 'pendingId' | 'behind'>> {
+  const link = decodeLink(await kv.get(keys.link(sequence), { signal }))
+  if (link === undefined) return {}
+  return { key: idText(link.key), pendingId: idText(link.pendingId), behind: link.before === 0 ? undefined : link.before }
 }
 
 function readProgress (stored: Uint8Array | undefined): Pick<QueueEntryDetails, 'progress'> {

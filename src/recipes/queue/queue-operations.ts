@@ -8,7 +8,7 @@ import type { Clock } from '../../base/async/clock.js'
 import type { QueueOp } from '../../machine/kv/commands/kv-types.js'
 import type { ItemOptions, QueueOperation } from '../key-value.js'
 
-export const ITEM_OPTIONS = ['id', 'priority', 'delay', 'at']
+export const ITEM_OPTIONS = ['id', 'pendingId', 'key', 'priority', 'delay', 'at']
 
 /** Checks an operation of a transaction on a queue, and returns it as it is in the log. `what` names it in error messages. */
 export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 'wall'>): QueueOp {
@@ -29,11 +29,13 @@ export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 
 
 /** Checks the options of a new item. */
 export function checkItemOptions (
-  { id, priority = 0, delay, at }: ItemOptions, clock: Pick<Clock, 'wall'>
-): { id?: Uint8Array, priority: number, delay: number, at?: number } {
+  { id, pendingId, key, priority = 0, delay, at }: ItemOptions, clock: Pick<Clock, 'wall'>
+): { id?: Uint8Array, pendingId?: Uint8Array, key?: Uint8Array, priority: number, delay: number, at?: number } {
   if (delay !== undefined && at !== undefined) throw new InvalidArgumentError('An item has both delay and at: give only one of them')
   return {
     ...(id === undefined ? {} : { id: encodeText(id, MAX_QUEUE_ID, 'The id') }),
+    ...(pendingId === undefined ? {} : { pendingId: encodeText(pendingId, MAX_QUEUE_ID, 'The pending id') }),
+    ...(key === undefined ? {} : { key: encodeText(key, MAX_QUEUE_ID, 'The key of an item') }),
     priority: checkInteger(priority, 0, MAX_QUEUE_PRIORITY, 'priority'),
     delay: checkDelay(delay, 0, 'delay'),
     ...(at === undefined ? {} : { at: checkDate(at, clock) })

@@ -2,6 +2,7 @@ import { ITEM_TABLES } from '../../machine/kv/commands/queue-codec.js'
 import { CONSUMER_LIMITS, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
 import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
+import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-rows.js'
 import {
   decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys
 } from '../../machine/kv/rules/queue-rows.js'
@@ -51,7 +52,7 @@ export interface PushOptions extends ItemOptions, WriteOptions {}
 /** An item for `pushMany`. */
 export interface NewItem extends ItemOptions { value: Value }
 
-/** Result of a push. `fresh` is false if the id was known, and `sequence` is then that of the earlier push. */
+/** Result of a push. `fresh` is false if the id was known or the pending id was in use, and `sequence` is then that of the earlier push. */
 export interface Pushed { readonly sequence: number, readonly fresh: boolean }
 
 /** Numbers of items: waiting to be taken, held by consumers, and dead letters. */
@@ -60,6 +61,8 @@ export interface QueueLength { readonly ready: number, readonly taken: number, r
 /** Numbers of items in each state, and whether the queue is paused. */
 export interface QueueCounts extends QueueLength {
   readonly delayed: number
+  /** Number of those delayed items that wait behind another item with their key. Missing if there are none. */
+  readonly blocked?: number
   readonly paused: boolean
   /** Number of finished items. Missing if the queue keeps none. */
   readonly done?: number
@@ -185,12 +188,13 @@ export class Queue {
   async push (value: Value, options: PushOptions = {}): Promise<Pushed> {
     checkOptions(options, [...ITEM_OPTIONS, ...WRITE], 'the options of push')
     const write = { signal: options.signal, forward: options.forward }
-    const { priority, delay, at, ...id } = checkItemOptions(options, this.#context.clock)
+    const { priority, delay, at, ...names } = checkItemOptions(options, this.#context.clock)
     const bytes = toBytes(value, 'The value')
-    if (priority + delay > 0 || at !== undefined) {
-      return (await this.pushMany([{ id: options.id, priority, ...at === undefined ? { delay } : { at }, value: bytes }], write))[0]
+    if (priority + delay > 0 || at !== undefined || hasTies(names)) {
+      const { id, pendingId, key } = options
+      return (await this.pushMany([{ id, pendingId, key, priority, ...at === undefined ? { delay } : { at }, value: bytes }], write))[0]
     }
-    const { sequence, fresh } = await this.#run('pushed', { type: 'queue-push', queue: this.name, ...id, value: bytes }, write)
+    const { sequence, fresh } = await this.#run('pushed', { type: 'queue-push', queue: this.name, ...names, value: bytes }, write)
     return { sequence, fresh }
   }
 
@@ -276,13 +280,14 @@ export class Queue {
   /** Returns the numbers of items in all states. */
   async counts (options?: AbortOptions): Promise<QueueCounts> {
     checkOptions(options, ['signal'], 'the options of counts')
-    const { counters, extras, limits, finishedCounters } = this.#keys
-    const wanted = [counters, extras, limits, finishedCounters, this.#keys.keep]
+    const { counters, extras, limits, finishedCounters, linkCounts } = this.#keys
+    const wanted = [counters, extras, limits, finishedCounters, this.#keys.keep, linkCounts]
     const values = await Promise.all(wanted.map(async key => await this.#context.kv.get(key, options)))
     const { ready, taken, dead } = decodeCounters(values[0])
     const { first, next } = decodeFinishedCounters(values[3])
     const done = next > first || keepsItems(decodeKeep(values[4]) ?? QUEUE_KEEP.defaults) ? { done: next - first } : {}
-    return { ready, delayed: decodeExtras(values[1]).delayed, taken, dead, paused: decodeLimits(values[2]).paused === 1, ...done }
+    const [{ delayed }, { paused }, { blocked }] = [decodeExtras(values[1]), decodeLimits(values[2]), decodeLinkCounts(values[5])]
+    return { ready, delayed, ...blocked === 0 ? {} : { blocked }, taken, dead, paused: paused === 1, ...done }
   }
 
   async length (options?: AbortOptions): Promise<QueueLength> {

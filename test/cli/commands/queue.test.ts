@@ -202,3 +202,13 @@ describe('dead letters', () => {
     expect(await world.run(client.queue('q').length())).toEqual({ ready: 0, taken: 0, dead: 1 })
   })
 })
+
+describe('queue push with a key or a pending id', () => {
+  it('shows what an item waits for', async () => {
+    await run(pushItem, 'push', 'a', '--key', 'k')
+    await run(pushItem, 'push', 'b', '--key', 'k', '--pending-id', 'p')
+    expect((await run(pushItem, 'push', 'c', '--pending-id', 'p')).lines).toEqual(['item 2, which was there before'])
+    expect((await run(queueLength, 'length')).lines).toEqual(['1 ready, 0 taken, 0 dead, 1 delayed (1 behind a key)'])
+    expect((await run(listItems, 'list', 'delayed')).lines.join('\n')).toMatch(/PENDING ID +KEY +BEHIND.*\n2 +p +k +1 /)
+  })
+})

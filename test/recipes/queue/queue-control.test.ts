@@ -22,6 +22,70 @@ function start (handler: (item: QueueItem) => unknown, options: ConsumeOptions =
   client.queue('q').consume(handler, options).catch((error: Error) => { expect(error.name).toBe('ClosedError') })
 }
 
+describe('items with a key', () => {
+  it('wait for the retries of the item before them, while other keys go on', async () => {
+    await world.run(q.pushMany([{ value: 'a1', key: 'a' }, { value: 'a2', key: 'a', priority: 9 }, { value: 'b1', key: 'b' }]))
+    await world.run(q.push('b2', { key: 'b' }))
+    expect(await world.run(q.counts())).toEqual({ ...EMPTY, ready: 2, delayed: 2, blocked: 2 })
+    expect(await world.run(q.list('delayed'))).toMatchObject([{ key: 'a', behind: 1, dueIn: undefined }, { key: 'b', behind: 3 }])
+    const done: string[] = []
+    start(item => {
+      if (text(item) === 'a1' && item.attempts < 3) throw new Error('not yet')
+      done.push(text(item))
+    }, { concurrency: 4, retry: { delay: '1s' }, onError: () => {} })
+    await world.until(() => done.length === 4)
+    expect(done).toEqual(['b1', 'b2', 'a1', 'a2'])
+  })
+
+  it('go on behind a dead letter, which comes last when it is retried', async () => {
+    await world.run(q.pushMany(['1', '2', '3'].map(value => ({ value, key: 'k' }))))
+    await world.run((await world.run(q.pop()))[0].fail('no', { final: true }))
+    expect(await world.run(q.list('dead'))).toMatchObject([{ key: 'k' }])
+    await world.run(q.deadLetters.redrive())
+    const done: string[] = []
+    start(item => done.push(text(item)), { concurrency: 4 })
+    await world.until(() => done.length === 3)
+    expect(done).toEqual(['2', '3', '1'])
+  })
+
+  it('can be looked up and waited for while they are blocked', async () => {
+    await world.run(q.configure({ keep: { count: 10 } }))
+    const [, { sequence }] = await world.run(q.pushMany(['1', '2'].map(value => ({ value, key: 'k' }))))
+    expect(await world.run(q.get(sequence))).toMatchObject({ state: 'delayed', key: 'k', behind: 1 })
+    const result = q.result(sequence)
+    start(item => `after ${text(item)}`)
+    expect(Buffer.from(await world.run(result) ?? []).toString()).toBe('after 2')
+  })
+
+  it('can be removed by their ids, purged and deleted', async () => {
+    const fill = async (): Promise<unknown> => await world.run(q.pushMany(['1', '2', '3'].map(value => ({ value, key: 'k' }))))
+    await fill()
+    await world.run(q.push('4', { key: 'k', id: 'four' }))
+    expect([await world.run(q.remove('four')), await world.run(q.purge())]).toEqual([true, 3])
+    await fill()
+    await world.run(q.pop())
+    expect(await world.run(q.delete())).toBe(3)
+    expect(await world.run(q.counts())).toEqual(EMPTY)
+  })
+
+  it.each([{ key: '' }, { key: 7 }, { key: 'k'.repeat(256) }, { pendingId: '' }, { pendingId: null }])('refuse %j', async options => {
+    await expect(q.push('x', options as never)).rejects.toThrow(/The key of an item|The pending id/)
+  })
+})
+
+describe('a pending id', () => {
+  it('is free again once its item is taken or removed', async () => {
+    const push = async (): Promise<unknown> => await world.run(q.push('x', { pendingId: 'page' }))
+    expect([await push(), await push()]).toEqual([{ sequence: 1, fresh: true }, { sequence: 1, fresh: false }])
+    const [item] = await world.run(q.pop())
+    expect(await push()).toEqual({ sequence: 2, fresh: true })
+    await world.run(item.ack())
+    expect(await push()).toEqual({ sequence: 2, fresh: false })
+    await world.run(q.remove(2))
+    expect(await push()).toEqual({ sequence: 3, fresh: true })
+  })
+})
+
 describe('pushes', () => {
   it('add many items or none', async () => {
     await world.run(q.configure({ maxLength: 3 }))
