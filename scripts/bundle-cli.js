@@ -1,6 +1,6 @@
 // Bundles the command line into dist/src/cli/main.js and chunks beside it, in place of what the compiler wrote there. Node then loads a few
 // files and not eight hundred, which takes a quarter of the CPU time.
-import { readdirSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { build } from 'rolldown'
 
@@ -17,6 +17,10 @@ await build({
   // effect.
   treeshake: { moduleSideEffects: id => id.endsWith('/src/base/polyfill.ts') },
   plugins: [{
+    name: 'embedded-files',
+    // The package lacks the sources of the dashboard. scripts/embed-files.js has put them into this module.
+    load: { filter: { id: /[\\/]gateway[\\/]package-files\.ts$/ }, handler: () => readFileSync('dist/src/gateway/package-files.js', 'utf8') }
+  }, {
     name: 'keep-urls',
     // A module that reads a file beside it must still find it from here.
     transform: {
@@ -27,5 +31,5 @@ await build({
       }
     }
   }],
-  output: { dir: output, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'chunk-[name]-[hash].js' }
+  output: { dir: output, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'chunk-[name]-[hash].js', comments: { jsdoc: false, annotation: false } }
 })

@@ -10,7 +10,6 @@ import { checkFollow, checkKeep, checkStates } from './migration/checks.js'
 import { openDatabase } from './migration/database.js'
 import { clearWaiting, oldDirectoryOf, switchFormat } from './migration/directory.js'
 import { foundSuccessor } from './migration/found.js'
-import { resolveMigrateOptions, resolveReportOptions } from './migration/options.js'
 import { readStates, setState, waitingOf } from './migration/states.js'
 import { checkDataDirectory } from './node-identity.js'
 import type { Database } from './migration/database.js'
@@ -42,6 +41,8 @@ export interface Migrated {
  * @throws NotFoundError if the directory never had format 1; StoreInUseError if the node is running
  */
 export async function migrationReport (options: MigrationReportOptions): Promise<MigrationReport> {
+  // Loaded on use, because it needs zod, which is slow to load.
+  const { resolveReportOptions } = await import('./migration/options.js')
   const request = resolveReportOptions(options)
   await checkDataDirectory(request.dataDir)
   await using database = await openDatabase(request.dataDir)
@@ -75,6 +76,7 @@ export async function migrationReport (options: MigrationReportOptions): Promise
  * namespace; EncryptionKeyError if a key is missing; StoreCorruptError if the data is damaged; StoreInUseError if the node is running
  */
 export async function migrateNode (options: MigrateOptions): Promise<Migrated> {
+  const { resolveMigrateOptions } = await import('./migration/options.js')
   const request = resolveMigrateOptions(options)
   const { dataDir } = request
   await checkDataDirectory(dataDir)

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -6,6 +6,9 @@ import { root } from './program.js'
 
 /** Files that npm always includes in the package, whatever `files` says. */
 const ALWAYS_PACKED = ['README.md', 'package.json']
+
+/** scripts/select-sources.js packs only the single files of `src` that pages link to. */
+const isSourceFolder = (path: string): boolean => /^src(\/|$)/.test(path) && statSync(root + path).isDirectory()
 
 async function pages (): Promise<string[]> {
   const folders = await Promise.all(['docs', 'examples'].map(async folder => {
@@ -47,6 +50,7 @@ describe('links between pages of the documentation', () => {
         const target = path === '' ? page : relative(root, join(root, dirname(page), path))
         if (!existsSync(root + target)) broken.push(`${page}: ${link} does not exist`)
         else if (!isPacked(target)) broken.push(`${page}: ${link} is not in the npm package (see "files" in package.json)`)
+        else if (isSourceFolder(target)) broken.push(`${page}: ${link} is a folder of sources, which the npm package lacks: link to a file`)
         else if (anchor !== undefined && anchorsOf.get(target)?.has(anchor) !== true) broken.push(`${page}: ${link} names no heading`)
       }
     }

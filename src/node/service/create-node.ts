@@ -1,6 +1,5 @@
 import { isPrivateKey } from '@libp2p/interface'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
-import { mdns } from '@libp2p/mdns'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
 import { raceSignal } from 'race-signal'
@@ -92,6 +91,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   }
   checkPrivateKey(options.privateKey)
   checkDiskReserve(options.diskReserve)
+  const peerDiscovery = useMdns ? [(await import('@libp2p/mdns')).mdns()] : undefined
   options.signal?.throwIfAborted()
 
   let node: RaftNode | undefined
@@ -103,7 +103,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
-    const parts = { options, store, privateKey, listen, announce, useMdns, patchLibp2p, relay, entryPoints, loggerOf }
+    const parts = { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf }
     libp2p = await createLibp2p<Services>(libp2pOptions(parts))
     node = new RaftNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
@@ -120,7 +120,7 @@ interface Parts {
   privateKey?: PrivateKey
   listen: string[]
   announce: string[]
-  useMdns: boolean
+  peerDiscovery: Libp2pOptions['peerDiscovery']
   patchLibp2p: boolean
   relay: ResolvedRelayOptions | undefined
   entryPoints: () => EntryPoint[]
@@ -128,7 +128,7 @@ interface Parts {
 }
 
 function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
-  const { options, store, privateKey, listen, announce, useMdns, patchLibp2p, relay, entryPoints, loggerOf } = parts
+  const { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf } = parts
   const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = options.libp2p ?? {}
   let raft: Raft | undefined
@@ -179,7 +179,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
     connectionEncrypters: [patches.noise()],
     // Heartbeats wait behind a window of data, and a paused stream is reset at 4 MiB. The patch widens windows over long distances.
     streamMuxers: [patches.yamux({ streamOptions: { maxStreamWindowSize: 1 << 20 } })],
-    ...(useMdns ? { peerDiscovery: [mdns()] } : {}),
+    ...(peerDiscovery === undefined ? {} : { peerDiscovery }),
     ...own,
     addresses: {
       listen,

@@ -1,4 +1,3 @@
-import { loadOrCreateSelfKey } from '@libp2p/config'
 import { RaftMeshError } from '../../errors.js'
 import { damagedDirectory, describe } from '../directory/disk-errors.js'
 import type { NodeStore } from './node-store.js'
@@ -10,6 +9,8 @@ import type { PrivateKey } from '@libp2p/interface'
  * @throws StoreCorruptError if it cannot be decoded. libp2p stores it with an authentication tag, so no changed key is accepted
  */
 export async function loadNodeKey (store: NodeStore): Promise<PrivateKey> {
+  // Loaded on use, because only a node with a data directory needs the keychain and its ASN.1 parser.
+  const { loadOrCreateSelfKey } = await import('@libp2p/config')
   try {
     return await loadOrCreateSelfKey(store.datastore)
   } catch (error) {

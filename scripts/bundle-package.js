@@ -1,0 +1,72 @@
+// Turns the compiled files in dist/src into the package: the entry points, a few chunks that they share, and the declarations that they
+// refer to. Node spends more time on finding and linking seven hundred files than on running them.
+//
+// Only the package is built in this way. Tests and benchmarks import single compiled files, and would get a second copy of each class.
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
+import { rolldown } from 'rolldown'
+
+const OUTPUT = resolve('dist/src')
+const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
+const entries = Object.values(exports).filter(target => typeof target === 'object')
+
+/** Bundles all entry points in one run, so that each module is in exactly one chunk. */
+async function bundleEntries () {
+  const bundle = await rolldown({
+    input: Object.fromEntries(entries.map(entry => [relative(OUTPUT, entry.default).replace(/\.js$/, ''), entry.default])),
+    platform: 'node',
+    // Programs share classes and state with the dependencies, such as libp2p's errors and prom-client's registry.
+    external: id => !id.startsWith('.') && !isAbsolute(id),
+    plugins: [{
+      name: 'refuse-urls',
+      transform: {
+        filter: { id: /[\\/]dist[\\/]src[\\/]/, code: /import\.meta\.(url|dirname|filename)/ },
+        handler (_code, id) { this.error(`${id} looks for a file beside it, but moves into a chunk. Embed the file in scripts/embed-files.js`) }
+      }
+    }]
+  })
+  const { output } = await bundle.generate({
+    format: 'esm',
+    chunkFileNames: 'chunk-[name]-[hash].js',
+    // Errors take their `name` from their class.
+    keepNames: true,
+    minifyInternalExports: false,
+    comments: { jsdoc: false },
+    // The imports of a chunk run before its code. In a chunk of its own, the polyfill runs before libp2p.
+    codeSplitting: { groups: [{ name: 'polyfill', test: /[\\/]base[\\/]polyfill\.js$/ }] }
+  })
+  await bundle.close()
+  return output
+}
+
+/** Returns the declaration files that the entry points refer to, directly or through others. */
+function usedDeclarations () {
+  const used = new Set(entries.map(entry => resolve(entry.types)))
+  for (const file of used) {
+    const code = readFileSync(file, 'utf8').replaceAll(/^\s*\/\*\*[^]*?\*\//mg, '')
+    for (const [, path] of code.matchAll(/(?:from |import |import\()['"](\.[^'"]*)\.js['"]/g)) used.add(resolve(dirname(file), `${path}.d.ts`))
+  }
+  return used
+}
+
+/** Returns the files that scripts/bundle-cli.js has written. */
+function commandLine () {
+  const main = resolve(bin.raftmesh)
+  return [main, ...readdirSync(dirname(main)).filter(name => name.startsWith('chunk-')).map(name => join(dirname(main), name))]
+}
+
+function removeAllBut (kept, folder) {
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    const path = join(folder, entry.name)
+    if (entry.isDirectory()) removeAllBut(kept, path)
+    else if (!kept.has(path)) rmSync(path)
+  }
+  if (readdirSync(folder).length === 0) rmdirSync(folder)
+}
+
+const chunks = await bundleEntries()
+removeAllBut(new Set([...usedDeclarations(), ...commandLine()]), OUTPUT)
+for (const { fileName, code } of chunks) {
+  mkdirSync(dirname(join(OUTPUT, fileName)), { recursive: true })
+  writeFileSync(join(OUTPUT, fileName), code)
+}
