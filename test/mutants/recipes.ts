@@ -107,8 +107,7 @@ export const recipes = [
       bug: 'A deposed leader stamps a write that it had held back, and takes the term of the new leader for its own',
       find: "if (role !== 'leader' || term !== this.#leading?.term)",
       replace: 'if (role === undefined)',
-      caughtBy: 'nodes',
-      seeds: 600
+      caughtBy: 'test/node/leader/clock-keeper.test.ts'
     }
   ]),
   ...inFile('src/node/leader/lease-keeper.ts', [
