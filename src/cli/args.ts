@@ -11,6 +11,7 @@ import { idCommands } from './commands/id.js'
 import { importCommands } from './commands/import.js'
 import { keygenCommands } from './commands/keygen.js'
 import { kvCommands } from './commands/kv.js'
+import { lockListCommands, queueListCommands } from './commands/listings.js'
 import { lockCommands } from './commands/lock.js'
 import { destroyCommands } from './commands/destroy.js'
 import { membershipCommands } from './commands/membership.js'
@@ -40,8 +41,10 @@ export const commands = {
   ...kvCommands,
   ...electionCommands,
   ...lockCommands,
+  ...lockListCommands,
   ...cronCommands,
   ...queueCommands,
+  ...queueListCommands,
   ...watchCommands,
   ...memberListCommands,
   ...membershipCommands,

@@ -47,14 +47,15 @@ const scripts: Readonly<Record<string, Script>> = {
 function cases (commands: Commands): Array<[string, string]> {
   const names = Object.keys(commands)
   const groups = [...new Set(names.filter(name => name.includes(' ')).map(name => name.split(' ')[0] as string))]
+  const flagsOf = (name: string): string[] => Object.keys(commands[name]?.options ?? {}).map(option => `--${option}`)
   return [
     ['""', [...new Set(names.map(name => name.split(' ')[0]))].join(' ')],
     ...groups.map((group): [string, string] => {
-      return [`"${group}"`, names.filter(name => name.startsWith(`${group} `)).map(name => name.slice(group.length + 1)).join(' ')]
+      const subcommands = names.filter(name => name.startsWith(`${group} `)).map(name => name.slice(group.length + 1))
+      // A group may be a command too, as `lock` is.
+      return [`"${group}"`, [...subcommands, ...flagsOf(group)].join(' ')]
     }),
-    ...Object.entries(commands).map(([name, { options }]): [string, string] => {
-      return [`"${name}"*`, Object.keys(options).map(option => `--${option}`).join(' ')]
-    })
+    ...names.toSorted((a, b) => b.length - a.length).map((name): [string, string] => [`"${name}"*`, flagsOf(name).join(' ')])
   ]
 }
 

@@ -1,16 +1,16 @@
 import { z } from 'zod'
-import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
+import { LeaseNotFoundError } from '../../errors.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { HttpError } from '../http-errors.js'
-import { listNames } from '../names.js'
 import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
+import { listNames } from '../../recipes/shared/list-names.js'
+import { lockState } from '../../recipes/lock/lock-state.js'
 import { numberOfKey, ownPrefix } from '../../recipes/shared/names.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Lock } from '../../recipes/lock/lock.js'
-import type { Client, Row } from '../../api/api.js'
 
 const tag = 'Locks and leases'
 
@@ -19,28 +19,6 @@ const ttl = durationSchema().prefault(10_000).describe('How long to hold without
 
 /** Maximum number of waiters that one response names. */
 const MAX_NAMED = 100
-
-/** Returns who holds a lock and how many wait for it. The oldest key holds it. With `named`, it names the holder and that many waiters. */
-async function lockState (client: Client, name: string, signal: AbortSignal, named?: number): Promise<z.output<typeof state>> {
-  const rows: Row[] = []
-  for await (const row of client.rows({ prefix: ownPrefix('lock', name), keysOnly: true, signal })) rows.push(row)
-  const first = rows.sort((a, b) => a.createRevision - b.createRevision).slice(0, 1 + (named ?? 0))
-  const [holder, ...waiters] = await Promise.all(first.map(async ({ lease, createRevision: token }) => {
-    return { lease, token, ...(named === undefined || lease === 0 ? {} : await aboutLease(client, lease, signal)) }
-  }))
-  return { name, holder, waiting: Math.max(0, rows.length - 1), ...(named === undefined ? {} : { waiters }) }
-}
-
-async function aboutLease (client: Client, lease: number, signal: AbortSignal): Promise<{ by?: string, remaining?: number }> {
-  try {
-    const { holder, remaining } = await client.leases.timeToLive(lease, { signal })
-    return { by: holder, remaining: Math.floor(remaining) }
-  } catch (error) {
-    // The lease has ended since the line was read, or has other keys that the caller may not read.
-    if (error instanceof LeaseNotFoundError || error instanceof NotAuthorizedError) return {}
-    throw error
-  }
-}
 
 /** Renews the lease of a lock that was just acquired, and returns its id. */
 async function handOver (call: NamespaceCall, lock: Lock): Promise<number> {
@@ -77,7 +55,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     summary: 'List locks that are held',
     answers: { 200: { description: 'At most 200 locks', body: z.object({ locks: z.array(state) }) } },
     handle: async ({ client, signal }) => {
-      const names = await listNames(client, 'lock', signal)
+      const names = await listNames(client, 'lock', { consistency: 'stale', signal })
       return { locks: await Promise.all(names.map(async name => await lockState(client, name, signal))) }
     }
   }),

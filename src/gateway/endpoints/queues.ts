@@ -3,7 +3,7 @@ import { InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { BODY_SHAPE } from '../body.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { listNames } from '../names.js'
+import { listNames } from '../../recipes/shared/list-names.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
 import { bytesSchema, durationSchema, listOf, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
@@ -93,8 +93,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     summary: 'List queues with the numbers of their items',
     answers: { 200: { description: 'At most 200 queues', body: z.object({ queues: z.array(counts.extend({ name: z.string() })) }) } },
     handle: async ({ client, signal }) => {
-      // The keys of a queue have a slash after its name.
-      const names = (await listNames(client, 'queue', signal)).map(name => name.replace(/\/$/, ''))
+      const names = await listNames(client, 'queue', { consistency: 'stale', signal })
       return { queues: await Promise.all(names.map(async name => ({ name, ...await client.queue(name).counts({ signal }) }))) }
     }
   }),

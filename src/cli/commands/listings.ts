@@ -1,0 +1,82 @@
+import { TaskLimit } from '../../base/async/task-limit.js'
+import { NotAuthorizedError } from '../../errors.js'
+import { lockState } from '../../recipes/lock/lock-state.js'
+import { listNames, NAMES_PER_PAGE } from '../../recipes/shared/list-names.js'
+import { printLines, table, toJson } from '../output.js'
+import { reach } from '../shared-options.js'
+import { UsageError } from '../usage-error.js'
+import { withClient } from '../with-client.js'
+import type { KeyValue } from '../../recipes/key-value.js'
+import type { Recipes } from '../../recipes/recipes.js'
+import type { Command, Parsed } from '../command.js'
+import type { Output } from '../output.js'
+
+interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
+type Client = KeyValue & Pick<Recipes, 'queue'>
+
+/** Describes the list of one kind of recipe. `read` returns undefined for a name that is no longer in use. */
+interface Listing<Entry> {
+  readonly kind: 'queue' | 'lock'
+  readonly heads: readonly string[]
+  readonly read: (client: Client, name: string, signal: AbortSignal) => Promise<Entry | undefined>
+  readonly cells: (entry: Entry) => Array<string | number>
+}
+
+const MAX_LIMIT = 10_000
+/** Number of names whose state is read at the same time. */
+const AT_ONCE = 16
+
+/** Makes a command that prints one page of a list. */
+const listing = <Entry> ({ kind, heads, read, cells }: Listing<Entry>) => async (
+  client: Client, parsed: Parsed, { signal, output, json }: Context
+): Promise<number> => {
+  const limit = parsed.number('limit') ?? NAMES_PER_PAGE
+  if (!Number.isInteger(limit) || limit > MAX_LIMIT) {
+    throw new UsageError(`--limit must be a whole number up to ${MAX_LIMIT}, got ${limit}`, parsed.command)
+  }
+  // The additional name shows whether there is another page.
+  const names = await listNames(client, kind, { after: parsed.text('after'), limit: limit + 1, signal }).catch((cause: unknown) => {
+    if (!(cause instanceof NotAuthorizedError)) throw cause
+    throw new NotAuthorizedError(`${cause.message}. A list of ${kind}s needs the right to read all of them`, { cause })
+  })
+  const next = names.length > limit ? names[limit - 1] : undefined
+  const turns = new TaskLimit(AT_ONCE)
+  const found = await Promise.all(names.slice(0, limit).map(async name => await turns.run(async () => await read(client, name, signal))))
+  const entries = found.filter(entry => entry !== undefined)
+  if (json) output.out(toJson({ [`${kind}s`]: entries, next }))
+  else if (entries.length > 0) printLines(output, table([heads, ...entries.map(entry => cells(entry).map(String))]))
+  if (!json && next !== undefined) output.err(`There are more ${kind}s: go on with --after=${toJson(next)}`)
+  return 0
+}
+
+export const listQueues = listing({
+  kind: 'queue',
+  heads: ['NAME', 'READY', 'DELAYED', 'TAKEN', 'DEAD', 'STATE'],
+  read: async (client, name, signal) => ({ name, ...await client.queue(name).counts({ signal }) }),
+  cells: ({ name, ready, delayed, taken, dead, paused }) => [name, ready, delayed, taken, dead, paused ? 'paused' : 'active']
+})
+
+export const listLocks = listing({
+  kind: 'lock',
+  heads: ['NAME', 'HOLDER', 'TOKEN', 'LEASE', 'LEFT', 'WAITING'],
+  read: async (client, name, signal) => {
+    const { holder, waiting } = await lockState(client, name, signal, 0)
+    return holder === undefined ? undefined : { name, holder, waiting }
+  },
+  cells: ({ name, holder: { by = '', token, lease, remaining }, waiting }) =>
+    [name, by, token, lease, remaining === undefined ? '' : `${Math.ceil(remaining / 1_000)} s`, waiting]
+})
+
+const options = {
+  limit: { type: 'string', value: 'N', least: 1, help: `at most N names (default ${NAMES_PER_PAGE})` },
+  after: { type: 'string', value: 'NAME', help: 'only those after this name, which is the last one of the previous page' },
+  ...reach
+} as const
+
+export const queueListCommands = {
+  'queue ls': { positionals: ['NS'], summary: 'list queues with the numbers of their items', options, run: withClient(listQueues) }
+} as const satisfies Record<string, Command>
+
+export const lockListCommands = {
+  'lock ls': { positionals: ['NS'], summary: 'list the locks that are held, with their holders', options, run: withClient(listLocks) }
+} as const satisfies Record<string, Command>
