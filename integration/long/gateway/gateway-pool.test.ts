@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { createToken } from '../../../src/gateway/tokens.js'
 import { createNode, NotAuthorizedError } from '../../../src/index.js'
-import { hasBrowser, launchBrowser } from '../../support/browser.js'
+import { cutOffParts, hasBrowser, launchBrowser } from '../../support/browser.js'
 import { HttpCaller } from '../../support/http-caller.js'
 import type { HttpServer } from '../../../src/gateway/index.js'
 import type { Cluster, Pool, RaftNode } from '../../../src/index.js'
@@ -229,7 +229,7 @@ it.skipIf(!hasBrowser)('the dashboard shows the pool on a node without a namespa
   await page.getByRole('button', { name: 'Cancel drain' }).click()
   await pools[2].close()
   await page.getByRole('row', { name: 'anna 2 of 3 at risk' }).waitFor()
-  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375)
+  expect(await cutOffParts(page)).toEqual([])
   expect(errors).toEqual([])
   expect(await http.status('/ready', { at: OUTSIDE })).toBe(200)
 })

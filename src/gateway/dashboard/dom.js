@@ -55,6 +55,19 @@ function updateChildren (container, next) {
   while (container.childNodes.length > next.length) container.lastChild.remove()
 }
 
+/**
+ * Creates a table. On a phone, each row of a `stacked` table becomes a block, in which the cells show their headings. A heading that is
+ * an element is for screen readers only.
+ */
+export function drawTable (headings, rows, { stacked = false } = {}) {
+  for (const { cells } of stacked ? rows : []) {
+    headings.forEach((heading, i) => { if (i > 0 && typeof heading === 'string') cells[i].dataset.label = heading })
+  }
+  return el('div', { class: 'scroll' }, el('table', { class: stacked && 'stacked' },
+    el('thead', null, el('tr', null, headings.map(heading => el('th', null, heading)))),
+    el('tbody', null, rows)))
+}
+
 /** Asks the user before a change. Resolves with true if the user agrees. */
 export async function confirmed (title, text, action) {
   const dialog = document.getElementById('confirm')

@@ -1,5 +1,5 @@
 import { request } from './api.js'
-import { act, confirmed, el, say, svg } from './dom.js'
+import { act, confirmed, drawTable, el, say, svg } from './dom.js'
 import { bytes, colourOf, count, shortPeer } from './format.js'
 
 /** How many committed entries a member still lacks, as a bar: full means none. */
@@ -59,18 +59,16 @@ export function drawMembers (app) {
   const headings = ['Node', 'Address', 'Role', 'Entries', 'Log on disk', 'Data directory', 'Free space', ...(hasActions ? [el('span', { class: 'sr' }, 'Actions')] : [])]
   return el('section', { class: 'card' },
     el('h2', null, 'Members', el('span', { class: 'note' }, group.namespace)),
-    el('div', { class: 'scroll' }, el('table', null,
-      el('thead', null, el('tr', null, headings.map(name => el('th', null, name)))),
-      el('tbody', null, group.members.map(member => {
-        const role = roleOf(member, group.leader)
-        return el('tr', { 'data-key': member.peer },
-          el('td', { title: member.peer }, el('i', { class: `dot ${colourOf(member.peer, peers)}` }), shortPeer(member.peer)),
-          el('td', { class: 'note' }, member.address ?? '–'),
-          el('td', null, el('span', { class: `pill ${role === 'leader' ? 'lead' : role === 'no answer' ? 'bad' : ''}` }, role)),
-          el('td', { class: 'lag' }, drawLag(member)),
-          el('td', null, bytes(member.logBytes)),
-          el('td', null, bytes(member.disk?.directoryBytes)),
-          el('td', null, drawFreeSpace(member.disk)),
-          hasActions && drawActions(app, member))
-      })))))
+    drawTable(headings, group.members.map(member => {
+      const role = roleOf(member, group.leader)
+      return el('tr', { 'data-key': member.peer },
+        el('td', { title: member.peer }, el('i', { class: `dot ${colourOf(member.peer, peers)}` }), shortPeer(member.peer)),
+        el('td', { class: 'note' }, member.address ?? '–'),
+        el('td', null, el('span', { class: `pill ${role === 'leader' ? 'lead' : role === 'no answer' ? 'bad' : ''}` }, role)),
+        el('td', { class: 'lag' }, drawLag(member)),
+        el('td', null, bytes(member.logBytes)),
+        el('td', null, bytes(member.disk?.directoryBytes)),
+        el('td', null, drawFreeSpace(member.disk)),
+        hasActions && drawActions(app, member))
+    }), { stacked: true }))
 }

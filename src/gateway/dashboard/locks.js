@@ -1,5 +1,5 @@
 import { inPath, request } from './api.js'
-import { el } from './dom.js'
+import { drawTable, el } from './dom.js'
 import { count, duration, plural, shortPeer } from './format.js'
 import { refreshing } from './refresh.js'
 
@@ -36,9 +36,7 @@ function drawContender (contender, place) {
 function drawLock ({ name, holder, waiting, waiters }) {
   return el('section', { class: 'card lock', 'data-key': name },
     el('h2', null, name),
-    el('div', { class: 'scroll' }, el('table', null,
-      el('thead', null, el('tr', null, ['Turn', 'Who', 'Token', 'Lease left'].map(title => el('th', null, title)))),
-      el('tbody', null, [holder, ...waiters].map(drawContender)))),
+    drawTable(['Turn', 'Who', 'Token', 'Lease left'], [holder, ...waiters].map(drawContender)),
     waiting > waiters.length && el('p', { class: 'note' }, `and ${plural(waiting - waiters.length, 'more waiter')}`))
 }
 

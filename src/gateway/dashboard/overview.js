@@ -1,5 +1,5 @@
 import { drawBackups, isBehind } from './backups.js'
-import { el, svg } from './dom.js'
+import { drawTable, el, svg } from './dom.js'
 import { colourOf, count, duration, plural, shortNamespace, shortPeer, timeOfDay } from './format.js'
 import { drawMembers } from './group.js'
 import { drawMesh } from './mesh.js'
@@ -59,7 +59,7 @@ function drawFigures (group, samples, peers) {
       sparkline(rates)),
     el('div', { class: 'figure' },
       el('h3', null, 'Leader'),
-      el('p', { class: 'value' }, drawPeer(group.leader, peers)),
+      el('p', { class: 'value', title: group.leader && shortPeer(group.leader) }, drawPeer(group.leader, peers)),
       el('p', { class: 'note' }, `term ${count(group.term)}`)),
     el('div', { class: `figure ${spare === undefined || spare < 1 ? 'warn' : ''}` },
       el('h3', null, 'Voters that may fail'),
@@ -70,17 +70,15 @@ function drawFigures (group, samples, peers) {
 function drawNamespaces ({ namespaces, more, selected, select, peers }) {
   return el('section', { class: 'card' },
     el('h2', null, 'Namespaces'),
-    el('div', { class: 'scroll' }, el('table', null,
-      el('thead', null, el('tr', null, ['Name', 'State', 'Leader', 'Members', 'May fail'].map(name => el('th', null, name)))),
-      el('tbody', null, namespaces.map(group => {
-        const problem = problemOf(group)
-        return el('tr', { class: group.namespace === selected ? 'selected' : '', 'data-key': group.namespace },
-          el('td', null, el('button', { type: 'button', class: 'link', onclick: () => { select(group.namespace) } }, group.namespace)),
-          el('td', null, el('span', { class: `pill ${problem?.level ?? 'good'}` }, problem === undefined ? 'healthy' : problem.level === 'bad' ? 'broken' : 'at risk')),
-          el('td', null, drawPeer(group.leader, peers)),
-          el('td', null, String(group.members.length)),
-          el('td', null, group.faultTolerance === undefined ? '?' : String(group.faultTolerance)))
-      })))),
+    drawTable(['Name', 'State', 'Leader', 'Members', 'May fail'], namespaces.map(group => {
+      const problem = problemOf(group)
+      return el('tr', { class: group.namespace === selected ? 'selected' : '', 'data-key': group.namespace },
+        el('td', null, el('button', { type: 'button', class: 'link', onclick: () => { select(group.namespace) } }, group.namespace)),
+        el('td', null, el('span', { class: `pill ${problem?.level ?? 'good'}` }, problem === undefined ? 'healthy' : problem.level === 'bad' ? 'broken' : 'at risk')),
+        el('td', null, drawPeer(group.leader, peers)),
+        el('td', null, String(group.members.length)),
+        el('td', null, group.faultTolerance === undefined ? '?' : String(group.faultTolerance)))
+    }), { stacked: true }),
     more > 0 && el('p', { class: 'note' }, `${plural(more, 'more namespace')} not shown`))
 }
 

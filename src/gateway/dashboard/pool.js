@@ -1,5 +1,5 @@
 import { request } from './api.js'
-import { act, confirmed, el, say, svg } from './dom.js'
+import { act, confirmed, drawTable, el, say, svg } from './dom.js'
 import { bytes, count, labelsOf, plural } from './format.js'
 import { refreshing } from './refresh.js'
 
@@ -17,10 +17,6 @@ async function load (app) {
 }
 
 const refresh = refreshing(REFRESH_MS, load)
-
-const drawTable = (headings, rows) => el('div', { class: 'scroll' }, el('table', null,
-  el('thead', null, el('tr', null, headings.map(heading => el('th', null, heading)))),
-  el('tbody', null, rows)))
 
 const drawRest = (shown, all) => all > shown && el('p', { class: 'note' }, `and ${count(all - shown)} more`)
 
@@ -78,7 +74,7 @@ function drawNodes (app, { name, nodes, planner }, labelOf) {
           count(node.copies), node.failedCopies !== undefined && ` (${count(node.failedCopies)} failed)`),
         el('td', null, drawDisk(node)),
         hasActions && drawDrain(app, name, node, labelOf(node.peer)))
-    })))
+    }), { stacked: true }))
 }
 
 function drawLacking ({ lacking, lackingCount, replicas }) {

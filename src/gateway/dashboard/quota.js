@@ -1,4 +1,4 @@
-import { el, svg } from './dom.js'
+import { drawTable, el, svg } from './dom.js'
 import { bytes, count } from './format.js'
 
 function drawUsage (label, used, limit, format) {
@@ -18,7 +18,5 @@ function drawUsage (label, used, limit, format) {
 export function drawQuota ({ namespace, quota: { limits, usage, counting } }) {
   return el('section', { class: 'card' },
     el('h2', null, 'Quota', el('span', { class: 'note' }, counting ? `${namespace}, still counting` : namespace)),
-    el('div', { class: 'scroll' }, el('table', null,
-      el('thead', null, el('tr', null, ['Of', 'Used', 'Limit', 'Share'].map(name => el('th', null, name)))),
-      el('tbody', null, drawUsage('Size', usage.bytes, limits.bytes, bytes), drawUsage('Keys', usage.keys, limits.keys, count)))))
+    drawTable(['Of', 'Used', 'Limit', 'Share'], [drawUsage('Size', usage.bytes, limits.bytes, bytes), drawUsage('Keys', usage.keys, limits.keys, count)]))
 }
