@@ -53,6 +53,24 @@ describe('a queue over HTTP', () => {
     expect(await http.json('/v1/queues/keyed', { method: 'DELETE' })).toEqual({ deleted: 3 })
   })
 
+  it('keeps results, and shows the progress and the end of an item', async () => {
+    expect([await statusOf('queues/kept/keep', {}), await statusOf('queues/kept/keep', { count: 5, age: '1h' })]).toEqual([400, 204])
+    await post('queues/kept/batch', { items: [{ value: 'a', id: 'first' }, { value: 'b' }] })
+    const { token } = await take('kept', { limit: 2 })
+    expect(await statusOf('queues/kept/progress', { token, item: 1, progress: { percent: 5 } })).toBe(204)
+    expect(await http.json('/v1/queues/kept/item?id=first')).toMatchObject({ state: 'taken', progress: { percent: 5 } })
+    const ended = http.json('/v1/queues/kept/item?sequence=1&wait=30s')
+    await post('queues/kept/ack', { token, items: [1], result: 'fine' })
+    expect(await ended).toMatchObject({ state: 'done', result: 'fine', finishedAt: expect.any(String) })
+    await post('txn', { then: [{ type: 'ack', item: { queue: 'kept', token, sequence: 2 }, resultBase64: '/w==' }] })
+    expect(await http.json('/v1/queues/kept?state=done')).toMatchObject({
+      done: 2, keep: { count: 5, age: 3_600_000 }, items: [{ result: 'fine' }, { resultBase64: '/w==' }]
+    })
+    expect(await post('queues/kept/purge', { states: ['done'] })).toEqual({ deleted: 2 })
+    expect([await http.status('/v1/queues/kept/item?sequence=1'), await http.status('/v1/queues/kept/item')]).toEqual([404, 400])
+    expect(await http.status('/v1/queues/kept/keep', { method: 'DELETE' })).toBe(204)
+  })
+
   it('refuses wrong options, and then stores nothing', async () => {
     for (const query of ['priority=256', 'delay=soon', 'at=2030-01-01', 'delay=1s&at=2030-01-01T00:00:00Z']) {
       expect(await statusOf(`queues/wrong?${query}`, 'v'), query).toBe(400)

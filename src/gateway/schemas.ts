@@ -108,5 +108,5 @@ export function durationSchema (ms = z.int()): z.ZodType<number, number | string
 }
 
 /** Longest wait in one request, in ms. Proxies often end requests after a minute. */
-const MAX_WAIT = 55_000
+export const MAX_WAIT = 55_000
 export const waitSchema = durationSchema(z.int().min(0).max(MAX_WAIT)).prefault(0)

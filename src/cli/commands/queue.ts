@@ -8,20 +8,22 @@ import { parseNumber } from '../../base/values.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
+import { purgeStates } from '../../recipes/queue/queue-purging.js'
+import { ITEM_FLAGS, namedItem, resultCommands, resultText, statusJson } from './queue-results.js'
 import { timeOption, withTime } from '../times.js'
 import { unsetOptions } from '../unset-options.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueState } from '../../recipes/queue/queue.js'
+import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
 interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
-type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
+export type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
 
-const STATES: readonly QueueState[] = ['ready', 'delayed', 'taken', 'dead']
+const STATES: ReadonlyArray<QueueItemStatus['state']> = ['ready', 'delayed', 'taken', 'dead', 'done']
 /** Columns of a list that appear only if an item has the field. */
 const TIE_COLUMNS = [['PENDING ID', 'pendingId'], ['KEY', 'key'], ['BEHIND', 'behind']] as const
 const LIMIT_HELP = {
@@ -31,7 +33,7 @@ const LIMIT_HELP = {
 const pushedText = ({ sequence, fresh }: Pushed): string => fresh ? `item ${sequence}` : `item ${sequence}, which was there before`
 const itemsText = (count: number): string => `${count} item${count === 1 ? '' : 's'}`
 
-function toState (text: string, command: string): QueueState {
+function toState (text: string, command: string): QueueItemStatus['state'] {
   const state = STATES.find(known => known === text)
   if (state === undefined) throw new UsageError(`The state of an item is one of ${STATES.join(', ')}, got "${text}"`, command)
   return state
@@ -70,7 +72,15 @@ export async function listItems (
   client: Recipes, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: Context
 ): Promise<number> {
   const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
-  const items = await client.queue(name).list(toState(state, parsed.command), page)
+  const wanted = toState(state, parsed.command)
+  if (wanted === 'done') {
+    const done = await client.queue(name).finished.list(page)
+    const rows = done.map(item => [String(item.sequence), item.id ?? '', String(item.attempts), item.holder ?? '', resultText(item)])
+    if (json) output.out(toJson(done.map(statusJson)))
+    else if (done.length > 0) printLines(output, table([['ITEM', 'ID', 'ATTEMPTS', 'HOLDER', 'RESULT'], ...rows]))
+    return 0
+  }
+  const items = await client.queue(name).list(wanted, page)
   const seconds = (ms: number | undefined): string => ms === undefined ? '' : `${Math.ceil(ms / 1_000)} s`
   const isTaken = state === 'taken'
   const shown = TIE_COLUMNS.filter(([, field]) => items.some(item => item[field] !== undefined))
@@ -101,9 +111,10 @@ export const peekItems: RecipeHandler = async (client, { positionals: [, name = 
 
 export const queueLength: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const counts = await client.queue(name).counts({ signal })
-  const { ready, taken, dead, delayed, blocked, paused } = counts
+  const { ready, taken, dead, delayed, blocked, done, paused } = counts
   const behind = blocked === undefined ? '' : ` (${blocked} behind a key)`
-  const more = `${delayed > 0 ? `, ${delayed} delayed${behind}` : ''}${paused ? ', paused' : ''}`
+  const finished = done === undefined ? '' : `, ${done} done`
+  const more = `${delayed > 0 ? `, ${delayed} delayed${behind}` : ''}${finished}${paused ? ', paused' : ''}`
   output.out(json ? toJson(counts) : `${ready} ready, ${taken} taken, ${dead} dead${more}`)
   return 0
 }
@@ -132,11 +143,7 @@ export const limitQueue: RecipeHandler = async (client, { positionals: [, name =
 }
 
 export const removeItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
-  const [id, sequence] = [parsed.text('id'), parsed.number('item')]
-  const item = id ?? sequence
-  if (item === undefined || (id !== undefined && sequence !== undefined)) {
-    throw new UsageError('queue remove needs one of --id and --item', parsed.command)
-  }
+  const item = namedItem(parsed)
   const removed = await client.queue(name).remove(item, { signal })
   if (json) output.out(toJson({ removed: Number(removed) }))
   else if (removed) output.out(`item ${item} removed`)
@@ -146,7 +153,7 @@ export const removeItem: RecipeHandler = async (client, { positionals: [, name =
 
 export const purgeItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const states = parsed.list('state').map(state => toState(state, parsed.command))
-  const deleted = await client.queue(name).purge({ states: states.length === 0 ? undefined : states, signal })
+  const deleted = await purgeStates(client.queue(name), states.length === 0 ? undefined : states, signal)
   output.out(json ? toJson({ deleted }) : `deleted ${itemsText(deleted)}`)
   return 0
 }
@@ -299,7 +306,7 @@ export const queueCommands = {
   },
   'queue list': {
     positionals: ['NS', 'NAME', 'STATE'],
-    summary: 'list the items that are ready, delayed, taken or dead, with their errors and holders',
+    summary: 'list the items that are ready, delayed, taken, dead or done, with their errors and holders',
     options: {
       limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
       after: { type: 'string', value: 'N', help: 'only items with a higher number' },
@@ -307,6 +314,7 @@ export const queueCommands = {
     },
     run: withClient(listItems)
   },
+  ...resultCommands,
   'queue pause': {
     positionals: ['NS', 'NAME'],
     summary: 'hand out no more items; pushes and acknowledgements go on',
@@ -336,18 +344,14 @@ export const queueCommands = {
   'queue remove': {
     positionals: ['NS', 'NAME'],
     summary: 'remove an item that is ready or delayed (exit code 1 if there is none)',
-    options: {
-      id: { type: 'string', value: 'ID', help: 'the id with which it was pushed' },
-      item: { type: 'string', value: 'N', help: 'or its number' },
-      ...reach
-    },
+    options: { ...ITEM_FLAGS, ...reach },
     run: withClient(removeItem)
   },
   'queue purge': {
     positionals: ['NS', 'NAME'],
     summary: 'delete all items that are ready or delayed',
     options: {
-      state: { type: 'string', value: 'STATE', multiple: true, help: 'instead: ready, delayed, taken or dead (repeatable)' },
+      state: { type: 'string', value: 'STATE', multiple: true, help: 'instead: ready, delayed, taken, dead or done (repeatable)' },
       ...reach
     },
     run: withClient(purgeItems)

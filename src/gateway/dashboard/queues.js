@@ -18,7 +18,8 @@ const STATES = {
   ready: { label: 'waiting', one: 'waiting item', none: 'Nothing is waiting' },
   delayed: { label: 'delayed', one: 'delayed item', none: 'Nothing is delayed' },
   taken: { label: 'in work', none: 'Nothing is in work' },
-  dead: { label: 'dead letters', one: 'dead letter', none: 'No dead letters' }
+  dead: { label: 'dead letters', one: 'dead letter', none: 'No dead letters' },
+  done: { label: 'done', one: 'finished item', none: 'No finished items' }
 }
 
 async function load (app) {
@@ -69,7 +70,7 @@ function drawQueue (app, queue) {
         el('h2', null, name, paused && el('span', { class: 'pill warn' }, 'paused')),
         open && state.page && el('p', { class: 'note' }, limitsText(state.page.limits)),
         app.mayChange && drawQueueMenu(app, queue)),
-      el('div', { class: 'parts' }, Object.entries(STATES).map(part))),
+      el('div', { class: 'parts' }, Object.entries(STATES).filter(([which]) => queue[which] !== undefined).map(part))),
     open && state.page && drawList(app, open, state.page))
 }
 
@@ -114,7 +115,8 @@ function drawList (app, open, page) {
 }
 
 function drawItem (app, name, item) {
-  const { sequence, id, attempts, priority, key, pendingId, behind, dueIn, holder, age, errors } = item
+  const { sequence, id, attempts, priority, key, pendingId, behind, dueIn, holder, age, errors, progress, dropped, finishedAt } = item
+  const result = item.resultBase64 === undefined ? item.result : `base64:${item.resultBase64}`
   const value = item.value ?? `base64:${item.valueBase64}`
   const earlier = errors.slice(0, -1).reverse()
   return el('li', { 'data-key': sequence },
@@ -128,14 +130,21 @@ function drawItem (app, name, item) {
       attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
       dueIn !== undefined && el('span', { class: 'pill warn' }, `due in ${duration(dueIn)}`),
       age !== undefined && el('span', { class: 'pill' }, `in work for ${duration(age)}`),
-      holder !== undefined && el('span', { class: 'note', title: holder }, `held by ${workerText(holder)}`),
-      app.mayChange && item.state !== 'taken' && drawItemMenu(app, name, item)),
-    value.length <= SHORT_VALUE
-      ? el('code', null, value)
-      : el('details', null, el('summary', null, el('code', { class: 'short' }, `${value.slice(0, SHORT_VALUE)}…`)), el('code', null, value)),
+      progress !== undefined && el('span', { class: 'note' }, `progress ${JSON.stringify(progress)}`),
+      finishedAt !== undefined && el('span', { class: 'pill', title: finishedAt }, `done ${sinceText(Date.parse(finishedAt), app.mesh.at)}`),
+      dropped !== undefined && el('span', { class: 'pill warn' }, `result dropped: ${dropped}`),
+      holder !== undefined && el('span', { class: 'note', title: holder }, `${item.state === 'done' ? 'by' : 'held by'} ${workerText(holder)}`),
+      app.mayChange && item.state !== 'taken' && item.state !== 'done' && drawItemMenu(app, name, item)),
+    drawValue(value),
+    result !== undefined && drawValue(`result: ${result}`),
     errors.length > 0 && drawFailure(app, errors.at(-1)),
     earlier.length > 0 && el('details', null,
       el('summary', { class: 'note' }, plural(earlier.length, 'earlier error')), earlier.map(failure => drawFailure(app, failure))))
+}
+
+function drawValue (value) {
+  if (value.length <= SHORT_VALUE) return el('code', null, value)
+  return el('details', null, el('summary', null, el('code', { class: 'short' }, `${value.slice(0, SHORT_VALUE)}…`)), el('code', null, value))
 }
 
 function drawItemMenu (app, name, { sequence, state: which }) {

@@ -5,22 +5,27 @@ import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { listNames } from '../../recipes/shared/list-names.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
-import { bytesSchema, durationSchema, listOf, queryFlag, queryNumber, toBytesFields, waitSchema } from '../schemas.js'
+import {
+  bytesSchema, durationSchema, listOf, MAX_WAIT, optionalBytes, queryDuration, queryFlag, queryNumber, toBytesFields, waitSchema
+} from '../schemas.js'
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
+import { DROP_REASONS } from '../../machine/kv/commands/result-codec.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { purgeStates } from '../../recipes/queue/queue-purging.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { Queue, QueueEntry, QueueEntryDetails, QueueFailure } from '../../index.js'
+import type { PeekOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../index.js'
 
 const tag = 'Queues'
 
-const state = z.enum(['ready', 'delayed', 'taken', 'dead'])
+const state = z.enum(['ready', 'delayed', 'taken', 'dead', 'done'])
 const counts = z.object({
   ready: z.int(),
   delayed: z.int().describe('Items that wait for their time, their next attempt or their key'),
   blocked: z.int().optional().describe('Those delayed items that wait behind another item with their key. Missing if there are none'),
   taken: z.int(),
   dead: z.int().describe('Items that failed too often'),
+  done: z.int().optional().describe('Finished items. Missing if the queue keeps none'),
   paused: z.boolean()
 })
 const LIMIT_TEXTS = {
@@ -54,8 +59,13 @@ const details = item.extend({
   errors,
   dueIn: z.number().optional().describe('Time in ms until a delayed item is ready'),
   holder: z.string().optional().describe('Name of the consumer that holds a taken item'),
-  age: z.number().optional().describe('Time in ms since a taken item was taken')
+  age: z.number().optional().describe('Time in ms since a taken item was taken'),
+  progress: z.unknown().optional().describe('The last progress that the holder has reported'),
+  ...bytesSchema('result', 'The result of a finished item'),
+  dropped: z.enum(DROP_REASONS).optional().describe('Why the result was not stored'),
+  finishedAt: z.iso.datetime().optional()
 })
+const keep = z.object({ count: z.int().optional(), age: z.int().optional().describe('In ms') })
 const held = z.strictObject({ token: z.int().min(1), items: z.array(z.int().min(0)).min(1).max(100).describe('Sequences of the items') })
 
 const toItemJson = ({ sequence, id, attempts, value }: QueueEntry): z.output<typeof item> => {
@@ -64,9 +74,13 @@ const toItemJson = ({ sequence, id, attempts, value }: QueueEntry): z.output<typ
 const toFailureJson = ({ time, ...rest }: QueueFailure): z.output<typeof failure> => {
   return { ...rest, time: time === undefined ? undefined : new Date(time).toISOString() }
 }
-const toDetailsJson = (entry: QueueEntryDetails): z.output<typeof details> => {
-  const { state, priority, key, pendingId, behind, dueIn, holder, age } = entry
-  return { ...toItemJson(entry), state, priority, key, pendingId, behind, errors: entry.errors.map(toFailureJson), dueIn, holder, age }
+const toDetailsJson = (entry: QueueItemStatus): z.output<typeof details> => {
+  const { state, priority, key, pendingId, behind, dueIn, holder, age, progress, result, dropped, finishedAt } = entry
+  return {
+    ...toItemJson(entry), state, priority, key, pendingId, behind, errors: entry.errors.map(toFailureJson), dueIn, holder, age,
+    progress, dropped, ...result === undefined ? {} : toBytesFields('result', result),
+    finishedAt: finishedAt === undefined ? undefined : new Date(finishedAt).toISOString()
+  }
 }
 
 /** Returns the queue that a call changes. Throws NotAuthorizedError if the caller may not change it. */
@@ -113,6 +127,7 @@ export const queueEndpoints: readonly Endpoint[] = [
         description: 'The numbers of items, the limits, and the items',
         body: counts.extend({
           limits,
+          keep: keep.optional().describe('Which finished items are kept'),
           items: z.array(details.partial({ state: true, priority: true, errors: true })),
           more: z.boolean().describe('Whether further items follow. A page of large values has fewer items than limit')
         })
@@ -121,12 +136,36 @@ export const queueEndpoints: readonly Endpoint[] = [
     handle: async ({ client, params, query: { dead, state = dead ? 'dead' : undefined, ...page }, signal }) => {
       if (dead && state !== 'dead') throw new InvalidArgumentError('Give either state or dead, not both')
       const queue = client.queue(params.text('name'))
+      const list = async (options: PeekOptions): Promise<QueueItemStatus[]> =>
+        await (state === 'done' ? queue.finished.list(options) : queue.list(state ?? 'ready', options))
       const items = state === undefined
         ? (await queue.peek({ ...page, signal })).map(toItemJson)
-        : (await queue.list(state, { ...page, signal })).map(toDetailsJson)
+        : (await list({ ...page, signal })).map(toDetailsJson)
       const after = items.at(-1)?.sequence
-      const more = after !== undefined && (await queue.list(state ?? 'ready', { after, limit: 1, signal })).length > 0
-      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), items, more }
+      const more = after !== undefined && (await list({ after, limit: 1, signal })).length > 0
+      const { keep } = await queue.settings({ signal })
+      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), keep, items, more }
+    }
+  }),
+  namespaceEndpoint({
+    method: 'GET',
+    path: '/v1/queues/{name}/item',
+    tag,
+    summary: 'Look up an item in any state, with its progress or its result',
+    query: z.strictObject({
+      sequence: queryNumber(0).optional(),
+      id: z.string().optional().describe('Instead of sequence'),
+      wait: queryDuration.pipe(z.number().max(MAX_WAIT)).optional().describe('How long to wait until it is done or dead, in ms')
+    }),
+    answers: { 200: { description: 'The item', body: details }, 404: { description: 'It was removed, pruned or never pushed' } },
+    ownClient: true,
+    handle: async ({ caller, client, params, query: { sequence, id, wait }, signal }) => {
+      const item = id ?? sequence
+      if (item === undefined || (id !== undefined && sequence !== undefined)) throw new InvalidArgumentError('Give either sequence or id')
+      const status = await client.queue(params.text('name')).get(item, { wait, signal })
+      checkStillValid({ caller })
+      if (status === undefined) throw new NotFoundError(`The queue has no item ${id === undefined ? item : `with the id "${id}"`}`)
+      return toDetailsJson(status)
     }
   }),
   namespaceEndpoint({
@@ -181,11 +220,52 @@ export const queueEndpoints: readonly Endpoint[] = [
     method: 'POST',
     path: '/v1/queues/{name}/ack',
     tag,
-    summary: 'Acknowledge items, which deletes them',
-    body: held,
+    summary: 'Acknowledge items, which deletes them unless the queue keeps finished items',
+    body: held.extend(bytesSchema('result', 'The result of a single item')),
     answers: settled,
-    handle: async ({ client, params, body: { token, items }, signal }) => {
-      return { items: await client.queue(params.text('name')).taken.ack(token, items, { signal }) }
+    handle: async ({ client, params, body, signal }) => {
+      const result = optionalBytes(body, 'result')
+      return { items: await client.queue(params.text('name')).taken.ack(body.token, body.items, { result, signal }) }
+    }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/progress',
+    tag,
+    summary: 'Report the progress of an item that you hold',
+    body: z.strictObject({
+      token: held.shape.token,
+      item: z.int().min(0).describe('Sequence of the item'),
+      progress: z.unknown().describe('Any JSON value of at most 1,024 bytes')
+    }),
+    answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
+    handle: async ({ client, params, body: { token, item, progress }, signal }) => {
+      await client.queue(params.text('name')).taken.progress(token, item, progress, { signal })
+      return noContent()
+    }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/keep',
+    tag,
+    summary: 'Keep finished items with their results, up to a count, an age or both',
+    body: z.strictObject({ count: z.int().min(1).optional(), age: durationSchema().optional() }),
+    needsBody: true,
+    answers: { 204: { description: 'Done' } },
+    handle: async call => {
+      await queueToChange(call).configure({ keep: call.body }, { signal: call.signal })
+      return noContent()
+    }
+  }),
+  namespaceEndpoint({
+    method: 'DELETE',
+    path: '/v1/queues/{name}/keep',
+    tag,
+    summary: 'Keep no finished items, and delete those that are there',
+    answers: { 204: { description: 'Done' } },
+    handle: async call => {
+      await queueToChange(call).configure({ keep: null }, { signal: call.signal })
+      return noContent()
     }
   }),
   namespaceEndpoint({
@@ -301,7 +381,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     summary: 'Delete all items in some states',
     body: z.strictObject({ states: z.array(state).min(1).max(state.options.length).optional().describe('Default: ready and delayed') }),
     answers: { 200: { description: 'They are deleted', body: deleted } },
-    handle: async call => ({ deleted: await queueToChange(call).purge({ ...call.body, signal: call.signal }) })
+    handle: async call => ({ deleted: await purgeStates(queueToChange(call), call.body.states, call.signal) })
   }),
   namespaceEndpoint({
     method: 'DELETE',

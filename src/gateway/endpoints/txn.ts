@@ -38,7 +38,8 @@ const operation = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('ack'),
     item: z.strictObject({ queue: z.string(), token: z.int().min(1), sequence: z.int().min(0) })
-      .describe('An item that was taken. If it is not held any more, the transaction is refused')
+      .describe('An item that was taken. If it is not held any more, the transaction is refused'),
+    ...bytesSchema('result', 'The result of the item')
   }),
   z.strictObject({ type: z.literal('delete'), ...key }),
   z.strictObject({ type: z.literal('get'), ...key }),
@@ -91,7 +92,7 @@ const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given,
   scan: op => ({ type: 'scan', prefix: openKey(op, 'prefix'), limit: op.limit, keysOnly: op.keysOnly }),
   count: op => ({ type: 'count', prefix: openKey(op, 'prefix'), limit: op.limit }),
   push: op => ({ type: 'push', queue: op.queue, ...toNewItem(op) }),
-  ack: op => op,
+  ack: op => ({ type: 'ack', item: op.item, result: optionalBytes(op, 'result') }),
   delete: op => ({ type: 'delete', key: openKey(op, 'key') }),
   get: op => ({ type: 'get', key: openKey(op, 'key') }),
   deleteRange: op => ({ type: 'deleteRange', prefix: openKey(op, 'prefix'), limit: op.limit }),

@@ -8,6 +8,7 @@ import {
   deleteQueue, discardItem, limitQueue, listItems, peekItems, purgeItems, pushItem, pushItems, queueLength, redriveItems, removeItem, retryItem,
   runWorker, switchQueue
 } from '../../../src/cli/commands/queue.js'
+import { awaitResult, getItem, keepItems } from '../../../src/cli/commands/queue-results.js'
 import { World } from '../../recipes/support/world.js'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Recipes } from '../../../src/recipes/recipes.js'
@@ -43,6 +44,22 @@ async function dead (...values: string[]): Promise<void> {
   for (const value of values) await world.run(q.push(value))
   for (const item of await world.run(q.pop({ limit: 100 }))) await world.run(item.release())
 }
+
+it('keeps, shows, awaits and purges finished items', async () => {
+  const q = client.queue('q')
+  expect((await run(keepItems, 'keep', '--count', '5', '--age', '1h')).lines).toEqual(['keeps finished items, at most 5, for 3600000 ms'])
+  await world.run(q.push('a', { id: 'first' }))
+  const [item] = await world.run(q.pop({ worker: 'w' }))
+  await world.run(q.taken.progress(item.token, 1, 42))
+  expect((await run(getItem, 'get', '--id', 'first')).lines[1]).toMatch(/^1 +taken +1 +w +42/)
+  await world.run(item.ack({ result: 'fine' }))
+  expect(await run(awaitResult, 'result', '--item', '1')).toEqual({ code: 0, lines: ['fine'] })
+  expect((await run(listItems, 'list', 'done')).lines[1]).toMatch(/^1 +first +1 +w +fine/)
+  expect((await run(queueLength, 'length')).lines).toEqual(['0 ready, 0 taken, 0 dead, 1 done'])
+  expect((await run(purgeItems, 'purge', '--state', 'done')).lines).toEqual(['deleted 1 item'])
+  expect((await run(getItem, 'get', '--item', '1')).code).toBe(1)
+  expect((await run(keepItems, 'keep', '--none')).lines).toEqual(['keeps no finished items'])
+})
 
 describe('queue work', () => {
   it('ends a command at its timeout, and keeps that as the error', async () => {

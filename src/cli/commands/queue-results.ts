@@ -1,0 +1,93 @@
+import { printLines, table, textField, toJson } from '../output.js'
+import { UsageError } from '../usage-error.js'
+import { reach } from '../shared-options.js'
+import { withClient } from '../with-client.js'
+import type { QueueItemStatus } from '../../recipes/queue/queue.js'
+import type { Command, Parsed } from '../command.js'
+import type { RecipeHandler } from './queue.js'
+
+/** The options that name one item. */
+export const ITEM_FLAGS = {
+  id: { type: 'string', value: 'ID', help: 'the id with which it was pushed' },
+  item: { type: 'string', value: 'N', help: 'or its number' }
+} as const
+
+/** Returns the id or the sequence that {@link ITEM_FLAGS} name. */
+export function namedItem (parsed: Pick<Parsed, 'command' | 'text' | 'number'>): string | number {
+  const [id, sequence] = [parsed.text('id'), parsed.number('item')]
+  const item = id ?? sequence
+  if (item !== undefined && (id === undefined || sequence === undefined)) return item
+  throw new UsageError(`${parsed.command} needs one of --id and --item`, parsed.command)
+}
+
+export function statusJson ({ value, result, ...item }: QueueItemStatus): object {
+  return { ...item, ...textField('value', value), ...result === undefined ? {} : textField('result', result) }
+}
+
+export function resultText ({ result, dropped }: QueueItemStatus): string {
+  return dropped === undefined ? Buffer.from(result ?? []).toString() : `(dropped: ${dropped})`
+}
+
+export const getItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+  const item = namedItem(parsed)
+  const status = await client.queue(name).get(item, { signal })
+  if (status === undefined) {
+    output.err(`queue ${name} has no item ${item}`)
+    return 1
+  }
+  const { sequence, state, attempts, holder = '', progress, errors } = status
+  if (json) output.out(toJson(statusJson(status)))
+  else {
+    printLines(output, table([
+      ['ITEM', 'STATE', 'ATTEMPTS', 'HOLDER', 'PROGRESS', 'LAST ERROR', 'RESULT'],
+      [String(sequence), state, String(attempts), holder, JSON.stringify(progress) ?? '', errors.at(-1)?.message ?? '', resultText(status)]
+    ]))
+  }
+  return 0
+}
+
+export const awaitResult: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+  const result = await client.queue(name).result(namedItem(parsed), { signal })
+  if (json) output.out(toJson(result === undefined ? {} : textField('result', result)))
+  else if (result !== undefined) output.out(Buffer.from(result).toString())
+  return 0
+}
+
+/** Replaces the setting if an option is given, and prints it. */
+export const keepItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+  const queue = client.queue(name)
+  const wanted = { count: parsed.number('count'), age: parsed.number('age') }
+  const isGiven = (wanted.count ?? wanted.age) !== undefined
+  if (isGiven && parsed.flag('none')) throw new UsageError('Give either --none, or --count and --age', parsed.command)
+  if (isGiven || parsed.flag('none')) await queue.configure({ keep: isGiven ? wanted : null }, { signal })
+  const { keep } = await queue.settings({ signal })
+  const limits = `${keep?.count === undefined ? '' : `, at most ${keep.count}`}${keep?.age === undefined ? '' : `, for ${keep.age} ms`}`
+  output.out(json ? toJson({ keep: keep ?? null }) : keep === undefined ? 'keeps no finished items' : `keeps finished items${limits}`)
+  return 0
+}
+
+export const resultCommands = {
+  'queue keep': {
+    positionals: ['NS', 'NAME'],
+    summary: 'print or replace the setting that keeps finished items with their results',
+    options: {
+      count: { type: 'string', value: 'N', least: 1, help: 'keep at most N items' },
+      age: { type: 'string', value: 'MS', least: 1, help: 'keep each item for this long' },
+      none: { type: 'boolean', help: 'keep none, and delete those that are there' },
+      ...reach
+    },
+    run: withClient(keepItems)
+  },
+  'queue get': {
+    positionals: ['NS', 'NAME'],
+    summary: 'print the state, progress and result of an item (exit code 1 if there is none)',
+    options: { ...ITEM_FLAGS, ...reach },
+    run: withClient(getItem)
+  },
+  'queue result': {
+    positionals: ['NS', 'NAME'],
+    summary: 'wait until an item is done, and print its result',
+    options: { ...ITEM_FLAGS, ...reach },
+    run: withClient(awaitResult)
+  }
+} as const satisfies Record<string, Command>
