@@ -9,7 +9,7 @@ import { decodeStored, encodeStored } from '../../src/recipes/config/config-rows
 import { checkCron } from '../../src/recipes/cron/schedule.js'
 import { importEntries } from '../../src/recipes/import/import-entries.js'
 import { MAX_FIELDS, parseEntries } from '../../src/recipes/import/parse-entries.js'
-import { formatJson, parseJson } from '../../src/api/json.js'
+import { formatJson, parseJson } from '../../src/base/json.js'
 import { toBatch, toTxn } from '../../src/node/handle/kv-operations.js'
 import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
 import { decodeText } from '../../src/base/text-file.js'

@@ -6,7 +6,7 @@ import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
   toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn
 } from './kv-operations.js'
-import { formatJson, parseJson } from '../../api/json.js'
+import { formatJson, parseJson } from '../../base/json.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'

@@ -1,7 +1,7 @@
 import { describe } from '../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
 import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
-import { formatJson, parseJson } from '../../api/json.js'
+import { formatJson, parseJson } from '../../base/json.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
 
 /** Maximum number of a schema's issues in an error message. The error's `cause` has all of them. */

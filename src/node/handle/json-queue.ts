@@ -1,4 +1,4 @@
-import { formatJson, parseJson } from '../../api/json.js'
+import { formatJson, parseJson } from '../../base/json.js'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'

@@ -83,7 +83,7 @@ export class Lookup {
     const status = sequence === undefined ? undefined : await this.#untilEnded(sequence, signal)
     if (status === undefined) throw new NoResultError(`${name} does not exist: it was removed, pruned or never pushed`, 'gone')
     const { state, errors, dropped, result } = status
-    if (state === 'dead') throw new NoResultError(`${name} is a dead letter: ${errors.at(-1)?.message ?? 'it has no attempts left'}`, 'dead')
+    if (state === 'dead') throw new NoResultError(`${name} is a dead letter: ${errors.at(-1)?.message ?? 'no attempts are left'}`, 'dead')
     if (dropped !== undefined) throw new NoResultError(`${name} is done, but its result was dropped: ${WHY_DROPPED[dropped]}`, 'dropped')
     return result
   }

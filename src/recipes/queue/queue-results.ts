@@ -1,4 +1,4 @@
-import { formatJson } from '../../api/json.js'
+import { formatJson } from '../../base/json.js'
 import { checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { InvalidArgumentError, MembershipError, TooLargeError } from '../../errors.js'
@@ -25,7 +25,7 @@ export function keepChanges (keep: KeepSetting<Duration> | null): Record<keyof K
     throw new InvalidArgumentError(`keep must be an object such as { count: 1000, age: '7d' }, or null, got ${describe(keep)}`)
   }
   for (const name of QUEUE_KEEP.names) {
-    if (keep[name] === 0) throw new InvalidArgumentError(`keep.${name} is 0: leave it out for no limit, or set keep to null to keep nothing`)
+    if (keep[name] === 0) throw new InvalidArgumentError(`keep.${name} is 0: leave it out for no limit, or set keep to null to keep none`)
   }
   return { count: keep.count ?? null, age: keep.age ?? null }
 }
