@@ -39,7 +39,7 @@ export type {
   QueueState, RetryOptions
 } from './recipes/queue/queue.js'
 export type { AckOptions, FinishedItems, GetItemOptions, KeepSetting, QueueItemStatus } from './recipes/queue/queue.js'
-export { NoResultError } from './errors.js'
+export type { DropReason } from './machine/kv/commands/kv-types.js'
 export { FinalError } from './recipes/queue/queue.js'
 export type { QueueOperation } from './recipes/key-value.js'
 export type { CommandSession, CommandTarget, SessionCommandOptions } from './recipes/command-session.js'
@@ -77,7 +77,8 @@ export {
 } from './errors.js'
 export { NamespaceDeletedError } from './errors.js'
 export {
-  CompactedError, ConflictError, EncryptionKeyError, LeaseLostError, LeaseNotFoundError, LockLostError, NotFoundError, SessionExpiredError
+  CompactedError, ConflictError, EncryptionKeyError, LeaseLostError, LeaseNotFoundError, LockLostError, NoResultError, NotFoundError,
+  SessionExpiredError
 } from './errors.js'
 export { generateEncryptionKey, KeyRing } from './crypto/index.js'
 export type { EncryptionKey, KeyRingInit, Secret } from './crypto/index.js'

@@ -5,17 +5,10 @@ import { InvalidArgumentError, MembershipError, TooLargeError } from '../../erro
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
 import type { CommandOf, ItemResult, KvAnswer } from '../../machine/kv/commands/kv-types.js'
+import type { KeepSetting } from '../../machine/kv/rules/queue-rows.js'
 import type { Value } from '../key-value.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 import type { Duration } from '../../base/values.js'
-
-/** Which finished items a queue keeps. An item is pruned as soon as either limit says so. */
-export interface KeepSetting<Age = number> {
-  /** Maximum number of finished items. Those that finished first are pruned first. Default and at most 1,000,000. */
-  readonly count?: number | undefined
-  /** Time in ms for which a finished item is kept. It may stay a thirty-second longer, or a second. Default: without limit. */
-  readonly age?: Age | undefined
-}
 
 /** Checks the shape of the setting `keep`, and returns both of its options. `null` stands for the default. */
 export function keepChanges (keep: KeepSetting<Duration> | null): Record<keyof KeepSetting, unknown> {

@@ -24,11 +24,10 @@ import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
-import type { QueueKeys, QueueSettings as StoredSettings } from '../../machine/kv/rules/queue-rows.js'
+import type { KeepSetting, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { GetItemOptions, QueueItemStatus } from './queue-lookup.js'
-import type { KeepSetting } from './queue-results.js'
 import type { AckOptions, QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
 import type { Changes, ItemOptions, Removable, Value, WriteOptions } from '../key-value.js'
@@ -39,12 +38,7 @@ import type { Duration } from '../../base/values.js'
 export { FinalError } from './queue-failures.js'
 export type {
   ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueState,
-  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus
-}
-
-export interface QueueSettings extends StoredSettings {
-  /** Which finished items are kept with their results. Default: none. */
-  readonly keep?: KeepSetting
+  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings
 }
 
 export interface PushOptions extends ItemOptions, WriteOptions {}
@@ -65,7 +59,7 @@ export interface QueueCounts extends QueueLength {
   readonly blocked?: number
   readonly paused: boolean
   /** Number of finished items. Missing if the queue keeps none. */
-  readonly done?: number
+  readonly done?: number | undefined
 }
 
 /** Limits for all consumers of a queue together. */
@@ -307,7 +301,9 @@ export class Queue {
    * Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. `keep` is
    * replaced as a whole.
    */
-  async configure (settings: Changes<Removable<StoredSettings & { keep: KeepSetting<Duration> }>>, options?: WriteOptions): Promise<void> {
+  async configure (
+    settings: Changes<Removable<Omit<QueueSettings, 'keep'> & { keep: KeepSetting<Duration> }>>, options?: WriteOptions
+  ): Promise<void> {
     checkOptions(settings, [...QUEUE_SETTINGS.names, 'keep'], 'the options of a queue')
     checkOptions(options, WRITE, 'the options of configure')
     // Only the changes are sent. Writing back all settings could undo a concurrent change of another one.

@@ -141,7 +141,7 @@ describe('a queue', () => {
     await expect(run(pushItem, 'push', 'x', '--at', 'noon')).rejects.toThrow('--at must be a time with a zone')
     expect((await run(queueLength, 'length')).lines).toEqual(['2 ready, 0 taken, 0 dead, 1 delayed'])
     expect((await run(listItems, 'list', 'delayed')).lines[1]).toMatch(/^3 +l +0 +0 +3\d\d\d s +later$/)
-    await expect(run(listItems, 'list', 'waiting')).rejects.toThrow('one of ready, delayed, taken, dead, got "waiting"')
+    await expect(run(listItems, 'list', 'waiting')).rejects.toThrow('one of ready, delayed, taken, dead, done, got "waiting"')
     expect(await world.run(client.queue('q').pop())).toMatchObject([{ sequence: 2 }])
   })
 

@@ -86,6 +86,14 @@ export interface QueueCounters {
   readonly firstId: number
 }
 
+/** Which finished items a queue keeps. An item is pruned as soon as either limit says so. */
+export interface KeepSetting<Age = number> {
+  /** Maximum number of finished items. Those that finished first are pruned first. Default and at most 1,000,000. */
+  readonly count?: number | undefined
+  /** Time in ms for which a finished item is kept. It may stay a thirty-second longer, or a second. Default: without limit. */
+  readonly age?: Age | undefined
+}
+
 export interface QueueSettings {
   /** How often an item may be taken before it is dead. 0: without limit. */
   readonly maxAttempts: number
@@ -93,6 +101,8 @@ export interface QueueSettings {
   readonly maxLength: number
   /** Number of ids to keep, to detect duplicates. The oldest are forgotten first. */
   readonly dedupe: number
+  /** Which finished items are kept with their results. Default: none. */
+  readonly keep?: KeepSetting | undefined
 }
 
 /** An item as its row has it. `attempts`: how often it was taken. */
