@@ -59,6 +59,14 @@ describe('a transaction of a JSON view', () => {
     await expect(orders.txn({ else: [{ type: 'push', queue: 'mail', value: { order: 1 } }] })).rejects.toThrow('operation 0 of else does not match')
   })
 
+  it('passes the key and the pending id of a push on', async () => {
+    const mail = kv.json(Mail).queue('mail')
+    const push = { type: 'push', queue: mail, value: { order: 1 }, key: 'ada' } as const
+    const { results } = await world.run(kv.json().txn({ then: [{ ...push, pendingId: 'p' }, { ...push, pendingId: 'p' }, push] }))
+    expect(results).toMatchObject([{ fresh: true }, { fresh: false }, { fresh: true }])
+    expect(await world.run(mail.pop({ limit: 2 }))).toHaveLength(1)
+  })
+
   it('acknowledges an item once, so that its consumer sends nothing more', async () => {
     const json = kv.json<number>()
     await world.run(json.queue('q').push(7))
