@@ -6,7 +6,7 @@ import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from '.
 import { checkName } from '../shared/names.js'
 import { scanPages } from '../shared/follow-rows.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
-import type { ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
+import type { Changes, ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -51,13 +51,13 @@ export type ConfigEvent =
 
 export interface ConfigWriteOptions extends WriteOptions {
   /** Fields of your own to store with this version, such as its author. Strings only. Default: none. */
-  metadata?: Partial<ConfigMetadata> | undefined
+  metadata?: Changes<ConfigMetadata> | undefined
 }
 export interface UpdateOptions extends ConfigWriteOptions { expectedVersion: number }
 export interface ConfigDeleteOptions extends ConfigWriteOptions { expectedVersion?: number | undefined }
 
 /** One change of a batch. It is subject to the same checks as the method of that name. */
-export type ConfigChange = { key: string, metadata?: Partial<ConfigMetadata> | undefined } & (
+export type ConfigChange = { key: string, metadata?: Changes<ConfigMetadata> | undefined } & (
   | { type: 'create', value: Value }
   | { type: 'update', value: Value, expectedVersion: number }
   | { type: 'delete', expectedVersion?: number | undefined }

@@ -15,8 +15,8 @@ export interface NamesOptions extends Pick<ReadOptions, 'consistency' | 'signal'
 }
 
 /**
- * Lists the names of the queues or locks of a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each name, the
- * search skips all of its other keys.
+ * Lists the names of the queues or locks of a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each name,
+ * the search skips all of its other keys.
  */
 export async function listNames (kv: Pick<KeyValue, 'scan'>, kind: keyof typeof SUFFIXES, options: NamesOptions): Promise<string[]> {
   const { after, limit = NAMES_PER_PAGE, ...read } = options
