@@ -1,5 +1,6 @@
 import { byteString, prefixEnd } from '../../../../src/base/bytes.js'
 import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'
+import { decodeLink } from '../../../../src/machine/kv/rules/queue-link-rows.js'
 import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { NodeOracle } from '../oracle.js'
 import type { OracleWorld } from '../oracle.js'
@@ -7,20 +8,22 @@ import type { LogReplay, Step } from '../replay.js'
 import type { ItemTable, KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
 
-interface Item { readonly table: ItemTable, readonly lease: number, readonly priority: number }
+interface Item { readonly table: ItemTable, readonly lease: number, readonly priority: number, readonly key: string | undefined }
 type Items = ReadonlyMap<number, Item>
 
 const TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
 
 /**
- * Checks after each command that no item of a queue is lost or in two places, that items are taken in order and within the limits, and
- * that only their holder acknowledges them.
+ * Checks after each command that no item of a queue is lost or in two places, that items are taken in order and within the limits, that
+ * only their holder acknowledges them, and that the items of a key go one at a time.
  */
 export class QueueOrder extends NodeOracle {
   readonly name = 'a queue keeps its items'
   private readonly keys: QueueKeys
   /** The items after the last command that changed the queue, for each group. */
   private readonly known = new Map<LogReplay, Items>()
+  /** The items that have a key and are not dead, in the order of their pushes or their retries, for each group. */
+  private readonly keyed = new Map<LogReplay, readonly number[]>()
 
   constructor (world: OracleWorld, private readonly queue: string) {
     super(world)
@@ -44,7 +47,23 @@ export class QueueOrder extends NodeOracle {
       if (table === 'taken' && !replay.state.leases().has(lease)) this.fail(`item ${sequence} is taken under lease ${lease}, which is not there, ${at}`)
     }
     this.checkTakes(replay, command, before, after, at)
-    this.checkPushes(step, after, at)
+    this.checkPushes(step, after, this.checkKeys(replay, after, at), at)
+  }
+
+  /** Returns the items that have another one with their key before them. */
+  private checkKeys (replay: LogReplay, items: Items, at: string): Set<number> {
+    const living = [...items].filter(([, { key, table }]) => key !== undefined && table !== 'dead').map(([sequence]) => sequence)
+    const order = [...new Set([...this.keyed.get(replay) ?? [], ...living.sort((a, b) => a - b)])].filter(sequence => living.includes(sequence))
+    this.keyed.set(replay, order)
+    const blocked = new Set<number>()
+    for (const sequence of order) {
+      const { key, table } = items.get(sequence) as Item
+      const first = order.find(other => items.get(other)?.key === key)
+      if (first === sequence) continue
+      if (table !== 'delayed') this.fail(`item ${sequence} is ${table}, and item ${first} is before it with the key ${key}, ${at}`)
+      blocked.add(sequence)
+    }
+    return blocked
   }
 
   /** The end of a lease must return the items that were taken with it. */
@@ -70,10 +89,10 @@ export class QueueOrder extends NodeOracle {
     }
   }
 
-  private checkPushes ({ command, result }: Step, after: Items, at: string): void {
+  private checkPushes ({ command, result }: Step, after: Items, blocked: ReadonlySet<number>, at: string): void {
     const check = (sequence: number, { priority, delay, at: date }: { priority: number, delay: number, at?: number }): void => {
       const item = after.get(sequence)
-      if (item?.table !== (delay > 0 || date !== undefined ? 'delayed' : 'ready') || item.priority !== priority) this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
+      if (item?.table !== (delay > 0 || date !== undefined || blocked.has(sequence) ? 'delayed' : 'ready') || item.priority !== priority) this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
     }
     if (!result.ok) return
     if (command?.type === 'queue-push' && result.type === 'pushed' && result.fresh) check(result.sequence, { priority: 0, delay: 0 })
@@ -81,6 +100,7 @@ export class QueueOrder extends NodeOracle {
     for (const [i, operation] of (result.succeeded ? command.then : command.else).entries()) {
       const done = result.results[i]
       if (operation.type === 'push' && done.type === 'push' && done.fresh) check(done.sequence, operation)
+      if (operation.type === 'push' && done.type === 'push' && done.fresh && after.get(done.sequence)?.key !== nameOf(operation.key)) this.fail(`item ${done.sequence} lacks the key of its push ${at}`)
       if (operation.type === 'ack' && after.has(operation.sequence)) this.fail(`item ${operation.sequence} is acknowledged and still there ${at}`)
     }
   }
@@ -102,12 +122,15 @@ export class QueueOrder extends NodeOracle {
         const sequence = sequenceOf(key) ?? 0
         const other = items.get(sequence)
         if (other !== undefined) this.fail(`item ${sequence} is both ${other.table} and ${table} after revision ${replay.revision}`)
-        items.set(sequence, { table, lease, priority: decodeNotes(replay.state.row(this.keys.notes(sequence))?.value).priority })
+        const itemKey = nameOf(decodeLink(replay.state.row(this.keys.link(sequence))?.value)?.key)
+        items.set(sequence, { table, lease, key: itemKey, priority: decodeNotes(replay.state.row(this.keys.notes(sequence))?.value).priority })
       }
     }
     return items
   }
 }
+
+const nameOf = (key: Uint8Array | undefined): string | undefined => key === undefined ? undefined : byteString(key)
 
 function mayDelete (command: KvCommand, sequence: number, { table, lease }: Item): boolean {
   if (command.type === 'queue-ack') return table === 'taken' && command.lease === lease

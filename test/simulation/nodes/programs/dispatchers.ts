@@ -41,7 +41,7 @@ const TRUSTED_WALL_MS = 1_000
 const text = new TextDecoder()
 
 /**
- * Uses a queue with delays, priorities, retries, limits, pauses and transactions. Some producers and consumers use only the commands of
+ * Uses a queue with delays, priorities, keys, retries, limits, pauses and transactions. Some producers and consumers use only the commands of
  * earlier versions. This class checks times and effects, and `../oracles/queue-order.ts` checks the rows.
  */
 export class Dispatchers extends Program {
@@ -121,7 +121,9 @@ export class Dispatchers extends Program {
   private newJob (ledger: Ledger, { life }: Place): ItemOptions & { value: string } {
     const { random } = this
     const value = `j${++this.values}`
-    const job = { value, id: value, priority: random.pick([0, 0, 1, 200]) }
+    // A group with an older member would refuse the whole push.
+    const key = this.values % 5 < 2 && this.world.plan.older.length === 0 ? `k${this.values % 2}` : undefined
+    const job = { value, id: value, key, priority: random.pick([0, 0, 1, 200]) }
     if (random.chance(0.5)) return job
     const delay = random.pick(DELAYS)
     const { every, programs, drift } = this.world.plan
