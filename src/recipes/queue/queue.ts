@@ -56,7 +56,7 @@ export interface QueueLength { readonly ready: number, readonly taken: number, r
 export interface QueueCounts extends QueueLength {
   readonly delayed: number
   /** Number of those delayed items that wait behind another item with their key. Missing if there are none. */
-  readonly blocked?: number
+  readonly blocked?: number | undefined
   readonly paused: boolean
   /** Number of finished items. Missing if the queue keeps none. */
   readonly done?: number | undefined
