@@ -3,7 +3,7 @@
 //
 // Only the package is built in this way. Tests and benchmarks import single compiled files, and would get a second copy of each class.
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
+import { dirname, isAbsolute, join, posix, relative, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 
 const OUTPUT = resolve('dist/src')
@@ -66,7 +66,10 @@ function removeAllBut (kept, folder) {
 
 const chunks = await bundleEntries()
 removeAllBut(new Set([...usedDeclarations(), ...commandLine()]), OUTPUT)
-for (const { fileName, code } of chunks) {
+const polyfill = chunks.find(chunk => chunk.name === 'polyfill').fileName
+for (const { fileName, code, isEntry } of chunks) {
+  // The bundler does not keep the order of imports in an entry point that another one imports.
+  const first = isEntry ? `import "./${posix.relative(posix.dirname(fileName), polyfill)}";\n` : ''
   mkdirSync(dirname(join(OUTPUT, fileName)), { recursive: true })
-  writeFileSync(join(OUTPUT, fileName), code)
+  writeFileSync(join(OUTPUT, fileName), first + code)
 }

@@ -131,8 +131,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     // Dependencies are not bundled, so that the program has the same classes.
     for (const name of ['raftmesh', 'libp2p', '@libp2p/interface', '@multiformats/multiaddr']) expect(from(name), name).not.toEqual([])
     expect(['zod', 'hono', 'prom-client', 'aws4fetch', '@libp2p/mdns', '@libp2p/config', '@libp2p/circuit-relay-v2'].flatMap(from)).toEqual([])
-    const imports = (await readFile(join(installed, 'dist/src/index.js'), 'utf8')).match(/^import .*/mg) ?? []
-    expect(imports.find(line => !line.includes('rolldown-runtime'))).toContain('polyfill')
+    expect(await readFile(join(installed, 'dist/src/index.js'), 'utf8')).toMatch(/^import "\.\/chunk-polyfill-/)
   })
 
   it('shares its classes between entry points, and keeps their names', async () => {
