@@ -84,7 +84,10 @@ it('stops checking a migration report at its first mistake', () => {
 describe('a stored JSON value', () => {
   it('is read at any depth, and refused with the reason if it is too deep to write', () => {
     const value = parseJson(Buffer.from(nested(500_000)), 'It', 'exact')
-    for (const mode of ['exact', 'lenient'] as const) expect(() => formatJson(value, 'It', mode)).toThrow('nested too deeply')
+    expect(() => formatJson(value, 'It', 'exact')).toThrow('nested too deeply')
+    // Without a replacer, `JSON.stringify` needs no stack from Node 25 on.
+    if (Number.parseInt(process.versions.node) >= 25) expect(formatJson(value, 'It', 'lenient') === nested(500_000)).toBe(true)
+    else expect(() => formatJson(value, 'It', 'lenient')).toThrow('nested too deeply')
   })
 
   it('may have millions of escapes beside a long number', () => {
