@@ -8,7 +8,8 @@ import type { Output } from '../../src/cli/output.js'
 function printed (isTTY: boolean, print: (output: Required<Output>) => void): Buffer {
   const stream = Object.assign(new PassThrough(), { isTTY })
   print(streamOutput({ stdout: stream, stderr: stream }, error => { throw error }))
-  return stream.read() as Buffer
+  // Without a size, Node 26 returns only the first chunk.
+  return stream.read(stream.readableLength) as Buffer
 }
 
 describe.each([['a terminal', true], ['a pipe', false]])('a line to %s', (_name, isTTY) => {
