@@ -5,7 +5,9 @@ import * as errors from '../../src/errors.js'
 import * as raftmesh from '../../src/index.js'
 
 /** Modules that print a warning when they are loaded, or do not load in a worker thread. */
-const unfriendly = new Set(['punycode', 'sys', 'trace_events', 'wasi'])
+const unfriendly = new Set(['node:ffi', 'punycode', 'sys', 'trace_events', 'wasi'])
+/** Globals of newer versions of Node whose names programs already import from raftmesh. docs/reference/errors.md warns of them. */
+const knownConflicts = new Set(['QuotaExceededError'])
 
 describe('the names that the package exports', () => {
   it('do not conflict with names of Node itself, because programs import both', async () => {
@@ -15,7 +17,7 @@ describe('the names that the package exports', () => {
       for (const exported of Object.keys(await import(specifier) as object)) taken.set(exported, specifier)
     }
     expect(taken.get('once')).toBe('node:events')
-    const recommended = Object.keys(raftmesh).filter(name => !(name in deprecated))
+    const recommended = Object.keys(raftmesh).filter(name => !(name in deprecated) && !knownConflicts.has(name))
     expect(recommended.filter(name => taken.has(name) || name in globalThis)).toEqual([])
   })
 
