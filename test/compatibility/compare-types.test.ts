@@ -18,6 +18,7 @@ const BEFORE = `declare module 'raftmesh' {
   export function serve (cluster: Cluster, part: Pick<Cluster, 'set'>): void
   export class BusyError extends Error { constructor (message: string); readonly outcome: string }
   export const presets: Record<string, number>
+  export interface Jobs { run: (work: () => unknown) => void }
 }
 declare module 'raftmesh/gateway' {
   export function gateway (): void
@@ -51,8 +52,10 @@ const CHANGES: readonly Change[] = [
   ['a field that a callback may no longer get', 'readonly index:', 'readonly index?:', ['Command.index can now be missing']],
   ['a result that may be missing', 'Promise<Written>', 'Promise<Written | undefined>', ['Cluster.set() can now be undefined', 'serve(part).set() can now be undefined']],
   ['a field of another type', 'revision: number', 'revision: bigint', ['Written.revision changed from number to bigint']],
+  ['a new type parameter with a narrower default', 'Jobs { run: (work: () => unknown)', 'Jobs<R = string> { run: (work: () => R | void)', ['Jobs.run(work)() no longer includes unknown']],
   ['a result that became read-only', 'keys: string[]', 'keys: readonly string[]', ['Written.keys changed from string[] to readonly string[]']],
 
+  ['a new type parameter that accepts anything by default', 'Jobs { run: (work: () => unknown)', 'Jobs<R = unknown> { run: (work: () => R | void)', []],
   ['a new export', 'export const presets', 'export const more: 1\n export const presets', []],
   ['a new method of a handle that programs pass back', 'session: () => Cluster', 'session: () => Cluster\n scrub: () => void', []],
   ['a new option', 'Options { ', 'Options { zone?: string, ', []],

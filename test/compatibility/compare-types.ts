@@ -84,6 +84,7 @@ class TypeComparison {
 
   #compare (old: ts.Type, next: ts.Type, direction: Direction, path: string): string[] {
     if (old === next || (old.flags & ts.TypeFlags.Any) !== 0) return []
+    if (isUnknown(old) && variantsOf(next).some(each => each.isTypeParameter() && isUnknown(each.getDefault()))) return []
     const name = ownName(old)
     // Only a type with a name can contain itself. Its changes are reported under that name, and so only once.
     if (name === undefined) return this.#compareUnions(old, next, direction, path)
@@ -236,3 +237,6 @@ const KINDS = [
 ] as const
 
 const kindOf = (type: ts.Type): string => KINDS.find(([, flags]) => (type.flags & flags) !== 0)?.[0] ?? 'object'
+
+/** A new type parameter with this default changes nothing for programs that do not name it. */
+function isUnknown (type: ts.Type | undefined): boolean { return type !== undefined && (type.flags & ts.TypeFlags.Unknown) !== 0 }
