@@ -23,6 +23,9 @@ declare module 'raftmesh' {
   export interface AbortOptions {
     signal?: AbortSignal | undefined;
   }
+  export interface AckOptions<Result = Value> extends AbortOptions {
+    result?: Result | undefined;
+  }
   export type AdmissionFunction = (claim: {
     readonly peer: string;
     readonly voter: boolean;
@@ -401,7 +404,7 @@ declare module 'raftmesh' {
   export type { Config };
   export type ConfigChange = {
     key: string;
-    metadata?: ConfigMetadata | undefined;
+    metadata?: Changes<ConfigMetadata> | undefined;
   } & ({
     type: 'create';
     value: Value;
@@ -450,7 +453,7 @@ declare module 'raftmesh' {
     revision?: number | undefined;
   }
   export interface ConfigWriteOptions extends WriteOptions {
-    metadata?: ConfigMetadata | undefined;
+    metadata?: Changes<ConfigMetadata> | undefined;
   }
   export interface ConfigWritten {
     readonly version: number;
@@ -561,6 +564,7 @@ declare module 'raftmesh' {
     readonly finished: boolean;
     readonly abandoned: number;
   }
+  export type DropReason = 'too-large' | 'quota' | 'disk' | 'invalid';
   export type Duration = number | string;
   export interface Election {
     readonly name: string;
@@ -625,6 +629,10 @@ declare module 'raftmesh' {
   export class FinalError extends Error {
     readonly name: string;
   }
+  export interface FinishedItems {
+    list: (options?: PeekOptions) => Promise<QueueItemStatus[]>;
+    purge: (options?: WriteOptions) => Promise<number>;
+  }
   export interface FollowOptions extends AbortOptions {
     after?: number | undefined;
   }
@@ -633,6 +641,9 @@ declare module 'raftmesh' {
   }
   export class FormationError extends RaftMeshError {
     static readonly name: string;
+  }
+  export interface GetItemOptions extends AbortOptions {
+    wait?: Duration | undefined;
   }
   export class GroupFailedError extends RaftMeshError {
     static readonly name: string;
@@ -685,6 +696,8 @@ declare module 'raftmesh' {
   }
   export interface ItemOptions {
     id?: string | undefined;
+    pendingId?: string | undefined;
+    key?: string | undefined;
     priority?: number | undefined;
     delay?: Duration | undefined;
     at?: Date | number | undefined;
@@ -758,6 +771,9 @@ declare module 'raftmesh' {
     type: 'delete';
     key: Key;
   };
+  export interface JsonComparison<T> extends Omit<Comparison, 'value'> {
+    value?: T | undefined;
+  }
   export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
     onError?: ((error: unknown, item: JsonQueueItem<T>) => unknown) | undefined;
   }
@@ -795,6 +811,7 @@ declare module 'raftmesh' {
     read: (key: Key, options?: ReadOptions) => Promise<JsonReadResult<T>>;
     update: (key: Key, change: (current: T | undefined) => Input | Promise<Input>, options?: JsonUpdateOptions) => Promise<T>;
     batch: (operations: ReadonlyArray<JsonBatchOperation<Input>>, options?: WriteOptions) => Promise<Written>;
+    txn: <Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]>(txn: JsonTxn<Input, Then, Else>, options?: WriteOptions) => Promise<JsonTxnResult<T>>;
     scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>;
     rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>;
     watch: (options?: WatchOptions) => Promise<JsonWatch<T>>;
@@ -812,11 +829,16 @@ declare module 'raftmesh' {
   export interface JsonPage<T> extends Omit<Page, 'rows'> {
     readonly rows: ReadonlyArray<JsonRow<T>>;
   }
-  export interface JsonQueue<T = unknown, Input = T> extends Pick<Queue, 'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete'> {
+  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete'> {
     push: (value: Input, options?: PushOptions) => Promise<Pushed>;
     pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>;
-    pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T>>>;
-    consume: (handler: (item: JsonQueueItem<T>) => unknown, options?: JsonConsumeOptions<T>) => Promise<void>;
+    pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>;
+    consume: (handler: (item: JsonQueueItem<T, Result>) => Result | void | PromiseLike<Result | void>, options?: JsonConsumeOptions<T>) => Promise<void>;
+    get: (item: string | number, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>;
+    result: (item: string | number, options?: AbortOptions) => Promise<Result>;
+    readonly finished: Omit<FinishedItems, 'list'> & {
+      list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>>;
+    };
     list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>;
     peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>;
     readonly deadLetters: Omit<DeadLetters, 'list'> & {
@@ -827,7 +849,11 @@ declare module 'raftmesh' {
   }
   export interface JsonQueueEntryDetails<T> extends Omit<QueueEntryDetails, 'value'>, JsonContent<T> {
   }
-  export interface JsonQueueItem<T> extends Omit<QueueItem, 'value'>, JsonContent<T> {
+  export interface JsonQueueItem<T, Result = unknown> extends Omit<QueueItem, 'value' | 'ack'>, JsonContent<T> {
+    ack(options?: AckOptions<Result>): Promise<void>;
+  }
+  export interface JsonQueueItemStatus<T, Result = unknown> extends Omit<QueueItemStatus, 'value' | 'result'>, JsonContent<T> {
+    readonly result?: Result | undefined;
   }
   export interface JsonReadResult<T> extends Omit<ReadResult, 'row'> {
     readonly row: JsonRow<T> | undefined;
@@ -838,13 +864,64 @@ declare module 'raftmesh' {
     readonly data: T;
   }
   export type JsonScanOptions = Omit<ScanOptions, 'keysOnly'>;
+  export interface JsonTxn<T, Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]> {
+    compare?: ReadonlyArray<JsonComparison<T>> | undefined;
+    then?: readonly [
+      ...{
+        [I in keyof Then]: JsonTxnOperation<T, Then[I]>;
+      }
+    ] | undefined;
+    else?: readonly [
+      ...{
+        [I in keyof Else]: JsonTxnOperation<T, Else[I]>;
+      }
+    ] | undefined;
+  }
+  export type JsonTxnOperation<T, Target = string> = JsonBatchOperation<T> | Exclude<TxnOperation, {
+    type: 'set' | 'delete' | 'append' | 'scan' | 'push' | 'ack';
+  }> | {
+    type: 'ack';
+    item: Extract<TxnOperation, {
+      type: 'ack';
+    }>['item'];
+    result?: unknown;
+  } | {
+    type: 'append';
+    prefix: Key;
+    value: T;
+    lease?: number | undefined;
+  } | ({
+    type: 'scan';
+    limit?: number | undefined;
+  } & KeyRange) | ({
+    type: 'push';
+    queue: Target;
+    value: Target extends {
+      push: (value: infer Item) => unknown;
+    } ? Item : T;
+  } & Omit<Extract<TxnOperation, {
+    type: 'push';
+  }>, 'type' | 'queue' | 'value'>);
+  export type JsonTxnOperationResult<T> = Exclude<TxnOperationResult, {
+    type: 'get' | 'scan';
+  }> | {
+    readonly type: 'get';
+    readonly row: JsonRow<T> | undefined;
+  } | {
+    readonly type: 'scan';
+    readonly rows: ReadonlyArray<JsonRow<T>>;
+    readonly more: boolean;
+  };
+  export interface JsonTxnResult<T> extends Omit<TxnResult, 'results'> {
+    readonly results: ReadonlyArray<JsonTxnOperationResult<T>>;
+  }
   export interface JsonUpdateOptions extends WriteOptions {
     maxAttempts?: number | undefined;
     lease?: number | undefined;
     ttl?: SetOptions['ttl'];
   }
   export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input> {
-    queue: (name: string) => JsonQueue<T, Input>;
+    queue: <Result = unknown>(name: string) => JsonQueue<T, Input, Result>;
     readonly cron: JsonCron<T, Input>;
   }
   export interface JsonWatch<T> extends AsyncIterableIterator<JsonWatchEvent<T>>, AsyncDisposable {
@@ -860,6 +937,10 @@ declare module 'raftmesh' {
     readonly revision: number;
     readonly row?: undefined;
   });
+  export interface KeepSetting<Age = number> {
+    readonly count?: number | undefined;
+    readonly age?: Age | undefined;
+  }
   export type Key = string | Uint8Array;
   export interface KeyRange {
     key?: Key | undefined;
@@ -1130,6 +1211,11 @@ declare module 'raftmesh' {
   }
   export class NoLeaderError extends RaftMeshError {
     static readonly name: string;
+  }
+  export class NoResultError extends NotFoundError {
+    readonly reason: 'dead' | 'gone' | 'not-kept' | 'dropped';
+    static readonly name: string;
+    constructor(message: string, reason: 'dead' | 'gone' | 'not-kept' | 'dropped', options?: ErrorOptions);
   }
   export interface NodeLimitOptions {
     frameBytes?: Size | undefined;
@@ -1436,16 +1522,21 @@ declare module 'raftmesh' {
     readonly name: string;
     readonly deadLetters: DeadLetters;
     readonly taken: TakenItems;
+    readonly finished: FinishedItems;
     push(value: Value, options?: PushOptions): Promise<Pushed>;
     pushMany(items: readonly NewItem[], options?: WriteOptions): Promise<Pushed[]>;
     pop(options?: PopOptions): Promise<QueueItem[]>;
     consume(handler: (item: QueueItem) => unknown, options?: ConsumeOptions): Promise<void>;
+    get(item: string | number, options?: GetItemOptions): Promise<QueueItemStatus | undefined>;
+    result(item: string | number, options?: AbortOptions): Promise<Uint8Array | undefined>;
     peek(options?: PeekOptions): Promise<QueueEntry[]>;
     list(state: QueueState, options?: PeekOptions): Promise<QueueEntryDetails[]>;
     counts(options?: AbortOptions): Promise<QueueCounts>;
     length(options?: AbortOptions): Promise<QueueLength>;
     settings(options?: AbortOptions): Promise<QueueSettings>;
-    configure(settings: Changes<Removable<QueueSettings>>, options?: WriteOptions): Promise<void>;
+    configure(settings: Changes<Removable<Omit<QueueSettings, 'keep'> & {
+      keep: KeepSetting<Duration>;
+    }>>, options?: WriteOptions): Promise<void>;
     limits(options?: AbortOptions): Promise<QueueLimits>;
     setLimits(limits: Changes<Removable<Omit<QueueLimits, 'period'> & {
       period: Duration;
@@ -1459,7 +1550,9 @@ declare module 'raftmesh' {
   export type { Queue };
   export interface QueueCounts extends QueueLength {
     readonly delayed: number;
+    readonly blocked?: number | undefined;
     readonly paused: boolean;
+    readonly done?: number | undefined;
   }
   export interface QueueEntry {
     readonly sequence: number;
@@ -1471,9 +1564,13 @@ declare module 'raftmesh' {
     readonly state: QueueState;
     readonly priority: number;
     readonly errors: readonly QueueFailure[];
+    readonly key?: string | undefined;
+    readonly pendingId?: string | undefined;
+    readonly behind?: number | undefined;
     readonly dueIn: number | undefined;
     readonly holder?: string | undefined;
     readonly age?: number | undefined;
+    readonly progress?: unknown;
   }
   export interface QueueFailure {
     readonly attempt: number;
@@ -1487,10 +1584,17 @@ declare module 'raftmesh' {
     readonly errors: readonly QueueFailure[];
     readonly token: number;
     readonly signal: AbortSignal;
-    ack: (options?: AbortOptions) => Promise<void>;
+    ack: (options?: AckOptions) => Promise<void>;
+    progress: (progress: unknown) => void;
     extend: (options?: AbortOptions) => Promise<void>;
     release: (options?: ReleaseOptions) => Promise<void>;
     fail: (error: unknown, options?: FailOptions) => Promise<void>;
+  }
+  export interface QueueItemStatus extends Omit<QueueEntryDetails, 'state'> {
+    readonly state: QueueState | 'done';
+    readonly result?: Uint8Array | undefined;
+    readonly dropped?: DropReason | undefined;
+    readonly finishedAt?: number | undefined;
   }
   export interface QueueLength {
     readonly ready: number;
@@ -1513,11 +1617,13 @@ declare module 'raftmesh' {
       readonly token: number;
       readonly sequence: number;
     };
+    result?: Value | undefined;
   };
   export interface QueueSettings {
     readonly maxAttempts: number;
     readonly maxLength: number;
     readonly dedupe: number;
+    readonly keep?: KeepSetting | undefined;
   }
   export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead';
   export class QuotaExceededError extends TooLargeError {
@@ -1893,7 +1999,8 @@ declare module 'raftmesh' {
     readonly closed: Promise<void>;
   }
   export interface TakenItems {
-    ack: (token: number, sequences: readonly number[], options?: WriteOptions) => Promise<number>;
+    ack: (token: number, sequences: readonly number[], options?: AckOptions & WriteOptions) => Promise<number>;
+    progress: (token: number, sequence: number, progress: unknown, options?: WriteOptions) => Promise<void>;
     release: (token: number, sequences: readonly number[], options?: {
       untried?: boolean | undefined;
     } & WriteOptions) => Promise<number>;
@@ -2123,6 +2230,62 @@ declare module 'raftmesh/keyv' {
   export interface RaftmeshStoreOptions {
     readonly prefix?: string | undefined;
     readonly throwOnErrors?: boolean | undefined;
+  }
+}
+
+declare module 'raftmesh/nestjs' {
+  import type { DynamicModule } from '@nestjs/common';
+  import type { FactoryProvider } from '@nestjs/common';
+  import { ClientOptions } from 'raftmesh';
+  import { CreateNodeOptions } from 'raftmesh';
+  import { DrainOptions } from 'raftmesh';
+  import { Duration } from 'raftmesh';
+  import { JobOptions } from 'raftmesh';
+  import { JoinOptions } from 'raftmesh';
+  import { JsonConsumeOptions } from 'raftmesh';
+  import { RunOptions } from 'raftmesh';
+  import { StandardSchema } from 'raftmesh';
+  import { StopOptions } from 'raftmesh';
+  type RunningNode = any;
+  export {};
+  export function CronHandler(name: string, options: CronHandlerOptions): MethodDecorator;
+  export interface CronHandlerOptions extends Omit<JobOptions, 'data' | 'paused'>, Pick<RunOptions, 'concurrency' | 'ttl'> {
+  }
+  export interface HealthOptions {
+    timeout?: Duration | undefined;
+  }
+  export function InjectRaftNode(): PropertyDecorator & ParameterDecorator;
+  export function InjectRaftmesh(): PropertyDecorator & ParameterDecorator;
+  export function QueueHandler<T = unknown>(name: string, options?: QueueHandlerOptions<T>): MethodDecorator;
+  export interface QueueHandlerOptions<T = unknown> extends Omit<JsonConsumeOptions<T>, 'signal'> {
+    schema?: StandardSchema<unknown, T> | undefined;
+    bytes?: boolean | undefined;
+  }
+  export const RAFTMESH_HANDLE = "raftmesh:handle";
+  export const RAFTMESH_NODE = "raftmesh:node";
+  export type RaftmeshHealth<Key extends string = string> = Record<Key, {
+    status: 'up' | 'down';
+    message?: string | undefined;
+  }>;
+  export class RaftmeshHealthIndicator {
+    constructor(running: RunningNode);
+    isHealthy<Key extends string>(key: Key, options?: HealthOptions): Promise<RaftmeshHealth<Key>>;
+  }
+  export class RaftmeshModule {
+    static forRoot(options: RaftmeshModuleOptions): DynamicModule;
+    static forRootAsync(options: RaftmeshModuleAsyncOptions): DynamicModule;
+  }
+  export interface RaftmeshModuleAsyncOptions {
+    imports?: DynamicModule['imports'] | undefined;
+    inject?: FactoryProvider['inject'] | undefined;
+    useFactory: FactoryProvider<RaftmeshModuleOptions>['useFactory'];
+  }
+  export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, 'leave'> {
+    namespace: string;
+    node: CreateNodeOptions;
+    join?: JoinOptions | undefined;
+    client?: ClientOptions | undefined;
+    workers?: boolean | undefined;
   }
 }
 
