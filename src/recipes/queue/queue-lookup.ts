@@ -1,8 +1,9 @@
 import { checkOptions, checkWait } from '../../base/arguments.js'
+import { equalBytes } from '../../base/bytes.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { InvalidArgumentError, NoResultError } from '../../errors.js'
 import { decodeFinished, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
-import { decodeSequence, MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
+import { decodeItem, decodeSequence, MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
 import { encodeText } from '../shared/names.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { readPage, toEntry, withDetails } from './queue-listing.js'
@@ -35,6 +36,7 @@ export interface GetItemOptions extends AbortOptions {
 const STATES = ['delayed', 'ready', 'taken', 'dead', 'done'] as const
 /** Number of times that an item is looked for in a queue that changes meanwhile. */
 const ROUNDS = 4
+const NO_ID = new Uint8Array(0)
 
 const WHY_DROPPED: Record<DropReason, string> = {
   'too-large': 'it was too large. Store large results elsewhere, and return their keys',
@@ -92,13 +94,18 @@ export class Lookup {
     return (await readPage(this.context, this.keys.finished, options)).map(toFinished)
   }
 
-  /** Watches the row that the item has now, because every change of its state deletes that row. */
+  /**
+   * Watches the row that the item has now, because every change of its state deletes that row. After a merge or the deletion of the queue,
+   * the sequence can name another item. The awaited one then counts as gone.
+   */
   async #untilEnded (sequence: number, signal: AbortSignal): Promise<QueueItemStatus | undefined> {
     const { context } = this
+    let first: Located | undefined
     return await retryTransient(context, signal, async () => {
       for (;;) {
         const found = await this.#locate(sequence, signal)
-        if (found === undefined) return undefined
+        if (found === undefined || (first !== undefined && !isSameItem(first, found))) return undefined
+        first ??= found
         if (found.state === 'done' || found.state === 'dead') return await this.#toStatus(found, signal)
         await watchUntil(context, { key: found.row.key }, found.revision, signal, () => true)
       }
@@ -131,6 +138,11 @@ export class Lookup {
   async #toStatus ({ state, row }: Located, signal: AbortSignal | undefined): Promise<QueueItemStatus> {
     return state === 'done' ? toFinished(row) : (await withDetails(this.context, this.keys, state, [row], signal))[0]
   }
+}
+
+function isSameItem (...both: [Located, Located]): boolean {
+  const [a, b] = both.map(({ state, row }) => decodeItem(state === 'done' ? decodeFinished(row.value).item : row.value))
+  return equalBytes(a.value, b.value) && equalBytes(a.id ?? NO_ID, b.id ?? NO_ID)
 }
 
 function toFinished ({ key, value }: Row): QueueItemStatus {

@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { InvalidArgumentError, LockLostError, MembershipError, NoResultError, TooLargeError } from '../../../src/errors.js'
 import { MAX_RESULT_BYTES } from '../../../src/machine/kv/commands/result-codec.js'
+import { encodeFinished } from '../../../src/machine/kv/rules/queue-finished-rows.js'
+import { encodeItem, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { FinalError } from '../../../src/recipes/queue/queue.js'
 import { World } from '../support/world.js'
 import type { Queue, QueueItem } from '../../../src/recipes/queue/queue.js'
@@ -77,6 +79,17 @@ describe('a result', () => {
     start(() => { throw new FinalError('no') })
     await world.run(q.remove(2))
     expect(await world.run(reasons)).toEqual(['dead', 'gone', 'gone', 'gone', 'not-kept'])
+  })
+
+  it('is not that of another item which has got the sequence during the wait, as after a merge', async () => {
+    const keys = queueKeys('q')
+    await world.run(q.push('mine'))
+    const reason = reasonOf(q.result(1))
+    await world.run(sleep(500))
+    const other = Buffer.from('other')
+    const value = encodeFinished({ time: 0, worker: '', result: other, item: encodeItem({ attempts: 1, value: other }) })
+    await world.run(world.client().txn({ then: [{ type: 'delete', key: keys.item('ready', 1) }, { type: 'set', key: keys.finished(1), value }] }))
+    expect(await world.run(reason)).toBe('gone')
   })
 
   it('is no longer awaited after a signal or a wait', async () => {
