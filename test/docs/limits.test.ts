@@ -13,6 +13,7 @@ import { MAX_QUEUE_ID, MAX_QUEUE_NAME } from '../../src/machine/kv/rules/queue-r
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY, MAX_TXN_QUEUES, MAX_WORKER_NAME } from '../../src/machine/kv/commands/queue-codec.js'
 import { QUEUE_LIMITS } from '../../src/machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../src/machine/kv/commands/result-codec.js'
+import { MAX_TXN_KEPT } from '../../src/machine/kv/rules/queue-finished.js'
 import { MAX_KEPT_FAILURES } from '../../src/machine/kv/rules/queue-extras.js'
 import { MAX_TXN_OPS } from '../../src/machine/kv/commands/txn-codec.js'
 import { MAX_POLICY_LENGTH } from '../../src/raft/configuration.js'
@@ -64,6 +65,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['delay of an item', MAX_QUEUE_DELAY / 86_400_000, QUEUE_LIMITS.options.period.max / 86_400_000],
   ['failures that an item keeps', MAX_KEPT_FAILURES, MAX_FAILURE_MESSAGE],
   ['result of an item', MAX_RESULT_BYTES, MAX_PROGRESS_BYTES],
+  ['items that one transaction acknowledges', MAX_TXN_KEPT],
   ['name of a queue\'s worker', MAX_WORKER_NAME],
   ['queues that one transaction', MAX_TXN_QUEUES],
   ['permits', MAX_PERMITS],

@@ -29,7 +29,8 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
   overflow: () => new InvalidValueError(`Cannot increment a key beyond ±${Number.MAX_SAFE_INTEGER}: ` +
     'nothing was written. Set the key to a smaller number'),
   'quota-exceeded': () => quotaExceeded('delete data, or have an admin raise the quota'),
-  'too-large': () => new TooLargeError('The transaction reads more than fits into one response: read less at a time'),
+  'too-large': () => new TooLargeError('The transaction reads more than fits into one response, or acknowledges ' +
+    'more bytes of items than queues can keep in one step: do less at a time'),
   'session-full': () => new BusyError('The session has the maximum number of unfinished writes: wait for some of them'),
   'answer-forgotten': () => new UnknownOutcomeError('This write was received before, and its result is no longer stored: ' +
     'read the data to find out what it did'),

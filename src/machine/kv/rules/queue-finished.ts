@@ -1,5 +1,6 @@
 import { u64 } from '../../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
+import { MAX_VALUE_BYTES } from '../../../base/size-limits.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
 import { MAX_RESULT_BYTES } from '../commands/result-codec.js'
@@ -18,6 +19,8 @@ import type { QueueKeys } from './queue-rows.js'
 
 /** Maximum number of finished items that a tick prunes from one queue. */
 export const MAX_PRUNED_ITEMS = 250
+/** Maximum bytes of the items that one transaction keeps. Each is written again, and snapshots limit the changes of one revision. */
+export const MAX_TXN_KEPT = 32 * 1024 * 1024
 /** An age is measured in this many steps, so the list of marks stays short. */
 const AGE_STEPS = 32
 const MIN_AGE_STEP = 1_000
@@ -64,7 +67,7 @@ export class FinishedItems {
     const worker = holderOf(this, taken.lease)?.worker ?? ''
     const place = this.#counters.next++
     const freed = this.#prune(this.#firstByCount, 1).bytes
-    const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, freed), item: taken.value }
+    const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, taken.value.length, freed), item: taken.value }
     const before = this.#size(keys.finishedCounters)
     this.#write(keys.finished(sequence), encodeFinished(finished))
     this.#write(keys.place(place), u64(sequence))
@@ -133,9 +136,10 @@ export class FinishedItems {
   }
 
   /** Returns the result, or the reason why it is dropped. `freed`: the bytes that pruning has just made room for. */
-  #fitting (result: ItemResult | undefined, freed: number): ItemResult | undefined {
+  #fitting (result: ItemResult | undefined, itemBytes: number, freed: number): ItemResult | undefined {
     if (result === undefined || typeof result === 'string') return result
-    if (result.length > MAX_RESULT_BYTES) return 'too-large'
+    // A merge must be able to put the whole row into one command.
+    if (result.length > MAX_RESULT_BYTES || itemBytes + result.length > MAX_VALUE_BYTES) return 'too-large'
     const quota = this.view.hasQuota ? quotaAt(this.view) : undefined
     if (quota?.limits.bytes === undefined) return result
     return quota.bytes + (this.view.excused?.bytes ?? 0) - freed + result.length > quota.limits.bytes ? 'quota' : result

@@ -22,6 +22,9 @@ const NOTHING = new Uint8Array(0)
 
 export interface Found { readonly sequence: number, readonly row: KvRow }
 
+/** Size of the blocked items that a command has made ready so far, in all queues. */
+export interface Unblocked { bytes: number }
+
 /** The rows of a queue, while one command runs. It keeps the counters and the indexes in step with the items. */
 export class QueueState {
   readonly keys: QueueKeys
@@ -33,8 +36,9 @@ export class QueueState {
   #storedExtras: Uint8Array | undefined
   #finished: FinishedItems | undefined
 
-  /** @param unblocked - size of the blocked items that the command has made ready so far */
-  constructor (readonly view: View, keys: QueueKeys, readonly context: CommandContext, private readonly unblocked = { bytes: 0 }) {
+  constructor (
+    readonly view: View, keys: QueueKeys, readonly context: CommandContext, private readonly unblocked: Unblocked = { bytes: 0 }
+  ) {
     // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
     this.keys = hasSet(context, NEEDED_SETS.kvCommands) ? keys : withoutRowsOfSet4(keys)
     this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }

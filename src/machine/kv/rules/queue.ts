@@ -4,6 +4,7 @@ import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
+import { MAX_TXN_KEPT } from './queue-finished.js'
 import { endTakeIfEmpty, holderOf } from './queue-holder.js'
 import { hasTies } from './queue-link-rows.js'
 import {
@@ -17,7 +18,7 @@ import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { Ties } from './queue-link-rows.js'
 import type { StoredItem } from './queue-rows.js'
-import type { Found } from './queue-state.js'
+import type { Found, Unblocked } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
@@ -34,7 +35,8 @@ export function adoptQueueId (view: View, { queue, id }: QueueId, context: Comma
 export class QueueOperations {
   /** Number of pushes, by the name of the queue. */
   readonly #pushes = new Map<string, number>()
-  readonly #unblocked = { bytes: 0 }
+  readonly #unblocked: Unblocked = { bytes: 0 }
+  #keptBytes = 0
 
   constructor (readonly view: View, readonly context: CommandContext) {}
 
@@ -53,8 +55,11 @@ export class QueueOperations {
     }
   }
 
-  ack ({ queue, lease, sequence, result }: OpOf<'ack'>): OutcomeOf<'ack'> {
-    return this.#open(queue).settle(lease, [sequence], 'done', result).ok ? { type: 'ack' } : 'not-held'
+  ack ({ queue: name, lease, sequence, result }: OpOf<'ack'>): OutcomeOf<'ack'> {
+    const queue = this.#open(name)
+    if (queue.finished.areKept) this.#keptBytes += this.view.valueBytes(queue.keys.item('taken', sequence)) ?? 0
+    if (!queue.settle(lease, [sequence], 'done', result).ok) return 'not-held'
+    return this.#keptBytes > MAX_TXN_KEPT ? 'too-large' : { type: 'ack' }
   }
 
   push (op: OpOf<'push'>): OutcomeOf<'push'> {
@@ -90,12 +95,12 @@ export function workerOfLease (view: View, lease: number, attached: readonly Uin
 
 /**
  * Returns a taken item to its queue when its lease has ended. Returns false if the row is not a taken item, and must be deleted with its
- * lease. With a `worker`, the item keeps the expiry as a failure of that worker.
+ * lease. With a `worker`, the item keeps the expiry as a failure of that worker. `unblocked` is shared by all items of the command.
  */
-export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, worker?: string): boolean {
+export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, unblocked: Unblocked, worker?: string): boolean {
   const taken = takenItem(row.key)
   if (taken === undefined) return false
-  new Queue(view, taken.keys, context).leaseEnded(row, taken.sequence, worker)
+  new Queue(view, taken.keys, context, unblocked).leaseEnded(row, taken.sequence, worker)
   return true
 }
 

@@ -5,9 +5,10 @@ import { queueLeaseEnded, workerOfLease } from './queue.js'
 import { answerCount } from './sessions.js'
 import type { CommandContext, KvResult, View } from '../commands/kv-types.js'
 import type { LeaseRecord } from './leases.js'
+import type { Unblocked } from './queue-state.js'
 
 /** Ends a lease, with its keys and the results of its session. Returns whether the lease existed. */
-function endLease (view: View, id: number, context: CommandContext, noted: boolean): boolean {
+function endLease (view: View, id: number, context: CommandContext, noted: boolean, unblocked: Unblocked): boolean {
   const lease = leaseAt(view, id)
   if (lease === undefined) return false
   const held = attachedRecords(view, id, lease)
@@ -17,7 +18,7 @@ function endLease (view: View, id: number, context: CommandContext, noted: boole
   for (const { key: at } of held) {
     view.deleteRecord('attached', at)
     const row = view.row(keyOfAttached(at))
-    if (row !== undefined && !queueLeaseEnded(view, row, context, worker)) view.deleteRow(row.key)
+    if (row !== undefined && !queueLeaseEnded(view, row, context, unblocked, worker)) view.deleteRow(row.key)
   }
   return true
 }
@@ -49,10 +50,11 @@ export function revoke (view: View, ids: readonly number[], context: CommandCont
   if (ids.length > 1) loadAttachedRecords(view, ids)
   let held = 0
   let count = 0
+  const unblocked = { bytes: 0 }
   for (const id of ids) {
     held += (leaseAt(view, id)?.keys ?? 0) + answerCount(view, id)
     if (held > MAX_LEASE_KEYS && count > 0) break
-    if (endLease(view, id, context, noted)) count++
+    if (endLease(view, id, context, noted, unblocked)) count++
   }
   return { ok: true, type: 'counted', revision: context.revision, count }
 }

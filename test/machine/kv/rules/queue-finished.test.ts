@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { prefixEnd } from '../../../../src/base/bytes.js'
+import { MAX_VALUE_BYTES } from '../../../../src/base/size-limits.js'
 import { MAX_RESULT_BYTES } from '../../../../src/machine/kv/commands/result-codec.js'
 import { withoutResults } from '../../../../src/machine/kv/definitions/dropped-results.js'
 import { decodeKvCommand, encodeKvCommand, neededSet, takesSpace } from '../../../../src/machine/kv/definitions/kv-command.js'
@@ -33,8 +34,8 @@ class Driver {
     return [result.revision, result.items[0].sequence]
   }
 
-  hold (): [lease: number, sequence: number] {
-    this.run({ type: 'queue-push', queue, value: bytes('item') })
+  hold (value = bytes('item')): [lease: number, sequence: number] {
+    this.run({ type: 'queue-push', queue, value })
     return this.take()
   }
 
@@ -144,6 +145,23 @@ describe('finished items', () => {
     expect([q.run(txn(inTxn(c))).ok, q.run(ack(...d, bytes('r'))).ok]).toEqual([true, true])
     expect([1, 2, 3, 4, 5].map(sequence => q.result(sequence)?.slice(0, 9))).toEqual(['too-large', '=rrrrrrrr', 'quota', 'quota', 'quota'])
     expect(used()).toBe(q.under(keys.prefix).reduce((sum, { key, value }) => sum + key.length + value.length, 0))
+  })
+
+  it('lose a result with which their row would not fit into the command of a merge', () => {
+    const q = new Driver({ count: 1 })
+    q.run(ack(...q.hold(new Uint8Array(MAX_VALUE_BYTES)), new Uint8Array(MAX_RESULT_BYTES)))
+    expect(q.result(1)?.slice(0, 9)).toBe('too-large')
+  })
+
+  it('refuse a transaction that would copy too many bytes, which a queue without keep accepts', () => {
+    const q = new Driver({ count: 10 })
+    const acks = Array.from({ length: 5 }, (): TxnOp => {
+      const [lease, sequence] = q.hold(new Uint8Array(MAX_VALUE_BYTES))
+      return { type: 'ack', queue, lease, sequence }
+    })
+    expect([q.run(txn(...acks)), q.done]).toEqual([{ ok: false, reason: 'too-large' }, []])
+    q.run({ type: 'queue-keep', queue, count: 0 })
+    expect(q.run(txn(...acks)).ok).toBe(true)
   })
 
   it('lose their results on a short disk, so that the ack takes no space', () => {

@@ -137,6 +137,16 @@ describe('items with keys and pending ids', () => {
     expect(q.in('ready')).toEqual([3, 4])
   })
 
+  it('share that limit among all items whose leases one command ends', () => {
+    const q = new Driver()
+    q.run({ type: 'queue-configure', queue, maxAttempts: 1 })
+    const names = ['a', 'b', 'c']
+    q.run(txn(...names.map(key => keyed(key)), ...names.map(key => keyed(key, { value: new Uint8Array(MAX_TAKE_BYTES) }))))
+    q.run({ type: 'revoke', leases: [q.take(2).lease, q.take(1).lease], expired: true })
+    const ready = [q.in('ready'), ...names.slice(1).map(() => { q.run({ type: 'tick' }); return q.in('ready') })]
+    expect(ready).toEqual([[4], [4, 5], [4, 5, 6]])
+  })
+
   it('need command set 7, and survive the log', () => {
     for (const ties of [{ key: value }, { pendingId: value, at: 5 }, { key: value, pendingId: bytes('p'), id: bytes('i'), delay: 3 }]) {
       const command = txn({ type: 'push', queue, value, priority: 2, delay: 0, ...ties })
