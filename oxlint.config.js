@@ -62,6 +62,8 @@ export default defineConfig({
   },
   overrides: [
     { files: ['src/cli/**', 'bench/**', 'demo/**', 'examples/**'], rules: { 'no-console': 'off' } },
+    // Nest injects by the classes of a constructor's parameters, so their imports must exist at run time.
+    { files: ['integration/long/nestjs/app/**'], rules: { 'typescript/consistent-type-imports': 'off' } },
     {
       files: ['examples/**'],
       rules: {
