@@ -87,7 +87,7 @@ export interface DeadLetters {
   redrive: (options?: { limit?: number | undefined } & WriteOptions) => Promise<number>
   /** Like `redrive`, for the dead letters with these sequences. Resolves with the number of those that existed. */
   retry: (sequences: readonly number[], options?: WriteOptions) => Promise<number>
-  /** Deletes dead letters. Resolves with the number of those that existed. */
+  /** Deletes dead letters. The queue still remembers their ids. Resolves with the number of those that existed. */
   remove: (sequences: readonly number[], options?: WriteOptions) => Promise<number>
 }
 
