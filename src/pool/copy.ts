@@ -161,6 +161,11 @@ export class Copy {
 
   async #found (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
     const { value: placement } = assigned
+    // A group begins with the command set of its founder, and would refuse an older node.
+    const [older] = await this.init.directory.oldNodes(placement.nodes.slice(1), { signal })
+    if (older !== undefined) {
+      return await this.#change(assigned, { ...placement, nodes: [older, ...without(placement.nodes, [older])] }, signal)
+    }
     const cluster = await this.#join(placement, signal)
     await cluster.waitForLeader({ signal })
     const quota = placement.settings?.quota ?? this.init.options.optionsOf(this.name).quota

@@ -165,6 +165,12 @@ export class Directory {
     return { settings: settings?.value, records, presence }
   }
 
+  /** Returns those of the peers that run an older version. */
+  async oldNodes (peers: readonly string[], options: AbortOptions): Promise<string[]> {
+    const records = await Promise.all(peers.map(async peer => await this.read<NodeRecord>(NODES + peer, options)))
+    return peers.filter((_, i) => records[i] !== undefined && isOldNode(records[i].value))
+  }
+
   async placement (name: string, options: AbortOptions): Promise<Versioned<Placement> | undefined> {
     return await this.read(PLACEMENTS + name, options)
   }

@@ -91,6 +91,10 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
     await create(name, `after-${name}`)
     await run(next, 'pool', 'create', POOL, 'brief')
     await run(name, 'pool', 'rm', POOL, 'brief', '--yes')
+    // A node asks itself to found the names that it creates. The older nodes must get their copies nevertheless.
+    const created = await fetch(`${at(name).url}/v1/pool/namespaces/own`, { method: 'PUT' })
+    expect(created.ok, await created.text()).toBe(true)
+    await run(name, 'pool', 'rm', POOL, 'own', '--yes')
     await expectProgress()
   }
 
