@@ -47,7 +47,7 @@ interface Line {
   change?: Change
 }
 
-/** What a write means for the entry that it goes into. */
+/** Tells whether a write has called consumers, or carries the takes of called consumers. */
 export interface Noted {
   /** Consumers were called for its pushes. Their takes can share the entry if that waits for them. */
   readonly hasCalled: boolean
@@ -63,7 +63,7 @@ export class IdleConsumers {
   readonly #lines = new Map<string, Line>()
   /** Time in ms from the last call to its take. */
   responseMs = 0
-  /** Follows the slowest consumers. If it were shorter than their round trip, each push would call all of them. */
+  /** Time in ms that a called consumer has to send its take. If it were shorter than a round trip, each push would call all consumers. */
   #callMs = CALL_MS
 
   constructor (private readonly init: IdleConsumersInit) {}

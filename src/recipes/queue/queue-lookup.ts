@@ -32,7 +32,7 @@ export interface GetItemOptions extends AbortOptions {
   wait?: Duration | undefined
 }
 
-/** In the order in which an item passes through them, so that reads in this order miss it only if it moves backwards meanwhile. */
+/** The states in the order of an item's life. Reads in this order miss an item only if it moves back meanwhile. */
 const STATES = ['delayed', 'ready', 'taken', 'dead', 'done'] as const
 /** Number of times that an item is looked for in a queue that changes meanwhile. */
 const ROUNDS = 4

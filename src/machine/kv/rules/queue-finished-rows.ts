@@ -6,7 +6,7 @@ import { decodeRow, upTo } from './queue-extras.js'
 import type { ItemResult } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
 
-/** The rows of a queue that only `queue-keep` and `queue-progress` give rise to. See queue-rows.ts. */
+/** Encodes the rows of a queue for finished items and for progress. See queue-rows.ts. */
 
 /** All items with a place below `until` had finished at `time` of the group's clock. */
 export interface AgeMark { readonly until: number, readonly time: number }

@@ -47,7 +47,7 @@ export class FinishedItems {
 
   get #counters (): FinishedCounters { return this.#loaded ??= decodeFinishedCounters(this.view.row(this.keys.finishedCounters)?.value) }
 
-  /** The items with a place below this one are more than the setting allows. */
+  /** The first place that `keep.count` allows. Items with a lower place must be pruned. */
   get #firstByCount (): number {
     const count = this.#keep?.count ?? 0
     return this.#counters.next - (count > 0 ? count : this.areKept ? QUEUE_KEEP.options.count.max : 0)
@@ -107,7 +107,7 @@ export class FinishedItems {
   /** Runs a step of the queue's deletion, and returns the number of items that it has deleted. After the last step, that is 0. */
   dissolve (): number {
     if (this.#keep === undefined) return 0
-    // At once, or consumers could keep the deletion going forever.
+    // Stop keeping items first. Otherwise consumers could add finished items forever, and the deletion would never end.
     if (this.areKept) this.#setKeep(QUEUE_KEEP.defaults)
     const { count } = this.#prune(Infinity, MAX_PURGED_ITEMS)
     this.#save()
@@ -127,7 +127,7 @@ export class FinishedItems {
     return count * PRUNED_BYTES
   }
 
-  /** The time from which the items after the last mark get one. Infinity if they need none. */
+  /** The time at which the next age mark is due. Infinity if no item needs one. */
   get #nextMark (): number {
     const [{ first, next, marks }, age] = [this.#counters, this.#keep?.age ?? 0]
     const last = marks.at(-1)
