@@ -1,13 +1,13 @@
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
-import { hasTies } from '../../machine/kv/rules/queue-link-rows.js'
-import { decodeItem, QUEUE_ROWS } from '../../machine/kv/rules/queue-rows.js'
+import { encodeLink } from '../../machine/kv/rules/queue-link-rows.js'
+import { decodeItem, QUEUE_ROWS, queueKeys, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
-import type { Compare, KvCommand, KvRow, QueuePush, TxnOp } from '../../machine/kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvRow, OpOf, QueuePush, TxnOp, UsedSequences } from '../../machine/kv/commands/kv-types.js'
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
@@ -26,7 +26,7 @@ export interface ImportPart {
   readonly timings?: ReadonlyMap<KvRow, ItemTiming>
   /** The keys and pending ids of the rows that are items of queues. */
   readonly ties?: ReadonlyMap<KvRow, Ties>
-  /** Whether this group has command set 7. Without it, items with a key go to quarantine, and others lose their pending ids. */
+  /** Whether this group has command set 7. Without it, `keep` and items with a key go to quarantine, and pending ids are lost. */
   readonly keepsTies?: boolean
   /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
   readonly hasClock?: boolean
@@ -76,6 +76,12 @@ export function planIds (source: string, progress: KvRow | undefined, { ids, las
   return { type: 'import', pushes: [], ids, txn: { type: 'txn', compare: [progressIs(key, progress)], then, else: [] } }
 }
 
+/** Returns the command that makes this group's queues skip the sequences of the other group's. It may take effect more than once. */
+export function planSequences (source: string, progress: KvRow | undefined, sequences: readonly UsedSequences[]): Import {
+  const compare = [progressIs(progressKey(source), progress)]
+  return { type: 'import', pushes: [], sequences, txn: { type: 'txn', compare, then: [], else: [] } }
+}
+
 /**
  * Returns the command that imports one page of another group's state. It takes effect once, even if several leaders propose it: it compares
  * the progress of the import, and each row of this group that a decision depends on. All decisions are made here, and not when the command
@@ -97,13 +103,15 @@ export async function planImport (
     const ttl = part.ttls?.get(row)
     const kind: Kind = ttl !== undefined && part.hasClock !== true ? { type: 'quarantine' } : kindOf(row, part)
     if (kind.type === 'push') pushes.push(kind.push)
-    else if (kind.type === 'operation') then.push(kind.op)
+    else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))
     else if (kind.type === 'event') then.push(...appended(kind, row))
-    else if (kind.type === 'quarantine') then.push(quarantined(source, row))
-    else if (kind.type === 'row') {
+    else if (kind.type === 'quarantine') then.push(quarantined(source, row), ...quarantinedTies(source, row, part.ties?.get(row)))
+    else if (kind.type === 'row' || kind.type === 'keep') {
       const here = await own(row.key)
       if (here !== undefined && Buffer.compare(here.value, row.value) === 0) continue
-      const { ops, holdsForLaterWrites } = here === undefined ? takenOver(row, ttl) : await settle(source, here, row, onSplit, ttl)
+      // A queue that has only seen a progress has this row too, without a setting.
+      const isUnset = here === undefined || (kind.type === 'keep' && !isKeeping(here))
+      const { ops, holdsForLaterWrites } = isUnset ? takenOver(row, ttl) : await settle(source, here, row, onSplit, ttl)
       // If a later write does not change the decision, it must not stop the import, or a key that is written all the time would block it.
       if (holdsForLaterWrites) compare.push({ target: 'version', key: row.key, relation: '>', operand: 0 })
       else compare.push({ target: 'mod', key: row.key, relation: '=', operand: here?.modRevision ?? 0 })
@@ -114,6 +122,28 @@ export async function planImport (
   then.push(!more && part.keepsIds === true ? putProgress(key, IDS, QUEUE_ROWS) : putProgress(key, more ? MORE : DONE, last))
   return { type: 'import', pushes, txn: { type: 'txn', compare, then, else: [] } }
 }
+
+/**
+ * Returns a push without its pending id if an item of this group has that id. The other group has confirmed the item as fresh, and its
+ * value may differ, so it must not be dropped.
+ */
+async function withFreePendingId (
+  push: OpOf<'push'>, own: (key: Uint8Array) => Promise<KvRow | undefined>, compare: Compare[]
+): Promise<OpOf<'push'>> {
+  if (push.pendingId === undefined) return push
+  const key = queueKeys(push.queue).pending(push.pendingId)
+  if (await own(key) !== undefined) return { ...push, pendingId: undefined }
+  compare.push({ target: 'version', key, relation: '=', operand: 0 })
+  return push
+}
+
+/** Returns the operation that puts the link of an item next to that item in quarantine, if it has one. */
+function quarantinedTies (source: string, { key }: KvRow, ties: Ties | undefined): TxnOp[] {
+  const link = ties === undefined ? undefined : queueOfRow(key)?.link(sequenceOf(key) ?? 0)
+  return link === undefined ? [] : [quarantined(source, { key: link, value: encodeLink({ ...ties, before: 0, after: 0 }) })]
+}
+
+const isKeeping = ({ value }: KvRow): boolean => keepsItems(decodeKeep(value) ?? QUEUE_KEEP.defaults)
 
 const appended = ({ prefix, count }: Extract<Kind, { type: 'event' }>, { value }: KvRow): TxnOp[] => [
   { type: 'append', prefix, value }, { type: 'put', key: count, value: new Uint8Array(0) }
@@ -151,9 +181,9 @@ export function lastWriter (own: Pick<KvRow, 'modTime'>, other: Pick<KvRow, 'mod
 }
 
 type Kind =
-  | { readonly type: 'row' | 'quarantine' | 'ended' }
+  | { readonly type: 'row' | 'keep' | 'quarantine' | 'ended' }
   | { readonly type: 'push', readonly push: QueuePush }
-  | { readonly type: 'operation', readonly op: TxnOp }
+  | { readonly type: 'operation', readonly op: OpOf<'push'> }
   | { readonly type: 'event', readonly prefix: Uint8Array, readonly count: Uint8Array }
 
 function kindOf (row: KvRow, part: ImportPart): Kind {
@@ -174,7 +204,7 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 function queueKind (row: KvRow, queue: string, table: string, part: ImportPart): Kind {
   const { fullQueues, timings, hasClock = false, keepsTies = false } = part
   if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
-  if (table === 'k') return { type: keepsItems(decodeKeep(row.value) ?? QUEUE_KEEP.defaults) ? 'row' : 'ended' }
+  if (table === 'k') return { type: !isKeeping(row) ? 'ended' : keepsTies ? 'keep' : 'quarantine' }
   // The sequence of a finished item means another item in this group.
   if (table === 'f') return { type: 'quarantine' }
   if (table === 'd' || table === 'l' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
@@ -184,11 +214,13 @@ function queueKind (row: KvRow, queue: string, table: string, part: ImportPart):
   const item = { queue, value, ...(id === undefined ? {} : { id }) }
   const timing = timings?.get(row) ?? { priority: 0, delay: 0 }
   const ties = part.ties?.get(row) ?? {}
-  if (hasTies(ties) && keepsTies) return { type: 'operation', op: { type: 'push', ...item, ...timing, ...ties } }
+  // Operations run before plain pushes. So all items of a page with ties are operations, and keep their order.
+  if (keepsTies && (part.ties?.size ?? 0) > 0) return { type: 'operation', op: { type: 'push', ...item, ...timing, ...ties } }
   if (ties.key !== undefined) return { type: 'quarantine' }
   const isPlain = timing.priority + timing.delay === 0 && timing.at === undefined
   if (hasClock && !isPlain) return { type: 'operation', op: { type: 'push', ...item, ...timing } }
   return { type: 'push', push: { type: 'queue-push', ...item } }
 }
 
-const quarantined = (source: string, { key, value }: KvRow): TxnOp => ({ type: 'put', key: quarantineKey(source, key), value })
+const quarantined = (source: string, { key, value }: Pick<KvRow, 'key' | 'value'>): TxnOp =>
+  ({ type: 'put', key: quarantineKey(source, key), value })

@@ -1,9 +1,9 @@
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
-import { planIds, planImport, progressKey, quarantineKey, readProgress } from './import-plan.js'
+import { planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
-import { readItemTies, readItemTimings } from './other-items.js'
+import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
@@ -16,7 +16,7 @@ export interface ImporterPorts {
   readonly hasClock?: boolean
   /** Whether this group's command set can import the ids of finished items. Default: true. */
   readonly keepsIds?: boolean
-  /** Whether this group's command set has items with a key or a pending id. Default: true. */
+  /** Whether this group's command set has keys, pending ids and finished items. Default: the same as `keepsIds`. */
   readonly keepsTies?: boolean
   /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
   readonly wall?: (() => number) | undefined
@@ -31,7 +31,7 @@ const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
-  const { source, read, own, propose, hasClock, wall, keepsIds = true, keepsTies = true } = ports
+  const { source, read, own, propose, hasClock, wall, keepsIds = true, keepsTies = keepsIds } = ports
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
@@ -48,6 +48,12 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const page = await read(after)
     const rows = page.rows.slice(0, maxRows)
     const more = page.more || rows.length < page.rows.length
+    // The counters of a queue come before its items, so the items get sequences that the other group has never used.
+    const sequences = keepsTies ? usedSequences(rows) : []
+    if (sequences.length > 0) {
+      const result = await run(propose, planSequences(source, progress, sequences))
+      if (!result.ok) throw refused(source, result.reason)
+    }
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)

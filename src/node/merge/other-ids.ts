@@ -1,5 +1,5 @@
 import { concat, equalBytes, prefixEnd } from '../../base/bytes.js'
-import { QUEUE_ROWS, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { QUEUE_ROWS, queueName, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import type { KvRow, QueueId } from '../../machine/kv/commands/kv-types.js'
 import type { ReadRows } from './other-expiries.js'
 
@@ -24,7 +24,7 @@ async function idOf ({ key, value }: KvRow, isQuarantined: IsQuarantined): Promi
   const [keys, sequence] = [queueOfRow(key), sequenceOf(key)]
   if (keys === undefined || sequence === undefined || !equalBytes(key, keys.order(sequence))) return undefined
   for (const table of ITEM_TABLES) if (await isQuarantined(keys.item(table, sequence))) return undefined
-  return { queue: Buffer.from(keys.prefix.subarray(QUEUE_ROWS.length, -2)).toString(), id: value }
+  return { queue: queueName(keys), id: value }
 }
 
 /** Returns the key behind which further ids may follow. A queue may have a million other rows. */

@@ -1,10 +1,11 @@
 import { byteString, equalBytes } from '../../base/bytes.js'
 import { MAX_TIME } from '../../machine/index.js'
-import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
+import { ITEM_TABLES, MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
 import { dateOf, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeLink } from '../../machine/kv/rules/queue-link-rows.js'
-import { queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { decodeCounters, queueName, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import type { KvRow } from '../../machine/index.js'
+import type { UsedSequences } from '../../machine/kv/commands/kv-types.js'
 import type { ItemNotes } from '../../machine/kv/rules/queue-extras.js'
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
@@ -29,6 +30,16 @@ export async function readItemTies (read: ReadRows, rows: readonly KvRow[]): Pro
   return await readForItems(read, rows, 'link', value => {
     const { key, pendingId } = decodeLink(value) ?? {}
     return { key, pendingId }
+  })
+}
+
+/** Returns the sequences that the queues whose counters are in a page have given out. */
+export function usedSequences (rows: readonly KvRow[]): UsedSequences[] {
+  return rows.flatMap(({ key, value }) => {
+    const keys = queueOfRow(key)
+    if (keys === undefined || !equalBytes(key, keys.counters)) return []
+    const { next } = decodeCounters(value)
+    return next > 1 ? { queue: queueName(keys), next } : []
   })
 }
 
@@ -64,7 +75,7 @@ function itemsByQueue (rows: readonly KvRow[]): Iterable<Items> {
     const keys = queueOfRow(row.key)
     const sequence = keys === undefined ? undefined : sequenceOf(row.key)
     if (keys === undefined || sequence === undefined) continue
-    if (!(['ready', 'taken', 'delayed'] as const).some(table => equalBytes(row.key, keys.item(table, sequence)))) continue
+    if (!ITEM_TABLES.some(table => equalBytes(row.key, keys.item(table, sequence)))) continue
     const items = queues.get(byteString(keys.prefix)) ?? { keys, rows: new Map() }
     queues.set(byteString(keys.prefix), items)
     items.rows.set(sequence, row)

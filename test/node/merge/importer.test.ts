@@ -4,11 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/machine/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
-import { queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
+import { decodeLink } from '../../../src/machine/kv/rules/queue-link-rows.js'
+import { decodeSequence, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { withStamp } from '../../../src/node/leader/clock-keeper.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
-import { lastWriter, progressKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
+import { lastWriter, progressKey, quarantineKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
 import { queryCodecs } from '../../../src/node/protocol/query-codec.js'
 import { bytes, random } from '../../storage/support.js'
 import { entry, kvDelete, kvPut } from '../../machine/support.js'
@@ -97,6 +98,16 @@ describe('the import of the ids of queues', () => {
     expect(await winner.machine.get(keys.keep)).toEqual(await loser.machine.get(keys.keep))
     for (const key of [keys.finished(1), keys.place(0), keys.finishedCounters]) expect(await winner.machine.get(key)).toBeUndefined()
     expect(text(await winner.machine.get(Buffer.concat([quarantinePrefix(SOURCE), keys.finished(1)])))).toContain('done')
+  })
+
+  it('takes the setting keep if this group has none, and puts it into quarantine without command set 7', async () => {
+    const [{ winner, loser }, old, { keep }] = [await pair(), await Group.open(), queueKeys('a')]
+    await loser.do({ type: 'queue-keep', queue: 'a', count: 5 })
+    await winner.do({ type: 'queue-keep', queue: 'a', count: 0 })
+    await importState(winner.ports(loser), 'keep-both')
+    await importState(old.ports(loser, { keepsTies: false }), 'keep-both')
+    const setting = await loser.machine.get(keep)
+    expect([await winner.machine.get(keep), await old.machine.get(keep), await old.machine.get(quarantineKey(SOURCE, keep))]).toEqual([setting, undefined, setting])
   })
 
   it('keeps those of finished items, also of a queue without items, and loses no waiting item', async () => {
@@ -413,6 +424,9 @@ describe('the import of items with a key or a pending id', () => {
     return [taken.items.map(({ value }) => text(value)), ...await rounds(group)]
   }
 
+  const linkInQuarantine = async (group: Group, sequence: number): Promise<ReturnType<typeof decodeLink>> =>
+    decodeLink(await group.machine.get(quarantineKey(SOURCE, queueKeys('q').link(sequence))))
+
   async function tied (): Promise<{ winner: Group, loser: Group }> {
     const groups = await pair()
     for (const value of ['k1', 'k2', 'k3', 'k4', 'k5']) await groups.loser.run(push(value, { key }))
@@ -434,6 +448,48 @@ describe('the import of items with a key or a pending id', () => {
     await importState(winner.ports(loser, { hasClock: true, keepsTies: false }), 'keep-both')
     expect(await rounds(winner)).toEqual([['once']])
     expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('k2')
+    expect(text((await linkInQuarantine(winner, 2))?.key)).toBe('k')
+  })
+
+  it('keeps their order among ordinary items', async () => {
+    const { winner, loser } = await pair()
+    for (const [value, ties] of [['a', {}], ['b', { key }], ['c', {}]] as const) await loser.run(push(value, ties))
+    await importState(winner.ports(loser, { hasClock: true, read: async after => await loser.answer(after, 100) }), 'keep-both')
+    expect(await rounds(winner)).toEqual([['a', 'b', 'c']])
+  })
+
+  it.each(['before', 'during'])('keeps both items if this group has used the pending id %s the import', async when => {
+    const { winner, loser } = await pair()
+    await loser.run(push('other', { pendingId }))
+    if (when === 'before') await winner.run(push('own', { pendingId }))
+    const ports = winner.ports(loser, { hasClock: true })
+    const propose: ImporterPorts['propose'] = async commands => {
+      if (text(commands[0])?.includes('other') === true) await winner.run(push('own', { pendingId }))
+      return await ports.propose(commands)
+    }
+    await importState({ ...ports, propose }, 'keep-both')
+    expect(await rounds(winner)).toEqual([['own', 'other']])
+  })
+
+  it('puts the key of a dead letter into quarantine with it', async () => {
+    const { winner, loser } = await tied()
+    const lease = [...loser.machine.leases().keys()][0]
+    await loser.run({ type: 'queue-fail', queue: 'q', lease, sequence: 1, final: true, delay: 0, worker: '', message: 'no' })
+    await importState(winner.ports(loser, { hasClock: true }), 'keep-both')
+    expect(text((await linkInQuarantine(winner, 1))?.key)).toBe('k')
+    expect(await linkInQuarantine(winner, 2)).toBeUndefined()
+  })
+
+  it('gives them sequences that the other group has not used, and marks the lower ones until the queue is deleted', async () => {
+    const { winner, loser } = await tied()
+    const keys = queueKeys('q')
+    await winner.run(push('own', {}))
+    await importState(winner.ports(loser, { hasClock: true }), 'keep-both')
+    expect(await winner.do({ type: 'queue-take', queue: 'q', limit: 10, visibility: 1_000 })).toMatchObject({ items: [1, 7, 8].map(sequence => ({ sequence })) })
+    expect(decodeSequence(await winner.machine.get(keys.ambiguous) ?? bytes(''))).toBe(7)
+    for (const table of ['delayed', 'taken'] as const) await winner.run({ type: 'queue-purge', queue: 'q', table, from: 0, to: 100 })
+    await winner.run({ type: 'queue-delete', queue: 'q', to: 100 })
+    expect((await winner.rows()).rows.filter(row => text(row.key)?.startsWith('\0queue/'))).toEqual([])
   })
 })
 

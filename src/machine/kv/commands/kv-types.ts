@@ -119,7 +119,10 @@ export type KvCommand = KvOp
    * Imports a part of another group's state: if the comparisons of `txn` hold, runs its operations and the pushes, either all or none. The
    * result counts the imported parts: 1 or 0. Queues remember the `ids` as if items with them had been pushed and finished.
    */
-  | { readonly type: 'import', readonly txn: TxnCommand, readonly pushes: readonly QueuePush[], readonly ids?: readonly QueueId[] }
+  | {
+    readonly type: 'import', readonly txn: TxnCommand, readonly pushes: readonly QueuePush[], readonly ids?: readonly QueueId[],
+    readonly sequences?: readonly UsedSequences[]
+  }
   /**
    * Runs `command` for a client. A lease that it grants counts for `owner`, and {@link OWNER_SHARE} limits the leases of an owner. Only the
    * leader creates this command, because a client could name any owner.
@@ -272,6 +275,9 @@ export type OutcomeOf<T extends TxnOpResult['type']> = Extract<TxnOpResult, { ty
 
 /** The id of an item that was pushed to a queue. */
 export interface QueueId { readonly queue: string, readonly id: Uint8Array }
+
+/** The sequences that a queue of another group has given out: all below `next`. */
+export interface UsedSequences { readonly queue: string, readonly next: number }
 
 /** An item that was taken. `attempts`: how often it was taken, including this time. */
 export interface QueueItem { readonly sequence: number, readonly attempts: number, readonly id?: Uint8Array, readonly value: Uint8Array }

@@ -3,7 +3,7 @@ import { PutCommand } from '../commands/applied-change.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
-import { adoptQueueId } from '../rules/queue.js'
+import { adoptQueueId, adoptSequences } from '../rules/queue.js'
 import { runSteps } from '../rules/steps.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { deleteKey, written } from '../rules/write-row.js'
@@ -76,20 +76,22 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   },
   // It obeys no quota, because it must not lose the data of the other group.
   import: {
-    set: ({ txn, pushes, ids }) => pushes.reduce(
+    set: ({ txn, pushes, ids, sequences }) => pushes.reduce(
       (set, push) => Math.max(set, factOf(QUEUE_COMMANDS['queue-push'].set, push)),
-      Math.max(setOf(opsOf(txn)), ids === undefined ? 1 : NEEDED_SETS.importedIds)
+      Math.max(setOf(opsOf(txn)), ids === undefined ? 1 : NEEDED_SETS.importedIds, sequences === undefined ? 1 : NEEDED_SETS.keyedJobs)
     ),
     needsTime: ({ txn, pushes }) => txnNeedsTime(txn) || pushes.some(push => factOf(QUEUE_COMMANDS['queue-push'].needsTime, push)),
     takesSpace: true, hasSmallResult: false, obeysQuota: false, grantsLease: false, leases: noLeases, uses: importsState,
-    write: (out, { txn, pushes, ids }) => {
-      if (ids === undefined) out.byte(10)
-      else out.byte(96).list(ids, ({ queue, id }) => { out.text(queue).bytes(id) })
+    write: (out, { txn, pushes, ids, sequences }) => {
+      if (sequences !== undefined) out.byte(97).list(sequences, ({ queue, next }) => { out.text(queue).number(next) })
+      else if (ids !== undefined) out.byte(96).list(ids, ({ queue, id }) => { out.text(queue).bytes(id) })
+      else out.byte(10)
       return writeTxn(out.list(pushes, push => { out.bytes(QUEUE_COMMANDS['queue-push'].write(new Output(), push).finish()) }), txn)
     },
     read: {
       10: readImport,
-      96: input => ({ ids: input.list(2, () => ({ queue: input.text(Infinity), id: input.bytes() })), ...readImport(input) })
+      96: input => ({ ids: input.list(2, () => ({ queue: input.text(Infinity), id: input.bytes() })), ...readImport(input) }),
+      97: input => ({ sequences: input.list(2, () => ({ queue: input.text(Infinity), next: input.number() })), ...readImport(input) })
     },
     run: runImport
   }
@@ -146,7 +148,7 @@ function readPush (input: Input): QueuePush {
   return push
 }
 
-function runImport (view: View, { txn, pushes, ids = [] }: CommandOf<'import'>, context: CommandContext): KvResult {
+function runImport (view: View, { txn, pushes, ids = [], sequences = [] }: CommandOf<'import'>, context: CommandContext): KvResult {
   // The entry's time is the time of the import, not of the original writes. A later merge must not take the values for new ones.
   const done = runSteps(view, txnSteps(view, txn, { ...context, time: undefined }, operationOf))
   if (!done.ok) return done
@@ -156,5 +158,6 @@ function runImport (view: View, { txn, pushes, ids = [] }: CommandOf<'import'>, 
     if (!pushed.ok) return pushed
   }
   for (const id of holds ? ids : []) adoptQueueId(view, id, context)
+  for (const used of holds ? sequences : []) adoptSequences(view, used, context)
   return { ok: true, type: 'counted', revision: context.revision, count: holds ? 1 : 0 }
 }

@@ -41,6 +41,10 @@ import type { ItemTable } from '../commands/kv-types.js'
  *   u<pending id>  the sequence of the item that has this pending id
  *   q              the numbers of links and of blocked items
  *
+ * Only a merge creates this one:
+ *
+ *   a   the next sequence of the other group's queue. A lower sequence may have named an item in either group
+ *
  * Programs can also write these rows directly. A row that cannot be read counts as missing, on all members alike. An exception would stop
  * the group.
  */
@@ -67,6 +71,7 @@ export interface QueueKeys {
   readonly last: (key: Uint8Array) => Uint8Array
   readonly pending: (pendingId: Uint8Array) => Uint8Array
   readonly linkCounts: Uint8Array
+  readonly ambiguous: Uint8Array
 }
 
 export interface QueueCounters {
@@ -125,7 +130,7 @@ const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
   keep: 0x6b, finishedCounters: 0x67, finished: 0x66, place: 0x65, progress: 0x79,
-  link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71,
+  link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71, ambiguous: 0x61,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70, holder: 0x68
 } as const
@@ -152,6 +157,8 @@ export function queueOfRow (key: Uint8Array): QueueKeys | undefined {
   if (!hasPrefix(key, QUEUE_ROWS)) return undefined
   return keysUnder(key.slice(0, zero + 1))
 }
+
+export function queueName ({ prefix }: QueueKeys): string { return Buffer.from(prefix.subarray(QUEUE_ROWS.length, -2)).toString() }
 
 /** Returns the queue and sequence that the key of a taken item belongs to, or undefined for any other key. */
 export function takenItem (key: Uint8Array): { keys: QueueKeys, sequence: number } | undefined {
@@ -199,6 +206,7 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     last: key => under(tags.last, key),
     pending: pendingId => under(tags.pending, pendingId),
     linkCounts: under(tags.linkCounts, NOTHING),
+    ambiguous: under(tags.ambiguous, NOTHING),
     id: id => under(tags.id, id),
     order: sequence => numbered(tags.order, sequence)
   }
@@ -216,7 +224,7 @@ export function encodeCounters ({ next, head, ready, taken, dead, ids, firstId }
  * No real counter reaches this. A program could write such a counter directly, and it would later overflow into a number that cannot be
  * encoded.
  */
-const MAX_COUNT = 2 ** 52
+export const MAX_COUNT = 2 ** 52
 
 function readCount (input: Reader): number {
   const count = input.u64()

@@ -1,4 +1,5 @@
 import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
+import { u64 } from '../../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
 import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
@@ -8,12 +9,15 @@ import { MAX_TXN_KEPT } from './queue-finished.js'
 import { endTakeIfEmpty, holderOf } from './queue-holder.js'
 import { hasTies } from './queue-link-rows.js'
 import {
-  decodeItem, encodeSettings, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_NAME, MAX_TAKE_BYTES, queueKeys, queueOfRow, sequenceOf, takenItem
+  decodeItem, decodeSequence, encodeSettings, MAX_COUNT, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_NAME, MAX_TAKE_BYTES, queueKeys,
+  queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
 import { deleteKey } from './write-row.js'
-import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, View } from '../commands/kv-types.js'
+import type {
+  CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, UsedSequences, View
+} from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { Ties } from './queue-link-rows.js'
@@ -27,9 +31,15 @@ type NewItem = Pick<StoredItem, 'id' | 'value'> & Ties & { readonly priority?: n
 
 /** Makes a queue remember an id of another group, without an item. Ignores one that no push can have: a program has written its row. */
 export function adoptQueueId (view: View, { queue, id }: QueueId, context: CommandContext): void {
-  const isName = queue !== '' && !queue.includes('\0') && utf8Bytes(queue).length <= MAX_QUEUE_NAME
-  if (isName && isItemId(id)) new Queue(view, queueKeys(queue), context).adoptId(id)
+  if (isQueueName(queue) && isItemId(id)) new Queue(view, queueKeys(queue), context).adoptId(id)
 }
+
+/** Makes a queue skip the sequences of another group. Ignores a number that no queue can reach: a program has written its row. */
+export function adoptSequences (view: View, { queue, next }: UsedSequences, context: CommandContext): void {
+  if (isQueueName(queue) && next <= MAX_COUNT / 2) new Queue(view, queueKeys(queue), context).adoptSequences(next)
+}
+
+const isQueueName = (name: string): boolean => name !== '' && !name.includes('\0') && utf8Bytes(name).length <= MAX_QUEUE_NAME
 
 /** Runs the operations of one transaction on queues. */
 export class QueueOperations {
@@ -170,6 +180,14 @@ export class Queue extends QueueState {
     this.save()
   }
 
+  /** Gives no later item a sequence below `next`, and marks those sequences as ambiguous. */
+  adoptSequences (next: number): void {
+    const marked = this.view.row(this.keys.ambiguous)
+    if (marked === undefined || (decodeSequence(marked.value) ?? 0) < next) this.write(this.keys.ambiguous, u64(next))
+    this.counters.next = Math.max(this.counters.next, next)
+    this.save()
+  }
+
   /** Forgets up to `limit` of the oldest ids beyond the setting. Returns false if there were none. */
   forgetOldIds (limit: number): boolean {
     const over = this.counters.ids - this.settings.dedupe
@@ -303,6 +321,7 @@ export class Queue extends QueueState {
     const { settings, limits, extras, counters } = this.keys
     const isEmpty = this.length + this.counters.ids === 0
     for (const key of isEmpty ? [settings, limits, extras, counters] : [settings, limits]) deleteKey(this.view, key)
+    if (isEmpty && hasSet(this.context, NEEDED_SETS.keyedJobs)) deleteKey(this.view, this.keys.ambiguous)
     this.extras.takes = []
     if (!isEmpty) this.save()
     return this.#counted(0)
