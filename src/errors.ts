@@ -94,12 +94,12 @@ export class CompactedError extends RaftMeshError {
 /** The job, queue item, version or other thing that was asked for does not exist. */
 export class NotFoundError extends RaftMeshError { static override readonly name: string = 'NotFoundError' }
 /**
- * An item of a queue has no result to wait for. `reason`: it is a dead letter, it is gone, its queue keeps no results, or it is done and
- * its result was dropped.
+ * An item of a queue has no result to wait for. `reason`: it is a dead letter, it is gone, its queue keeps no results, it is done and its
+ * result was dropped, or its sequence is ambiguous because two groups have merged.
  */
 export class NoResultError extends NotFoundError {
   static override readonly name: string = 'NoResultError'
-  constructor (message: string, readonly reason: 'dead' | 'gone' | 'not-kept' | 'dropped', options?: ErrorOptions) {
+  constructor (message: string, readonly reason: 'dead' | 'gone' | 'not-kept' | 'dropped' | 'ambiguous', options?: ErrorOptions) {
     super(message, options)
   }
 }

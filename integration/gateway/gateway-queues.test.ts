@@ -119,6 +119,14 @@ describe('a queue over HTTP', () => {
     expect(await post('queues/freed/limits', { concurrency: null, period: null })).toEqual({ concurrency: 0, rate: 5, period: 1_000 })
   })
 
+  it('finds and removes an item by its pending id, and hands out the key', async () => {
+    await post('queues/tied/batch', { items: [{ value: 'a', pendingId: 'p' }, { value: 'b', key: 'k' }] })
+    expect(await http.json('/v1/queues/tied/item?pendingId=p')).toMatchObject({ sequence: 1 })
+    const name = { item: { pendingId: 'p' } }
+    expect([await statusOf('queues/tied/remove', name), await statusOf('queues/tied/remove', name)]).toEqual([204, 404])
+    expect((await take('tied')).items).toMatchObject([{ sequence: 2, key: 'k' }])
+  })
+
   it('shows the holder and the age of taken items', async () => {
     await post('queues/holders/batch', { items: [{ value: 'a' }, { value: 'b' }] })
     await take('holders', { worker: 'mailer' })

@@ -5,7 +5,7 @@ import type {
 } from './cron/types.js'
 import type {
   ConsumeOptions, DeadLetters, ItemOptions, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueEntryDetails, QueueItem,
-  QueueState, AckOptions, FinishedItems, GetItemOptions, QueueItemStatus
+  QueueState, AckOptions, FinishedItems, GetItemOptions, ItemName, QueueItemStatus
 } from './queue/queue.js'
 import type {
   Changes, Comparison, Key, KeyRange, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, TxnOperation,
@@ -198,9 +198,9 @@ export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pic
   consume: (
     handler: (item: JsonQueueItem<T, Result>) => Result | void | PromiseLike<Result | void>, options?: JsonConsumeOptions<T>
   ) => Promise<void>
-  get: (item: string | number, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>
+  get: (item: ItemName, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>
   /** Like `result` of a queue of bytes. If an item may be acknowledged without a result, `Result` should include undefined. */
-  result: (item: string | number, options?: AbortOptions) => Promise<Result>
+  result: (item: ItemName, options?: AbortOptions) => Promise<Result>
   readonly finished: Omit<FinishedItems, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>> }
   list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>
   peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>

@@ -100,7 +100,7 @@ const opResult: fc.Arbitrary<TxnOpResult> = fc.oneof(
   fc.record({ type: type('scan'), rows: fc.array(row, { maxLength: 3 }), more: fc.boolean() }),
   fc.record({ type: type('get'), row: fc.option(row, { nil: undefined }) }))
 
-const item: fc.Arbitrary<QueueItem> = fc.record({ sequence: count, attempts: count, id: bytesUpTo(20), value }, { requiredKeys: ['sequence', 'attempts', 'value'] })
+const item: fc.Arbitrary<QueueItem> = fc.record({ sequence: count, attempts: count, id: bytesUpTo(20), key: bytesUpTo(20), value }, { requiredKeys: ['sequence', 'attempts', 'value'] })
 const ok = fc.constant(true as const)
 
 export const refusals: readonly RefusalReason[] = [

@@ -45,6 +45,24 @@ async function restore (file: string, name: string): Promise<void> {
   await restoreGroup(createReadStream(join(directory, file)), { dataDir: join(directory, name), namespace: NS })
 }
 
+it('restores the order of each key and the pending ids of a queue', async () => {
+  const node = await start('queue')
+  const cluster = await node.join(NS, alone)
+  await cluster.queue('jobs').pushMany([{ value: 'a', key: 'k' }, { value: 'b', key: 'k', pendingId: 'p' }, { value: 'c', key: 'k', priority: 9 }])
+  const [held] = await cluster.queue('jobs').pop({ visibility: 3_000 })
+  await save(cluster, 'queue.backup')
+  await held.release()
+  await stop(node)
+  await restore('queue.backup', 'restored')
+  const queue = (await (await start('restored')).join(NS, alone)).queue('jobs')
+  expect(await queue.pushMany([{ value: 'again', pendingId: 'p' }, { value: 'd', key: 'k' }])).toMatchObject([{ sequence: 2, fresh: false }, { fresh: true }])
+  for (const value of 'abcd') {
+    const items = await queue.pop({ limit: 10, wait: 60_000 })
+    expect(items.map(item => [Buffer.from(item.value).toString(), item.key])).toEqual([[value, 'k']])
+    await items[0].ack()
+  }
+}, 120_000)
+
 /** Starts the only member of a group, and returns the token of a lock. Leaves a backup with the name of the node. */
 async function tokenOf (name: string): Promise<number> {
   const node = await start(name)

@@ -2,23 +2,27 @@ import { printLines, table, textField, toJson } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { QueueItemStatus } from '../../recipes/queue/queue.js'
+import type { ItemName, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Command, Parsed } from '../command.js'
 import type { RecipeHandler } from './queue.js'
 
 /** The options that name one item. */
 export const ITEM_FLAGS = {
   id: { type: 'string', value: 'ID', help: 'the id with which it was pushed' },
-  item: { type: 'string', value: 'N', help: 'or its number' }
+  item: { type: 'string', value: 'N', help: 'or its number' },
+  'pending-id': { type: 'string', value: 'ID', help: 'or its pending id, until it is taken' }
 } as const
 
-/** Returns the id or the sequence that {@link ITEM_FLAGS} name. */
-export function namedItem (parsed: Pick<Parsed, 'command' | 'text' | 'number'>): string | number {
-  const [id, sequence] = [parsed.text('id'), parsed.number('item')]
-  const item = id ?? sequence
-  if (item !== undefined && (id === undefined || sequence === undefined)) return item
-  throw new UsageError(`${parsed.command} needs one of --id and --item`, parsed.command)
+/** Returns the item that {@link ITEM_FLAGS} name. */
+export function namedItem (parsed: Pick<Parsed, 'command' | 'text' | 'number'>): ItemName {
+  const pendingId = parsed.text('pending-id')
+  const given = [parsed.text('id'), parsed.number('item'), pendingId === undefined ? undefined : { pendingId }]
+  const names = given.filter(name => name !== undefined)
+  if (names.length === 1) return names[0]
+  throw new UsageError(`${parsed.command} needs one of --id, --item and --pending-id`, parsed.command)
 }
+
+export const nameText = (item: ItemName): string => typeof item === 'object' ? item.pendingId : String(item)
 
 export function statusJson ({ value, result, ...item }: QueueItemStatus): object {
   return { ...item, ...textField('value', value), ...result === undefined ? {} : textField('result', result) }
@@ -32,7 +36,7 @@ export const getItem: RecipeHandler = async (client, { positionals: [, name = ''
   const item = namedItem(parsed)
   const status = await client.queue(name).get(item, { signal })
   if (status === undefined) {
-    output.err(`queue ${name} has no item ${item}`)
+    output.err(`queue ${name} has no item ${nameText(item)}`)
     return 1
   }
   const { sequence, state, attempts, holder = '', progress, errors } = status

@@ -9,7 +9,7 @@ import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { purgeStates } from '../../recipes/queue/queue-purging.js'
-import { ITEM_FLAGS, namedItem, resultCommands, resultText, statusJson } from './queue-results.js'
+import { ITEM_FLAGS, namedItem, nameText, resultCommands, resultText, statusJson } from './queue-results.js'
 import { timeOption, withTime } from '../times.js'
 import { unsetOptions } from '../unset-options.js'
 import { UsageError } from '../usage-error.js'
@@ -75,9 +75,11 @@ export async function listItems (
   const wanted = toState(state, parsed.command)
   if (wanted === 'done') {
     const done = await client.queue(name).finished.list(page)
-    const rows = done.map(item => [String(item.sequence), item.id ?? '', String(item.attempts), item.holder ?? '', resultText(item)])
+    const ifKeyed = (cell: string): string[] => done.some(({ key }) => key !== undefined) ? [cell] : []
+    const rows = done.map(item =>
+      [String(item.sequence), item.id ?? '', ...ifKeyed(item.key ?? ''), String(item.attempts), item.holder ?? '', resultText(item)])
     if (json) output.out(toJson(done.map(statusJson)))
-    else if (done.length > 0) printLines(output, table([['ITEM', 'ID', 'ATTEMPTS', 'HOLDER', 'RESULT'], ...rows]))
+    else if (done.length > 0) printLines(output, table([['ITEM', 'ID', ...ifKeyed('KEY'), 'ATTEMPTS', 'HOLDER', 'RESULT'], ...rows]))
     return 0
   }
   const items = await client.queue(name).list(wanted, page)
@@ -146,8 +148,8 @@ export const removeItem: RecipeHandler = async (client, { positionals: [, name =
   const item = namedItem(parsed)
   const removed = await client.queue(name).remove(item, { signal })
   if (json) output.out(toJson({ removed: Number(removed) }))
-  else if (removed) output.out(`item ${item} removed`)
-  else output.err(`queue ${name} has no waiting item ${item}`)
+  else if (removed) output.out(`item ${nameText(item)} removed`)
+  else output.err(`queue ${name} has no waiting item ${nameText(item)}`)
   return removed ? 0 : 1
 }
 
@@ -226,6 +228,7 @@ async function runFor (queue: string, item: QueueItem, { command, output, onMiss
     RAFTMESH_QUEUE_ITEM: String(item.sequence),
     // A variable cannot contain a zero byte. Undefined removes the variable that an outer worker may have set.
     RAFTMESH_QUEUE_ID: item.id?.includes('\0') === true ? undefined : item.id ?? '',
+    RAFTMESH_QUEUE_KEY: item.key?.includes('\0') === true ? undefined : item.key ?? '',
     RAFTMESH_QUEUE_ATTEMPTS: String(item.attempts),
     RAFTMESH_QUEUE_TOKEN: String(item.token)
   }

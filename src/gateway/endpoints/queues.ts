@@ -11,6 +11,7 @@ import {
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
 import { DROP_REASONS } from '../../machine/kv/commands/result-codec.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { purgeStates } from '../../recipes/queue/queue-purging.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
@@ -155,16 +156,18 @@ export const queueEndpoints: readonly Endpoint[] = [
     query: z.strictObject({
       sequence: queryNumber(0).optional(),
       id: z.string().optional().describe('Instead of sequence'),
+      pendingId: z.string().optional().describe('Instead of sequence, until the item is taken'),
       wait: queryDuration.pipe(z.number().max(MAX_WAIT)).optional().describe('How long to wait until it is done or dead, in ms')
     }),
     answers: { 200: { description: 'The item', body: details }, 404: { description: 'It was removed, pruned or never pushed' } },
     ownClient: true,
-    handle: async ({ caller, client, params, query: { sequence, id, wait }, signal }) => {
-      const item = id ?? sequence
-      if (item === undefined || (id !== undefined && sequence !== undefined)) throw new InvalidArgumentError('Give either sequence or id')
+    handle: async ({ caller, client, params, query: { sequence, id, pendingId, wait }, signal }) => {
+      const names = [sequence, id, pendingId === undefined ? undefined : { pendingId }].filter(name => name !== undefined)
+      if (names.length !== 1) throw new InvalidArgumentError('Give either sequence, id or pendingId')
+      const [item] = names
       const status = await client.queue(params.text('name')).get(item, { wait, signal })
       checkStillValid({ caller })
-      if (status === undefined) throw new NotFoundError(`The queue has no item ${id === undefined ? item : `with the id "${id}"`}`)
+      if (status === undefined) throw new NotFoundError(`The queue has no item ${describeItem(item)}`)
       return toDetailsJson(status)
     }
   }),
@@ -204,7 +207,8 @@ export const queueEndpoints: readonly Endpoint[] = [
       200: {
         description: 'The items, possibly none',
         body: z.object({
-          token: z.int().optional().describe('Names the hold on these items, and rises with each'), items: z.array(item.extend({ errors }))
+          token: z.int().optional().describe('Names the hold on these items, and rises with each'),
+          items: z.array(item.extend({ key: details.shape.key, errors }))
         })
       }
     },
@@ -213,7 +217,8 @@ export const queueEndpoints: readonly Endpoint[] = [
       const items = await client.queue(params.text('name')).pop({ ...body, signal })
       if (!caller.isValid()) await Promise.all(items.map(async item => { await item.release({ untried: true }) }))
       checkStillValid({ caller })
-      return { token: items[0]?.token, items: items.map(item => ({ ...toItemJson(item), errors: item.errors.map(toFailureJson) })) }
+      const taken = items.map(item => ({ ...toItemJson(item), key: item.key, errors: item.errors.map(toFailureJson) }))
+      return { token: items[0]?.token, items: taken }
     }
   }),
   namespaceEndpoint({
@@ -338,12 +343,15 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/remove',
     tag,
     summary: 'Delete an item that is ready or delayed',
-    body: z.strictObject({ item: z.union([z.string(), z.int().min(0)]).describe('Its id as a text, or its sequence as a number') }),
+    body: z.strictObject({
+      item: z.union([z.string(), z.int().min(0), z.strictObject({ pendingId: z.string() })])
+        .describe('Its id as a text, its sequence as a number, or its pending id in an object')
+    }),
     answers: { 204: { description: 'It is deleted' }, 404: { description: 'No such item is waiting' } },
     handle: async call => {
       const { body: { item }, signal } = call
       if (await queueToChange(call).remove(item, { signal })) return noContent()
-      throw new NotFoundError(`No item ${typeof item === 'string' ? `with the id "${item}"` : item} is waiting in the queue`)
+      throw new NotFoundError(`No item ${describeItem(item)} is waiting in the queue`)
     }
   }),
   ...(['pause', 'resume'] as const).map(action => namespaceEndpoint({

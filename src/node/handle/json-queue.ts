@@ -3,11 +3,12 @@ import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
 import { consume } from '../../recipes/queue/queue-consumer.js'
+import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkFunction, encodeList, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../recipes/json-types.js'
-import type { AckOptions, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
+import type { AckOptions, ItemName, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
 /** Returns the result of an item as JSON text. No schema applies to it. */
@@ -24,8 +25,8 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
   const toEntry = async ({ sequence, id, value, attempts }: QueueEntry): Promise<JsonQueueEntry<T>> =>
     await codec.decodeField({ sequence, id, value, attempts }, 'value', itemName(sequence))
 
-  const parseResult = (result: Uint8Array | undefined, item: string | number): Result =>
-    (result === undefined ? undefined : parseJson(result, `The result of item ${item} of queue ${name}`, 'exact')) as Result
+  const parseResult = (result: Uint8Array | undefined, item: ItemName): Result =>
+    (result === undefined ? undefined : parseJson(result, `The result of item ${describeItem(item)} of queue ${name}`, 'exact')) as Result
 
   const toStatus = async ({ result, ...fields }: QueueItemStatus): Promise<JsonQueueItemStatus<T, Result>> => {
     const status = await codec.decodeField(fields, 'value', itemName(fields.sequence))
@@ -43,7 +44,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
       ack: async (options?: AckOptions<unknown>) => {
         await item.ack(options?.result === undefined ? options as AckOptions : { ...options, result: encodeResult(options.result) })
       },
-      release: item.release.bind(item), fail: item.fail.bind(item)
+      release: item.release.bind(item), fail: item.fail.bind(item), ...item.key === undefined ? {} : { key: item.key }
     }
     // A getter, because the item checks the clock whenever its signal is read.
     const signal = { enumerable: true, get: () => item.signal }

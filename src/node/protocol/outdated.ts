@@ -1,6 +1,7 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import { UNDECODABLE } from '../../api/kv-limits.js'
 import { decodeKvCommand, KvCommandError, neededSet } from '../../machine/index.js'
+import { hasTies } from '../../machine/kv/rules/queue-link-rows.js'
 import { failureOf } from '../../wire/index.js'
 import type { KvCommand } from '../../machine/index.js'
 import type { PendingCommand, PendingWrite } from './pending-write.js'
@@ -21,6 +22,9 @@ export function featureOf (command: KvCommand): string {
   if (command.type === 'queue-progress') return 'The progress of an item'
   if (command.type === 'queue-ack') return 'The result of an item'
   if (command.type === 'put') return 'The ttl of a key'
+  if (command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'push' && hasTies(op))) {
+    return 'The key or the pending id of an item'
+  }
   return command.type === 'txn' || command.type === 'batch' ? 'An operation of this write' : `The command "${command.type}"`
 }
 

@@ -42,6 +42,8 @@ export interface QueueEntry {
 export interface QueueItem extends QueueEntry {
   /** Name of the queue. */
   readonly queue: string
+  /** The `key` of its push, if that had one. */
+  readonly key?: string | undefined
   /**
    * The last failures of earlier attempts, the oldest first. They are missing if they could not be read in time, and in the first attempt
    * after a redrive.
@@ -200,7 +202,7 @@ export class TakenItem implements QueueItem {
 
   constructor (
     visibility: VisibilityLease, readonly sequence: number, readonly id: string | undefined, readonly value: Uint8Array,
-    readonly attempts: number, readonly errors: readonly QueueFailure[]
+    readonly attempts: number, readonly errors: readonly QueueFailure[], readonly key: string | undefined
   ) {
     this.#context = visibility.context
     this.#visibility = visibility

@@ -1,6 +1,6 @@
-import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
+import { decodeExtras, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeHolder } from '../../machine/kv/rules/queue-holder.js'
-import { decodeLink } from '../../machine/kv/rules/queue-link-rows.js'
+import { decodeLink, decodeLinkCounts } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { readFailure } from './queue-failures.js'
@@ -87,16 +87,20 @@ export async function listDetails (
 export async function withDetails (
   context: RecipeContext, keys: QueueKeys, state: QueueState, rows: readonly Row[], signal: AbortSignal | undefined
 ): Promise<QueueEntryDetails[]> {
+  if (rows.length === 0) return []
+  const [extras, counts] = await Promise.all([keys.extras, keys.linkCounts].map(async key => await context.kv.get(key, { signal })))
+  const [hasNotes, hasLinks] = [decodeExtras(extras).notes > 0, decodeLinkCounts(counts).links > 0]
   const leases = state === 'taken' ? [...new Set(rows.map(({ lease }) => lease))] : []
   const holders = new Map(await Promise.all(leases.map(async lease => [lease, await readHolder(context, keys, lease, signal)] as const)))
   return await Promise.all(rows.map(async row => {
     const entry = toEntry(row)
     const [notes, ties] = await Promise.all([
-      context.kv.get(keys.notes(entry.sequence), { signal }), readLink(context, keys, entry.sequence, signal)
+      hasNotes ? context.kv.get(keys.notes(entry.sequence), { signal }) : undefined,
+      hasLinks ? readLink(context, keys, entry.sequence, signal) : undefined
     ])
     const { priority, failures, dueWall } = decodeNotes(notes)
     const progress = state === 'taken' ? readProgress(await context.kv.get(keys.progress(entry.sequence), { signal })) : {}
-    const waitsForTime = state === 'delayed' && (ties.behind === undefined || dueWall > 0)
+    const waitsForTime = state === 'delayed' && (ties?.behind === undefined || dueWall > 0)
     const dueIn = waitsForTime ? Math.max(0, dueWall - context.clock.wall()) : undefined
     return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...ties, ...holders.get(row.lease), ...progress }
   }))

@@ -1,16 +1,16 @@
 import { checkOptions, checkWait } from '../../base/arguments.js'
 import { equalBytes } from '../../base/bytes.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import { InvalidArgumentError, NoResultError } from '../../errors.js'
+import { NoResultError } from '../../errors.js'
 import { decodeFinished, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
-import { decodeItem, decodeSequence, MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
-import { encodeText } from '../shared/names.js'
+import { decodeItem, decodeSequence } from '../../machine/kv/rules/queue-rows.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
-import { readPage, toEntry, withDetails } from './queue-listing.js'
-import { checkSequence } from './queue-operations.js'
+import { idText, readPage, toEntry, withDetails } from './queue-listing.js'
+import { checkSequence, describeItem, keyOfName } from './queue-operations.js'
 import type { DropReason } from '../../machine/kv/commands/kv-types.js'
-import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { QueueKeys, StoredItem } from '../../machine/kv/rules/queue-rows.js'
 import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
+import type { ItemName } from './queue-operations.js'
 import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -48,41 +48,44 @@ const WHY_DROPPED: Record<DropReason, string> = {
 /** The row of an item. It has not changed up to `revision`. */
 interface Located { readonly state: QueueItemStatus['state'], readonly row: Row, readonly revision: number }
 
+/** An item to look for. `merge`: the revision of the last merge that its sequence is known to be newer than, or 0. */
+interface Target { readonly name: ItemName, readonly sequence: number, readonly merge: number }
+
 /** Finds the items of one queue, and waits for their ends. It only reads. */
 export class Lookup {
   constructor (private readonly context: RecipeContext, private readonly queue: string, private readonly keys: QueueKeys) {}
 
-  async get (item: string | number, options: GetItemOptions = {}): Promise<QueueItemStatus | undefined> {
+  async get (item: ItemName, options: GetItemOptions = {}): Promise<QueueItemStatus | undefined> {
     checkOptions(options, ['wait', 'signal'], 'the options of get')
     const wait = checkWait(options.wait ?? 0, 'wait')
-    const sequence = await this.#sequenceOf(item, options.signal)
-    if (sequence === undefined) return undefined
+    const target = await this.#resolve(item, options.signal)
+    if (target === undefined) return undefined
     if (wait > 0) {
       const late = new Error('the item has not ended')
       using linked = new LinkedSignal([options.signal, this.context.signal])
       if (wait !== Infinity) linked.limit(this.context.clock, wait, () => late)
       try {
-        return await this.#untilEnded(sequence, linked.signal)
+        return await this.#untilEnded(target, linked.signal)
       } catch (error) {
         if (linked.signal.reason !== late) throw error
       }
     }
-    const found = await this.#locate(sequence, options.signal)
+    const found = await this.#find(target, options.signal)
     return found === undefined ? undefined : await this.#toStatus(found, options.signal)
   }
 
-  async result (item: string | number, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
+  async result (item: ItemName, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
     checkOptions(options, ['signal'], 'the options of result')
     const { context, keys, queue } = this
     using linked = new LinkedSignal([options.signal, context.signal])
     const { signal } = linked
-    const name = `${typeof item === 'string' ? `The item with the id "${item}"` : `Item ${item}`} of queue ${queue}`
-    const [sequence, keep] = await retryTransient(context, signal, async () =>
-      await Promise.all([this.#sequenceOf(item, signal), context.kv.get(keys.keep, { signal }).then(decodeKeep)]))
+    const [target, keep] = await retryTransient(context, signal, async () =>
+      await Promise.all([this.#resolve(item, signal), context.kv.get(keys.keep, { signal }).then(decodeKeep)]))
     if (keep === undefined || !keepsItems(keep)) {
       throw new NoResultError(`Queue ${queue} keeps no results: set them up with configure({ keep }) before the push`, 'not-kept')
     }
-    const status = sequence === undefined ? undefined : await this.#untilEnded(sequence, signal)
+    const name = `${typeof item === 'number' ? 'Item' : 'The item'} ${describeItem(item)} of queue ${queue}`
+    const status = target === undefined ? undefined : await this.#untilEnded(target, signal)
     if (status === undefined) throw new NoResultError(`${name} does not exist: it was removed, pruned or never pushed`, 'gone')
     const { state, errors, dropped, result } = status
     if (state === 'dead') throw new NoResultError(`${name} is a dead letter: ${errors.at(-1)?.message ?? 'no attempts are left'}`, 'dead')
@@ -95,15 +98,15 @@ export class Lookup {
   }
 
   /**
-   * Watches the row that the item has now, because every change of its state deletes that row. After a merge or the deletion of the queue,
-   * the sequence can name another item. The awaited one then counts as gone.
+   * Watches the row that the item has now, because every change of its state deletes that row. After the deletion of the queue, the
+   * sequence can name another item. The awaited one then counts as gone.
    */
-  async #untilEnded (sequence: number, signal: AbortSignal): Promise<QueueItemStatus | undefined> {
+  async #untilEnded (target: Target, signal: AbortSignal): Promise<QueueItemStatus | undefined> {
     const { context } = this
     let first: Located | undefined
     return await retryTransient(context, signal, async () => {
       for (;;) {
-        const found = await this.#locate(sequence, signal)
+        const found = await this.#find(target, signal)
         if (found === undefined || (first !== undefined && !isSameItem(first, found))) return undefined
         first ??= found
         if (found.state === 'done' || found.state === 'dead') return await this.#toStatus(found, signal)
@@ -112,11 +115,33 @@ export class Lookup {
     })
   }
 
-  async #sequenceOf (item: string | number, signal: AbortSignal | undefined): Promise<number | undefined> {
-    if (typeof item === 'number') return checkSequence(item)
-    if (typeof item !== 'string') throw new InvalidArgumentError(`An item is named by its sequence or its id, got ${typeof item}`)
-    const known = await this.context.kv.get(this.keys.id(encodeText(item, MAX_QUEUE_ID, 'The id')), { signal })
-    return known === undefined ? undefined : decodeSequence(known)
+  async #resolve (name: ItemName, signal: AbortSignal | undefined): Promise<Target | undefined> {
+    if (typeof name === 'number') return { name, sequence: checkSequence(name), merge: 0 }
+    const { context: { kv }, keys } = this
+    const key = keyOfName(keys, name)
+    const merge = typeof name === 'string' ? 0 : (await kv.read(keys.ambiguous, { signal })).row?.modRevision ?? 0
+    const known = await kv.get(key, { signal })
+    const sequence = known === undefined ? undefined : decodeSequence(known)
+    return sequence === undefined ? undefined : { name, sequence, merge }
+  }
+
+  /**
+   * Locates an item, but never another one that has its sequence after a merge. An id is followed to its new sequence.
+   *
+   * @throws NoResultError if both groups may have had an item with the sequence
+   */
+  async #find ({ name, sequence, merge }: Target, signal: AbortSignal | undefined): Promise<Located | undefined> {
+    const found = await this.#locate(sequence, signal)
+    if (typeof name === 'string') {
+      if (found !== undefined && idText(storedItem(found).id) === name) return found
+      const now = await this.#resolve(name, signal)
+      return now === undefined || now.sequence === sequence ? undefined : await this.#locate(now.sequence, signal)
+    }
+    // Read last, because this node may move to the other group between two reads.
+    const { row } = await this.context.kv.read(this.keys.ambiguous, { signal })
+    if (row === undefined || row.modRevision === merge || sequence >= (decodeSequence(row.value) ?? 0)) return found
+    throw new NoResultError(`Sequence ${sequence} of queue ${this.queue} is ambiguous, because two groups have merged and each has ` +
+      'numbered its own items: name the item by its id, or find it in the lists of the queue', 'ambiguous')
   }
 
   /** The reads are not one step. Every move of an item writes the counters, so an item is certainly missing if they have not changed. */
@@ -140,15 +165,18 @@ export class Lookup {
   }
 }
 
+const storedItem = ({ state, row }: Located): StoredItem => decodeItem(state === 'done' ? decodeFinished(row.value).item : row.value)
+
 function isSameItem (...both: [Located, Located]): boolean {
-  const [a, b] = both.map(({ state, row }) => decodeItem(state === 'done' ? decodeFinished(row.value).item : row.value))
+  const [a, b] = both.map(storedItem)
   return equalBytes(a.value, b.value) && equalBytes(a.id ?? NO_ID, b.id ?? NO_ID)
 }
 
 function toFinished ({ key, value }: Row): QueueItemStatus {
-  const { time, worker, result, item } = decodeFinished(value)
+  const { time, worker, result, item, itemKey } = decodeFinished(value)
   return {
     ...toEntry({ key, value: item }), state: 'done', priority: 0, errors: [], dueIn: undefined, holder: worker === '' ? undefined : worker,
-    finishedAt: time === 0 ? undefined : time, ...typeof result === 'string' ? { dropped: result } : { result }
+    finishedAt: time === 0 ? undefined : time, ...typeof result === 'string' ? { dropped: result } : { result },
+    ...itemKey === undefined ? {} : { key: idText(itemKey) }
   }
 }

@@ -6,6 +6,7 @@ import { MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
 import { toResult } from './queue-results.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { QueueOp } from '../../machine/kv/commands/kv-types.js'
+import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { ItemOptions, QueueOperation } from '../key-value.js'
 
 export const ITEM_OPTIONS = ['id', 'pendingId', 'key', 'priority', 'delay', 'at']
@@ -40,6 +41,24 @@ export function checkItemOptions (
     delay: checkDelay(delay, 0, 'delay'),
     ...(at === undefined ? {} : { at: checkDate(at, clock) })
   }
+}
+
+/** An item's sequence, its id, or the pending id that it has until it is taken. */
+export type ItemName = number | string | { readonly pendingId: string }
+
+/** Returns the key of the row that has the sequence for an id or a pending id. */
+export function keyOfName (keys: QueueKeys, item: Exclude<ItemName, number>): Uint8Array {
+  if (typeof item === 'string') return keys.id(encodeText(item, MAX_QUEUE_ID, 'The id'))
+  if (typeof item !== 'object' || item === null || !('pendingId' in item)) {
+    throw new InvalidArgumentError(`An item is named by its sequence or its id, or by { pendingId }, got ${describe(item)}`)
+  }
+  return keys.pending(encodeText(item.pendingId, MAX_QUEUE_ID, 'The pending id'))
+}
+
+/** Returns the words that follow "item" in a message. */
+export function describeItem (item: ItemName): string {
+  if (typeof item === 'number') return String(item)
+  return typeof item === 'string' ? `with the id "${item}"` : `with the pending id "${item.pendingId}"`
 }
 
 /** Checks a time for which an item waits in the group, and returns it in whole ms. */

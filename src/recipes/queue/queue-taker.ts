@@ -104,8 +104,8 @@ export class Taker {
     signal.throwIfAborted()
     const held = new VisibilityLease(this.context, this.queue, lease, visibility, sent, items, keepsResults)
     // Copied, because the values are views of one result, and each item may go to another handler.
-    return items.map(({ sequence, id, value, attempts }, i) =>
-      new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? []))
+    return items.map(({ sequence, id, key, value, attempts }, i) =>
+      new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? [], idText(key)))
   }
 
   /** Gives back the items of a take as soon as they are known. */

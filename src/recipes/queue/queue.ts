@@ -3,19 +3,17 @@ import { CONSUMER_LIMITS, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/co
 import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-rows.js'
-import {
-  decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, queueKeys
-} from '../../machine/kv/rules/queue-rows.js'
+import { decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { warnOnce } from '../../base/warn.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
-import { checkName, encodeText } from '../shared/names.js'
+import { checkName } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
 import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { listDetails, listEntries, searchId } from './queue-listing.js'
-import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS } from './queue-operations.js'
+import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS, keyOfName } from './queue-operations.js'
 import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
 import { runExpecting } from './queue-requests.js'
@@ -30,6 +28,7 @@ import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { GetItemOptions, QueueItemStatus } from './queue-lookup.js'
 import type { AckOptions, QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
+import type { ItemName } from './queue-operations.js'
 import type { Changes, ItemOptions, Removable, Value, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -38,7 +37,7 @@ import type { Duration } from '../../base/values.js'
 export { FinalError } from './queue-failures.js'
 export type {
   ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueState,
-  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings
+  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings, ItemName
 }
 
 export interface PushOptions extends ItemOptions, WriteOptions {}
@@ -244,10 +243,12 @@ export class Queue {
   }
 
   /**
-   * Returns an item in any state by its sequence or its id, or undefined if there is none. An id is found while the queue remembers it: see
-   * the setting `dedupe`.
+   * Returns an item in any state by its sequence, its id or its pending id, or undefined if there is none. An id is found while the queue
+   * remembers it: see the setting `dedupe`.
+   *
+   * @throws NoResultError if the sequence is ambiguous, because two groups have merged
    */
-  async get (item: string | number, options?: GetItemOptions): Promise<QueueItemStatus | undefined> {
+  async get (item: ItemName, options?: GetItemOptions): Promise<QueueItemStatus | undefined> {
     return await this.#lookup.get(item, options)
   }
 
@@ -257,7 +258,7 @@ export class Queue {
    *
    * @throws NoResultError if the item becomes a dead letter or is gone, if its result was dropped, or if the queue has no setting `keep`
    */
-  async result (item: string | number, options?: AbortOptions): Promise<Uint8Array | undefined> {
+  async result (item: ItemName, options?: AbortOptions): Promise<Uint8Array | undefined> {
     return await this.#lookup.result(item, options)
   }
 
@@ -341,12 +342,12 @@ export class Queue {
   }
 
   /**
-   * Removes a ready or delayed item by its id or its sequence. Its id can then be pushed again. Resolves with false if no such item waits.
-   * If the group no longer remembers the id (see the setting `dedupe`), all waiting items are read to find it.
+   * Removes a ready or delayed item by its sequence, its id or its pending id. Its id can then be pushed again. Resolves with false if no
+   * such item waits. If the group no longer remembers the id (see the setting `dedupe`), all waiting items are read to find it.
    */
-  async remove (item: string | number, options: WriteOptions = {}): Promise<boolean> {
+  async remove (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
     checkOptions(options, WRITE, 'the options of remove')
-    const sequence = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfId(item, options.signal)
+    const sequence = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfName(item, options.signal)
     if (sequence === undefined) return false
     return (await this.#run('counted', { type: 'queue-remove', queue: this.name, items: [sequence] }, options)).count > 0
   }
@@ -402,9 +403,10 @@ export class Queue {
     return done
   }
 
-  async #sequenceOfId (id: string, signal: AbortSignal | undefined): Promise<number | undefined> {
-    const known = await this.#context.kv.get(this.#keys.id(encodeText(id, MAX_QUEUE_ID, 'The id')), { signal })
-    return known === undefined ? await searchId(this.#context, this.#keys, id, signal) : decodeSequence(known)
+  async #sequenceOfName (name: Exclude<ItemName, number>, signal: AbortSignal | undefined): Promise<number | undefined> {
+    const known = await this.#context.kv.get(keyOfName(this.#keys, name), { signal })
+    if (known !== undefined) return decodeSequence(known)
+    return typeof name === 'string' ? await searchId(this.#context, this.#keys, name, signal) : undefined
   }
 
   async #redrive ({ limit = Infinity, ...options }: { limit?: number } & WriteOptions = {}): Promise<number> {

@@ -112,11 +112,11 @@ describe('queue work', () => {
     expect((await run(listItems, 'list', 'dead')).lines[1]).toMatch(/^2 +1 +0 +.*the command ended with 65 +65$/)
   })
 
-  it('runs the command for an item whose id does not fit into an environment variable', async () => {
+  it('runs the command with the key of an item, and without an id that does not fit into an environment variable', async () => {
     const q = client.queue('q')
-    await world.run(q.push('x', { id: 'a\0b' }))
+    await world.run(q.push('x', { id: 'a\0b', key: 'k' }))
     const stop = new AbortController()
-    const working = type(runWorker, ['queue', 'work', '/raft/a', 'q', '--', 'sh', '-c', 'test -z "${RAFTMESH_QUEUE_ID+there}"'], stop.signal)
+    const working = type(runWorker, ['queue', 'work', '/raft/a', 'q', '--', 'sh', '-c', 'test -z "${RAFTMESH_QUEUE_ID+there}" -a "$RAFTMESH_QUEUE_KEY" = k'], stop.signal)
     for (;;) {
       const { ready, taken, dead } = await q.length()
       expect(dead).toBe(0)
@@ -188,7 +188,9 @@ describe('a queue', () => {
     await world.run(client.queue('q').pushMany([{ value: 'c', id: '4' }, { value: 'd' }, { value: 'e' }]))
     expect(await run(removeItem, 'remove', '--id', '4')).toEqual({ code: 0, lines: ['item 4 removed'] })
     expect(await run(removeItem, 'remove', '--item', '3')).toEqual({ code: 1, lines: ['queue q has no waiting item 3'] })
-    await expect(run(removeItem, 'remove')).rejects.toThrow('needs one of --id and --item')
+    await expect(run(removeItem, 'remove')).rejects.toThrow('needs one of --id, --item and --pending-id')
+    await world.run(client.queue('q').push('x', { pendingId: 'p' }))
+    expect(await run(removeItem, 'remove', '--pending-id', 'p')).toEqual({ code: 0, lines: ['item p removed'] })
     expect((await run(purgeItems, 'purge')).lines).toEqual(['deleted 2 items'])
     await world.run(client.queue('q').push('f'))
     expect((await run(purgeItems, 'purge', '--state', 'dead')).lines).toEqual(['deleted 2 items'])

@@ -117,7 +117,8 @@ export type KvCommand = KvOp
   }
   /**
    * Imports a part of another group's state: if the comparisons of `txn` hold, runs its operations and the pushes, either all or none. The
-   * result counts the imported parts: 1 or 0. Queues remember the `ids` as if items with them had been pushed and finished.
+   * result counts the imported parts: 1 or 0. Queues remember the `ids` as if items with them had been pushed and finished, and
+   * skip the `sequences`. A command has at most one of these two lists.
    */
   | {
     readonly type: 'import', readonly txn: TxnCommand, readonly pushes: readonly QueuePush[], readonly ids?: readonly QueueId[],
@@ -279,8 +280,10 @@ export interface QueueId { readonly queue: string, readonly id: Uint8Array }
 /** The sequences that a queue of another group has given out: all below `next`. */
 export interface UsedSequences { readonly queue: string, readonly next: number }
 
-/** An item that was taken. `attempts`: how often it was taken, including this time. */
-export interface QueueItem { readonly sequence: number, readonly attempts: number, readonly id?: Uint8Array, readonly value: Uint8Array }
+/** An item that was taken. `attempts`: how often it was taken, including this time. Only a take with a claim returns the `key`. */
+export interface QueueItem {
+  readonly sequence: number, readonly attempts: number, readonly id?: Uint8Array, readonly key?: Uint8Array, readonly value: Uint8Array
+}
 
 /**
  * Why a command was refused. A refused command has changed nothing. The reasons are stored in results of sessions and sent to peers, as

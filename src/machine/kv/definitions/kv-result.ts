@@ -18,6 +18,9 @@ export type { KvResult } from '../commands/kv-types.js'
  */
 const WRITTEN = 0
 const REFUSED = 1
+/** Flags of a taken item. */
+const HAS_ID = 1
+const HAS_KEY = 2
 
 const RESULTS: { readonly [T in Exclude<KvAnswer['type'], 'written'>]: Codec<Extract<KvAnswer, { type: T }>> } = {
   counted: {
@@ -124,15 +127,18 @@ function readOpResults (input: Input): TxnOpResult[] {
 
 const LEAST_ITEM = 4
 
-function writeItem (out: Output, { sequence, attempts, id, value }: QueueItem): void {
-  out.number(sequence).number(attempts).byte(id === undefined ? 0 : 1)
+function writeItem (out: Output, { sequence, attempts, id, key, value }: QueueItem): void {
+  out.number(sequence).number(attempts).byte((id === undefined ? 0 : HAS_ID) | (key === undefined ? 0 : HAS_KEY))
   if (id !== undefined) out.bytes(id)
+  if (key !== undefined) out.bytes(key)
   out.bytes(value)
 }
 
 function readItems (input: Input): QueueItem[] { return input.list(LEAST_ITEM, () => readItem(input)) }
 
 function readItem (input: Input): QueueItem {
-  const [sequence, attempts] = [input.number(), input.number()]
-  return { sequence, attempts, ...(input.flag() ? { id: input.bytes() } : {}), value: input.bytes() }
+  const [sequence, attempts, flags] = [input.number(), input.number(), input.byte()]
+  if (flags > (HAS_ID | HAS_KEY)) throw input.fail(`the flags of an item are ${flags}`)
+  const item = { sequence, attempts, ...(flags & HAS_ID) === 0 ? {} : { id: input.bytes() } }
+  return { ...item, ...(flags & HAS_KEY) === 0 ? {} : { key: input.bytes() }, value: input.bytes() }
 }

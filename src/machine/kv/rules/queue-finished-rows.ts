@@ -3,6 +3,7 @@ import { MAX_WORKER_NAME } from '../commands/queue-codec.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
 import { readResult, writeResult } from '../commands/result-codec.js'
 import { decodeRow, upTo } from './queue-extras.js'
+import { readTies, writeTies } from './queue-link-rows.js'
 import type { ItemResult } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
 
@@ -28,6 +29,7 @@ export interface StoredFinished {
   readonly time: number
   readonly worker: string
   readonly result: ItemResult | undefined
+  readonly itemKey?: Uint8Array | undefined
   /** The value of the row that the item had while it was taken. */
   readonly item: Uint8Array
 }
@@ -55,14 +57,15 @@ export function decodeFinishedCounters (value: Uint8Array | undefined): Finished
   }) ?? { first: 0, next: 0, progress: 0, wake: 0, marks: [] }
 }
 
-export function encodeFinished ({ time, worker, result, item }: StoredFinished): Uint8Array {
-  const out = new Output().number(time).text(worker).flag(result !== undefined)
+export function encodeFinished ({ time, worker, result, item, itemKey }: StoredFinished): Uint8Array {
+  const out = writeTies(new Output().number(time).text(worker), { key: itemKey }).flag(result !== undefined)
   return (result === undefined ? out : writeResult(out, result)).raw(item).finish()
 }
 
 /** A value that cannot be decoded becomes an item without a result. */
 export function decodeFinished (value: Uint8Array): StoredFinished {
   return decodeRow(value, input => ({
-    time: input.number(), worker: input.text(MAX_WORKER_NAME), result: input.flag() ? readResult(input) : undefined, item: input.rest()
+    time: input.number(), worker: input.text(MAX_WORKER_NAME), itemKey: readTies(input).key,
+    result: input.flag() ? readResult(input) : undefined, item: input.rest()
   })) ?? { time: 0, worker: '', result: undefined, item: value }
 }

@@ -60,7 +60,7 @@ export class FinishedItems {
   }
 
   /** Keeps a taken item with its result, if the setting says so. The caller then deletes the taken item. */
-  add (sequence: number, result: ItemResult | undefined): void {
+  add (sequence: number, result: ItemResult | undefined, itemKey: Uint8Array | undefined): void {
     if (!this.areKept) return
     const { view, keys, context } = this
     const taken = view.row(keys.item('taken', sequence)) as KvRow
@@ -69,7 +69,7 @@ export class FinishedItems {
     const freed = this.#prune(this.#firstByCount, 1).bytes
     const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, taken.value.length, freed), item: taken.value }
     const before = this.#size(keys.finishedCounters)
-    this.#write(keys.finished(sequence), encodeFinished(finished))
+    this.#write(keys.finished(sequence), encodeFinished({ ...finished, itemKey }))
     this.#write(keys.place(place), u64(sequence))
     this.#save()
     if (view.excused === undefined) return

@@ -2,7 +2,7 @@ import { equalBytes } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { u64 } from '../../../base/codec.js'
 import { decodeLink, decodeLinkCounts, encodeLink, encodeLinkCounts, hasTies } from './queue-link-rows.js'
-import { decodeSequence } from './queue-rows.js'
+import { decodeSequence, sequenceOf } from './queue-rows.js'
 import { deleteKey } from './write-row.js'
 import type { View, CommandContext } from '../commands/kv-types.js'
 import type { QueueExtras } from './queue-extras.js'
@@ -14,6 +14,8 @@ interface Rows {
   readonly keys: QueueKeys
   readonly context: CommandContext
   readonly extras: QueueExtras
+  /** Returns whether any table has this item. */
+  has: (sequence: number) => boolean
   write: (key: Uint8Array, value: Uint8Array) => void
 }
 
@@ -34,6 +36,19 @@ export class QueueLinks {
   pending (pendingId: Uint8Array): number | undefined {
     const sequence = this.#sequenceAt(this.rows.keys.pending(pendingId))
     return sequence !== undefined && isSame(this.#link(sequence)?.pendingId, pendingId) ? sequence : undefined
+  }
+
+  keyOf (sequence: number): Uint8Array | undefined { return this.#link(sequence)?.key }
+
+  /** Returns whether a link has no item, because a program has deleted the item's row directly. */
+  isOrphan (sequence: number): boolean { return this.#link(sequence) !== undefined && !this.rows.has(sequence) }
+
+  /** Returns the orphans among the first `limit` links below the sequence `to`. */
+  orphans (to: number, limit: number): number[] {
+    const { view, keys } = this.rows
+    if (!this.#areUsed) return []
+    const rows = view.rows({ from: keys.link(0), to: keys.link(to), limit, withoutValues: true })
+    return [...new Set(rows.map(({ key }) => sequenceOf(key) ?? 0))].filter(sequence => this.isOrphan(sequence))
   }
 
   isBlocked (sequence: number): boolean { return (this.#link(sequence)?.before ?? 0) !== 0 }
@@ -91,11 +106,13 @@ export class QueueLinks {
 
   get #loaded (): LinkCounts { return this.#counts ??= decodeLinkCounts(this.rows.view.row(this.rows.keys.linkCounts)?.value) }
 
+  /** Links count as notes, so an ordinary queue reads nothing here. Before set 7, only a program can have written these rows. */
+  get #areUsed (): boolean {
+    return this.rows.extras.notes > 0 && hasSet(this.rows.context, NEEDED_SETS.keyedJobs) && this.#loaded.links > 0
+  }
+
   #link (sequence: number): Link | undefined {
-    const { view, keys, context, extras } = this.rows
-    // Links count as notes, so an ordinary queue reads nothing here. Before set 7, only a program can have written these rows.
-    if (extras.notes === 0 || sequence === 0 || !hasSet(context, NEEDED_SETS.keyedJobs) || this.#loaded.links === 0) return undefined
-    return decodeLink(view.row(keys.link(sequence))?.value)
+    return sequence !== 0 && this.#areUsed ? decodeLink(this.rows.view.row(this.rows.keys.link(sequence))?.value) : undefined
   }
 
   /** Writes the link of an item, and keeps the counts in step. They never go below 0, which could not be encoded. */
@@ -121,9 +138,10 @@ export class QueueLinks {
     return before !== 0
   }
 
-  #unlink (sequence: number, { key, before, after }: Link): void {
+  #unlink (sequence: number, { key, before: named, after }: Link): void {
     if (key === undefined) return
-    this.#update(before, key, { after })
+    // A program may have deleted the link before this one. The next item must not wait for that.
+    const before = this.#update(named, key, { after }) ? named : 0
     if (this.#update(after, key, { before }) && before === 0) (this.#unblocked ??= []).push(after)
     const last = this.rows.keys.last(key)
     if (after !== 0 || this.#sequenceAt(last) !== sequence) return

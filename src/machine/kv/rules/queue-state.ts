@@ -1,6 +1,7 @@
 import { equalBytes, keyAfter } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { u64 } from '../../../base/codec.js'
+import { ITEM_TABLES } from '../commands/queue-codec.js'
 import { DATES, DueKind, schedule, timeOf, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
 import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
@@ -54,6 +55,8 @@ export class QueueState {
   get length (): number { return this.counters.ready + this.counters.taken + this.counters.dead + this.extras.delayed }
 
   row (table: ItemTable, sequence: number): KvRow | undefined { return this.view.row(this.keys.item(table, sequence)) }
+
+  has (sequence: number): boolean { return ITEM_TABLES.some(table => this.view.rowMetadata(this.keys.item(table, sequence)) !== undefined) }
 
   /**
    * Returns the first `limit` rows whose keys are `keyOf` a sequence from `from` (inclusive) to `to` (exclusive). It reads single rows up
@@ -134,6 +137,11 @@ export class QueueState {
   /** Deletes an item with its notes. */
   delete (table: ItemTable, sequence: number): void {
     this.remove(table, sequence)
+    this.deleteTraces(sequence)
+  }
+
+  /** Deletes the notes and the link of an item that has no row any more. */
+  deleteTraces (sequence: number): void {
     this.setNotes(sequence, NO_NOTES)
     this.links.deleted(sequence)
   }

@@ -36,7 +36,7 @@ export function take (queue: QueueState, command: Take): KvResult {
 function takenBefore (queue: QueueState, lease: number, repeated: boolean): KvResult {
   const items = queue.attached(lease).flatMap(sequence => {
     const row = queue.row('taken', sequence)
-    return row?.lease === lease ? [{ sequence, ...decodeItem(row.value) }] : []
+    return row?.lease === lease ? [withKey(queue, { sequence, ...decodeItem(row.value) })] : []
   }).sort((a, b) => queue.notes(b.sequence).priority - queue.notes(a.sequence).priority)
   const holder = holderOf(queue, lease)
   if (repeated && holder?.repeated === false) queue.write(queue.keys.holder(lease), encodeHolder({ ...holder, repeated }), lease)
@@ -64,12 +64,18 @@ function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: stri
     const item = id === undefined ? { sequence, attempts, value } : { sequence, attempts, id, value }
     queue.remove('ready', sequence)
     queue.put('taken', sequence, item, revision)
-    items.push(item)
+    // Consumers of released versions cannot read a key, and send no claim.
+    items.push(claim === undefined ? item : withKey(queue, item))
   }
   if (items.length === 0) return none
   if (limits.rate > 0) countTake(queue, items.length, limits.period)
   queue.save()
   return { ok: true, type: 'taken', revision, items }
+}
+
+function withKey ({ links }: QueueState, item: QueueItem): QueueItem {
+  const key = links.keyOf(item.sequence)
+  return key === undefined ? item : { ...item, key }
 }
 
 /** Returns how many items the limits allow now. If the rate allows none, arranges that waiting consumers are woken when it may. */

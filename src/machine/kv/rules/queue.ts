@@ -9,8 +9,8 @@ import { MAX_TXN_KEPT } from './queue-finished.js'
 import { endTakeIfEmpty, holderOf } from './queue-holder.js'
 import { hasTies } from './queue-link-rows.js'
 import {
-  decodeItem, decodeSequence, encodeSettings, MAX_COUNT, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_NAME, MAX_TAKE_BYTES, queueKeys,
-  queueOfRow, sequenceOf, takenItem
+  decodeItem, decodeSequence, encodeSettings, MAX_COUNT, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME, MAX_TAKE_BYTES,
+  queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
@@ -159,7 +159,7 @@ export class Queue extends QueueState {
     const known = id === undefined || this.settings.dedupe === 0 ? undefined : this.sequenceOfId(id)
     if (known !== undefined) return { sequence: known, fresh: false }
     const pending = pendingId === undefined ? undefined : this.links.pending(pendingId)
-    if (pending !== undefined) return { sequence: pending, fresh: false }
+    if (pending !== undefined && this.has(pending)) return { sequence: pending, fresh: false }
     if (this.length >= this.settings.maxLength) return undefined
     const sequence = this.counters.next++
     const wait = at !== undefined ? { dueWall: at } : delay > 0 ? this.#dueIn(delay) : undefined
@@ -183,7 +183,7 @@ export class Queue extends QueueState {
   /** Gives no later item a sequence below `next`, and marks those sequences as ambiguous. */
   adoptSequences (next: number): void {
     const marked = this.view.row(this.keys.ambiguous)
-    if (marked === undefined || (decodeSequence(marked.value) ?? 0) < next) this.write(this.keys.ambiguous, u64(next))
+    this.write(this.keys.ambiguous, u64(Math.max(next, marked === undefined ? 0 : decodeSequence(marked.value) ?? 0)))
     this.counters.next = Math.max(this.counters.next, next)
     this.save()
   }
@@ -203,7 +203,7 @@ export class Queue extends QueueState {
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
     for (const sequence of taken) {
       if (why === 'done') {
-        this.finished.add(sequence, result)
+        this.finished.add(sequence, result, this.links.keyOf(sequence))
         this.delete('taken', sequence)
         continue
       }
@@ -259,9 +259,11 @@ export class Queue extends QueueState {
     return this.#counted(dead.length)
   }
 
-  /** Deletes items that wait, and forgets their ids. */
+  /** Deletes items that wait, and forgets their ids. Also frees the keys of items whose rows a program has deleted. */
   withdraw (items: readonly number[]): KvResult {
-    let count = 0
+    const orphans = [...new Set(items)].filter(sequence => this.links.isOrphan(sequence))
+    for (const sequence of orphans) this.deleteTraces(sequence)
+    let count = orphans.length
     for (const table of ['ready', 'delayed'] as const) {
       for (const { sequence, row } of this.existing(table, items)) {
         const { id } = decodeItem(row.value)
@@ -318,6 +320,8 @@ export class Queue extends QueueState {
     if (pruned > 0) return { ok: true, type: 'counted', revision: this.context.revision, count: pruned }
     const forgotten = this.counters.firstId < to ? this.forgetIds(MAX_PURGED_ITEMS, to) : 0
     if (forgotten > 0) return this.#counted(forgotten)
+    const orphans = this.links.orphans(to, MAX_QUEUE_ITEMS)
+    if (orphans.length > 0) return this.withdraw(orphans)
     const { settings, limits, extras, counters } = this.keys
     const isEmpty = this.length + this.counters.ids === 0
     for (const key of isEmpty ? [settings, limits, extras, counters] : [settings, limits]) deleteKey(this.view, key)

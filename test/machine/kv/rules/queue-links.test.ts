@@ -1,16 +1,26 @@
 import { describe, expect, it, vi } from 'vitest'
+import { hasPrefix, prefixEnd } from '../../../../src/base/bytes.js'
 import { u64 } from '../../../../src/base/codec.js'
 import { ITEM_TABLES } from '../../../../src/machine/kv/commands/queue-codec.js'
 import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { decodeKvResult } from '../../../../src/machine/kv/definitions/kv-result.js'
+import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
 import { DUE_ROWS } from '../../../../src/machine/kv/rules/clock.js'
 import { decodeExtras } from '../../../../src/machine/kv/rules/queue-extras.js'
 import { decodeLinkCounts, encodeLink, encodeLinkCounts } from '../../../../src/machine/kv/rules/queue-link-rows.js'
 import { decodeCounters, MAX_TAKE_BYTES } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'
+import { rightsForCommand } from '../../../../src/node/access/kv-rights.js'
+import { checkKnown } from '../../../../src/node/member/requests/command-gate.js'
+import { outdatedError } from '../../../../src/node/protocol/outdated.js'
+import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
+import { MemoryOrderedStore } from '../../../../src/storage/index.js'
 import { Random } from '../../../simulation/random.js'
 import { bytes } from '../../../storage/support.js'
 import { KeyedQueueModel } from '../../keyed-queue-model.js'
 import { Driver, fail, keys, push, queue, txn, value, wakes } from '../../queue-driver.js'
-import type { ItemTable, KvCommand, OpOf, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import { entry, metaAt, pieces, stateOf } from '../../support.js'
+import type { ItemTable, KvCommand, KvResult, OpOf, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
 
 const optional = (text: string | undefined): Uint8Array | undefined => text === undefined ? undefined : bytes(text)
 const keyed = (key: string | undefined, more: Partial<OpOf<'push'>> = {}): TxnOp =>
@@ -106,12 +116,67 @@ describe('items with keys and pending ids', () => {
 
   it('cost an ordinary job no read', () => {
     const q = new Driver()
-    const row = vi.spyOn(q.kv.view, 'row')
-    q.run(txn(push()))
-    q.run(ack(q.take(1).lease))
-    const tags = row.mock.calls.map(([key]) => String.fromCharCode(key[keys.prefix.length]))
-    expect(tags).toContain('r')
-    expect(tags.filter(tag => 'nzuq'.includes(tag))).toEqual([])
+    const spies = (['row', 'rowMetadata', 'valueBytes'] as const).map(method => vi.spyOn(q.kv.view, method))
+    /** Returns the letters of the queue's rows that were read since the last call. */
+    const reads = (): string => {
+      const read = spies.flatMap(spy => spy.mock.calls.splice(0).map(([key]) => key)).filter(key => hasPrefix(key, keys.prefix))
+      return [...new Set(read.map(key => String.fromCharCode(key[keys.prefix.length])))].sort().join('')
+    }
+    q.run({ type: 'queue-push', queue, value })
+    expect(reads()).toBe('crsx')
+    const { lease } = q.take(1, { claim: new Uint8Array(16), repeated: false, worker: 'w' })
+    expect(reads()).toBe('chklrstx')
+    q.run(ack(lease))
+    expect(reads()).toBe('chkstx')
+  })
+
+  it('are in a snapshot, and keep their order after it', async () => {
+    const [from, to] = [0, 1].map(() => new MemoryOrderedStore()).map(store => ({ store, machine: new KvMachine({ store, namespace: '/raft/t' }) }))
+    await Promise.all([from, to].map(async ({ machine }) => await machine.open()))
+    const run = async ({ machine }: typeof to, command: KvCommand): Promise<KvResult> =>
+      decodeKvResult((await machine.apply([entry(machine.appliedIndex + 1, command)]))[0])
+    const take: KvCommand = { type: 'queue-take', queue, limit: 10, visibility: 1_000 }
+    await run(from, txn(keyed('a'), keyed('a', { pendingId: value }), keyed('a', { priority: 9 })))
+    await run(from, take)
+    const restore = await to.machine.prepareRestore(pieces(await stateOf(from.machine), 100), metaAt(2))
+    await to.store.batch(restore.ops, { sync: true })
+    await restore.commit()
+    expect(await run(to, txn(keyed('b', { pendingId: value }), keyed('a')))).toMatchObject({ results: [{ sequence: 2, fresh: false }, { sequence: 4 }] })
+    for (const sequence of [2, 3, 4]) {
+      await run(to, ack([...to.machine.leases().keys()][0]))
+      expect(await run(to, take)).toMatchObject({ items: [{ sequence }] })
+    }
+  })
+
+  it('count for the quota, and a full one stops only fresh pushes', () => {
+    const q = new Driver()
+    const used = (): unknown[] => [quotaAt(q.kv.view)?.bytes, q.under(keys.prefix).reduce((sum, row) => sum + row.key.length + row.value.length, 0)]
+    q.run({ type: 'quota-set', limits: { bytes: 1_000_000 } })
+    q.run(txn(keyed('a'), keyed('a', { pendingId: value }), keyed('a')))
+    const [counted, stored] = used()
+    expect(counted).toBe(stored)
+    q.run({ type: 'quota-set', limits: { bytes: 1 } })
+    expect(q.run(txn(keyed('a')))).toMatchObject({ reason: 'quota-exceeded' })
+    expect(q.run(txn(keyed('a', { pendingId: value })))).toMatchObject({ results: [{ sequence: 2, fresh: false }] })
+    for (const sequence of [1, 2, 3]) {
+      const { lease, sequences } = q.take(5)
+      expect(sequences).toEqual([sequence])
+      expect(q.run(txn({ type: 'ack', queue, lease, sequence })).ok).toBe(true)
+    }
+    expect(new Set(used()).size).toBe(1)
+  })
+
+  it('need the right to write their queue, which covers all their rows', () => {
+    const span = { from: keys.prefix, to: prefixEnd(keys.prefix) }
+    expect(rightsForCommand(txn(keyed('a', { pendingId: value })))).toMatchObject([{ role: 'write', span }])
+    const { changes } = new Driver().apply(txn(keyed('a', { pendingId: value })))
+    expect(changes.filter(change => change.type !== 'put' || !hasPrefix(change.row.key, keys.prefix))).toEqual([])
+  })
+
+  it.each([{ key: value }, { pendingId: value }])('are refused by name in a group with an older member', async ties => {
+    const sets = { current: 6, require: async (_set: number, feature: string) => await Promise.reject(outdatedError(feature, '/raft/t', ['old'])) }
+    await expect(checkKnown(PendingWrite.of(encodeKvCommand(txn(keyed(undefined, ties)))), sets))
+      .rejects.toThrow(/^The key or the pending id of an item needs a newer version .*: old\./)
   })
 
   it('wait for both their date and their key', () => {
