@@ -40,8 +40,24 @@ function refuseRounding (json: string): void {
 
 /** Returns a value as JSON. `what` begins the message of the error. */
 export function formatJson (value: unknown, what: string, mode: JsonMode): string {
+  return stringify(value, what, mode, mode === 'exact' ? refuseChange : undefined)
+}
+
+/** Like `formatJson` in the mode `exact`, but a value with `toJSON`, such as a date, is converted by it. Calls `onConverted` then. */
+export function formatConverted (value: unknown, what: string, onConverted: () => void): string {
+  return stringify(value, what, 'exact', function (key, converted) {
+    // An invalid date would become null.
+    if (Object.is(converted, this[key]) || converted === null) return refuseChange.call(this, key)
+    onConverted()
+    return refuseChange.call({ [key]: converted }, key)
+  })
+}
+
+type Replacer = (this: Record<string, unknown>, key: string, converted: unknown) => unknown
+
+function stringify (value: unknown, what: string, mode: JsonMode, replacer: Replacer | undefined): string {
   try {
-    const text = JSON.stringify(value, mode === 'exact' ? refuseChange : undefined) as string | undefined
+    const text = JSON.stringify(value, replacer) as string | undefined
     // `JSON.stringify` returns undefined for undefined, functions and symbols.
     if (text === undefined) throw new TypeError(`it is ${describeNonJson(value)}`)
     return text

@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { constants } from 'node:os'
 import { join } from 'node:path'
+import { finished } from 'node:stream/promises'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import type { Timer } from '../base/async/clock.js'
@@ -23,6 +24,8 @@ export interface CommandOptions {
   readonly output: Output
   /** Standard input of the command. Default: inherited. */
   readonly input?: Uint8Array
+  /** Gets the standard output of the command, and the call waits for its end, as `$(…)` of a shell does. Default: inherited. */
+  readonly onOutput?: ((chunk: Uint8Array) => void) | undefined
   /** Time from SIGTERM to SIGKILL in ms. Default 5,000. */
   readonly graceMs?: number
   /** Called if the command does not exist or is not executable, so that a retry would not help. */
@@ -44,7 +47,7 @@ process.on('exit', () => { for (const group of running) group.kill() })
  */
 export async function runCommand (
   [command = '', ...args]: readonly string[],
-  { env, until, output, input, graceMs = GRACE_MS, onMissing, platform = process.platform }: CommandOptions
+  { env, until, output, input, onOutput, graceMs = GRACE_MS, onMissing, platform = process.platform }: CommandOptions
 ): Promise<number> {
   for (const signal of until) signal.throwIfAborted()
   using linked = new LinkedSignal(until)
@@ -52,12 +55,13 @@ export async function runCommand (
   // that on. Windows has no such groups, and would open a new console.
   const child = spawn(command, args, {
     detached: platform !== 'win32',
-    stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
+    stdio: [input === undefined ? 'inherit' : 'pipe', onOutput === undefined ? 'inherit' : 'pipe', 'inherit'],
     env: { ...process.env, ...env }
   })
   // A command need not read its input.
   child.stdin?.on('error', () => {})
   child.stdin?.end(input)
+  if (onOutput !== undefined) child.stdout?.on('data', onOutput)
   const ended = exitCode(child)
   if (child.pid === undefined) {
     return await ended.catch((error: NodeJS.ErrnoException) => {
@@ -73,9 +77,11 @@ export async function runCommand (
   linked.signal.addEventListener('abort', group.end, { once: true })
   try {
     const code = await ended
-    await group.over()
+    if (child.stdout !== null) await finished(child.stdout, { signal: linked.signal })
     return code
   } finally {
+    child.stdout?.destroy()
+    await group.over()
     running.delete(group)
     linked.signal.removeEventListener('abort', group.end)
   }

@@ -5,7 +5,7 @@ import type {
 } from './cron/types.js'
 import type {
   ConsumeOptions, DeadLetters, ItemOptions, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueEntryDetails, QueueItem,
-  QueueState, AckOptions, FinishedItems, GetItemOptions, ItemName, QueueItemStatus
+  QueueState, AckOptions, FinishedItems, GetItemOptions, ItemName, QueueItemStatus, TakenItems
 } from './queue/queue.js'
 import type {
   Changes, Comparison, Key, KeyRange, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, TxnOperation,
@@ -184,7 +184,7 @@ export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
 
 /** A queue whose items are JSON. */
 export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue,
-  'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' |
+  'name' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' |
   'delete'
 > {
   push: (value: Input, options?: PushOptions) => Promise<Pushed>
@@ -201,6 +201,9 @@ export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pic
   get: (item: ItemName, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>
   /** Like `result` of a queue of bytes. If an item may be acknowledged without a result, `Result` should include undefined. */
   result: (item: ItemName, options?: AbortOptions) => Promise<Result>
+  readonly taken: Omit<TakenItems, 'ack'> & {
+    ack: (token: number, sequences: readonly number[], options?: AckOptions<Result> & WriteOptions) => Promise<number>
+  }
   readonly finished: Omit<FinishedItems, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>> }
   list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>
   peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>

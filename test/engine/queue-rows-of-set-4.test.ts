@@ -18,7 +18,7 @@ const keys = queueKeys('q')
 /** Rows that say that the queue is paused and full, and that its first item has a priority. */
 const rows = [
   { key: keys.limits, value: encodeLimits({ ...QUEUE_LIMITS.defaults, paused: 1 }) },
-  { key: keys.extras, value: encodeExtras({ delayed: QUEUE_SETTINGS.defaults.maxLength, notes: 1, levels: [], takes: [] }) as Uint8Array },
+  { key: keys.extras, value: encodeExtras({ delayed: QUEUE_SETTINGS.defaults.maxLength, notes: 1, levels: [], takes: [], isFollowed: false }) as Uint8Array },
   { key: keys.notes(1), value: encodeNotes({ ...NO_NOTES, priority: 9 }) as Uint8Array }
 ]
 const writeRows: KvCommand = { type: 'batch', ops: rows.map(row => ({ type: 'put', ...row })) }

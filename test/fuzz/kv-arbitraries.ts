@@ -48,6 +48,7 @@ const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   fc.record({ type: type('queue-keep'), queue, count, age: count }, { requiredKeys: ['type', 'queue'] }),
   fc.record({ type: type('queue-progress'), queue, lease: count, sequence: count, value }),
   fc.record({ type: type('queue-prune'), queue, to: count }),
+  fc.record({ type: type('queue-erase'), queue, sequence: count }),
   fc.record({ type: type('queue-redrive'), queue, limit: count }),
   fc.record({ type: fc.constantFrom('queue-discard', 'queue-remove', 'queue-retry'), queue, items }),
   fc.record({ type: type('queue-fail'), queue, lease: count, sequence: count, final: fc.boolean(), delay: count, worker: fc.string(), message: fc.string() }),
@@ -115,6 +116,7 @@ export const kvResult: fc.Arbitrary<KvResult> = fc.oneof(
   fc.record({ ok, type: type('pushed'), revision: count, sequence: count, fresh: fc.boolean() }),
   fc.record({ ok, type: type('purged'), revision: count, count, next: count }),
   fc.record({ ok, type: type('taken'), revision: count, lease: count, items: fc.array(item, { maxLength: 5 }) }),
+  fc.record({ ok, type: type('taken'), revision: count, lease: count, items: fc.array(item, { maxLength: 5 }), keepsResults: ok }, { requiredKeys: ['ok', 'type', 'revision', 'items', 'keepsResults'] }),
   fc.record({ ok, type: type('taken'), revision: count, items: fc.array(item, { maxLength: 5 }) }),
   fc.constantFrom(...refusals).map((reason): KvResult => ({ ok: false, reason })))
 

@@ -46,6 +46,13 @@ async function deadLetter (): Promise<number> {
   return sequence
 }
 
+async function finished (): Promise<number> {
+  await cluster.queue('mail').configure({ keep: { count: 1 } })
+  const { token, items } = await take()
+  await cluster.queue('mail').taken.ack(token, items, { result: 'r' })
+  return items[0]
+}
+
 async function leaseOfKey (): Promise<number> {
   const { id } = await cluster.leases.grant({ ttl: 600_000 })
   await cluster.set('bills/leased', 'v', { lease: id })
@@ -136,6 +143,7 @@ const cases: Record<string, Case[]> = {
     ['read queue', 200, ['/v1/queues/mail']],
     ['read queue', 200, ['/v1/queues/mail?dead=true']],
     ['read queue', 200, ['/v1/queues/mail?state=delayed']],
+    ['read queue', 200, ['/v1/queues/mail?state=done']],
     ['read others', 200, ['/v1/queues/mail%2Fprivate']]
   ],
   'POST /v1/queues/{name}': [
@@ -147,7 +155,24 @@ const cases: Record<string, Case[]> = {
     ['write queue', 200, ['/v1/queues/mail/take', { body: { wait: 1 } }]],
     ['write others', 200, ['/v1/queues/mail%2Fprivate/take', { body: { wait: 1 } }]]
   ],
-  'POST /v1/queues/{name}/ack': [['write queue', 200, async () => ['/v1/queues/mail/ack', { body: await take() }]]],
+  'POST /v1/queues/{name}/ack': [
+    ['write queue', 200, async () => ['/v1/queues/mail/ack', { body: await take() }]],
+    ['write queue', 200, async () => ['/v1/queues/mail/ack', { body: { ...await take(), result: 'r' } }]]
+  ],
+  'GET /v1/queues/{name}/item': [
+    ['read queue', 200, async () => [`/v1/queues/mail/item?sequence=${await finished()}`]],
+    ['read queue', 200, async () => [`/v1/queues/mail/item?sequence=${(await take()).items[0]}&wait=1`]],
+    ['read others', 404, ['/v1/queues/mail%2Fprivate/item?id=none']]
+  ],
+  'POST /v1/queues/{name}/progress': [['write queue', 204, async () => {
+    const { token, items: [item] } = await take()
+    // A recent report of the operator must not let that of another caller pass without a check.
+    await http.call('/v1/queues/mail/progress', { method: 'POST', body: { token, item, progress: 1 } })
+    return ['/v1/queues/mail/progress', { body: { token, item, progress: 2 } }]
+  }]],
+  'DELETE /v1/queues/{name}/done/{sequence}': [['write queue', 204, async () => [`/v1/queues/mail/done/${await finished()}`]]],
+  'POST /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep', { body: { count: 5, age: '1h' } }]]],
+  'DELETE /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep']]],
   'POST /v1/queues/{name}/release': [['write queue', 200, async () => ['/v1/queues/mail/release', { body: await take() }]]],
   'POST /v1/queues/{name}/redrive': [
     ['write queue', 200, ['/v1/queues/mail/redrive', { body: {} }]],
@@ -173,7 +198,10 @@ const cases: Record<string, Case[]> = {
   'POST /v1/queues/{name}/pause': [['write queue', 204, ['/v1/queues/mail/pause']]],
   'POST /v1/queues/{name}/resume': [['write queue', 204, ['/v1/queues/mail/resume']]],
   'POST /v1/queues/{name}/limits': [['write queue', 200, ['/v1/queues/mail/limits', { body: { concurrency: 0 } }]]],
-  'POST /v1/queues/{name}/purge': [['write queue', 200, ['/v1/queues/mail/purge']]],
+  'POST /v1/queues/{name}/purge': [
+    ['write queue', 200, ['/v1/queues/mail/purge']],
+    ['write queue', 200, ['/v1/queues/mail/purge', { body: { states: ['done'] } }]]
+  ],
   'DELETE /v1/queues/{name}': [['write queue', 200, ['/v1/queues/mail']], ['write others', 200, ['/v1/queues/mail%2Fprivate']]],
 
   'GET /v1/cron': [['read cron', 200, ['/v1/cron']]],

@@ -1,3 +1,5 @@
+import { parseNumber } from '../../base/values.js'
+import { MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
 import { printLines, table, textField, toJson } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
@@ -24,12 +26,26 @@ export function namedItem (parsed: Pick<Parsed, 'command' | 'text' | 'number'>):
 
 export const nameText = (item: ItemName): string => typeof item === 'object' ? item.pendingId : String(item)
 
+/** Collects the output of a command as the result of its item. It keeps only enough of a long output to know that it is too large. */
+export class CommandResult {
+  readonly #chunks: Uint8Array[] = []
+  #length = 0
+
+  readonly add = (chunk: Uint8Array): void => {
+    if (this.#length > MAX_RESULT_BYTES) return
+    this.#chunks.push(chunk)
+    this.#length += chunk.length
+  }
+
+  get bytes (): Uint8Array { return Buffer.concat(this.#chunks) }
+}
+
 export function statusJson ({ value, result, ...item }: QueueItemStatus): object {
   return { ...item, ...textField('value', value), ...result === undefined ? {} : textField('result', result) }
 }
 
 export function resultText ({ result, dropped }: QueueItemStatus): string {
-  return dropped === undefined ? Buffer.from(result ?? []).toString() : `(dropped: ${dropped})`
+  return dropped === undefined ? Buffer.from(result ?? []).toString().trimEnd() : `(dropped: ${dropped})`
 }
 
 export const getItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
@@ -53,14 +69,17 @@ export const getItem: RecipeHandler = async (client, { positionals: [, name = ''
 export const awaitResult: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const result = await client.queue(name).result(namedItem(parsed), { signal })
   if (json) output.out(toJson(result === undefined ? {} : textField('result', result)))
-  else if (result !== undefined) output.out(Buffer.from(result).toString())
+  else if (result !== undefined) output.out(Buffer.from(result).toString().replace(/\n$/, ''))
   return 0
 }
 
 /** Replaces the setting if an option is given, and prints it. */
 export const keepItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const queue = client.queue(name)
-  const wanted = { count: parsed.number('count'), age: parsed.number('age') }
+  const age = parsed.number('age')
+  // An age with a unit stays a text, because only a bare number gets the warning that it may mean seconds.
+  const hasUnit = age !== undefined && parseNumber(parsed.text('age') ?? '') === undefined
+  const wanted = { count: parsed.number('count'), age: hasUnit ? `${age}ms` as const : age }
   const isGiven = (wanted.count ?? wanted.age) !== undefined
   if (isGiven && parsed.flag('none')) throw new UsageError('Give either --none, or --count and --age', parsed.command)
   if (isGiven || parsed.flag('none')) await queue.configure({ keep: isGiven ? wanted : null }, { signal })

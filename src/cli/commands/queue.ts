@@ -9,7 +9,7 @@ import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { purgeStates } from '../../recipes/queue/queue-purging.js'
-import { ITEM_FLAGS, namedItem, nameText, resultCommands, resultText, statusJson } from './queue-results.js'
+import { CommandResult, ITEM_FLAGS, namedItem, nameText, resultCommands, resultText, statusJson } from './queue-results.js'
 import { timeOption, withTime } from '../times.js'
 import { unsetOptions } from '../unset-options.js'
 import { UsageError } from '../usage-error.js'
@@ -17,6 +17,7 @@ import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
+import type { CommandOptions } from '../child.js'
 import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
@@ -146,10 +147,11 @@ export const limitQueue: RecipeHandler = async (client, { positionals: [, name =
 
 export const removeItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const item = namedItem(parsed)
-  const removed = await client.queue(name).remove(item, { signal })
+  const [queue, isDone] = [client.queue(name), parsed.flag('done')]
+  const removed = await (isDone ? queue.finished : queue).remove(item, { signal })
   if (json) output.out(toJson({ removed: Number(removed) }))
   else if (removed) output.out(`item ${nameText(item)} removed`)
-  else output.err(`queue ${name} has no waiting item ${nameText(item)}`)
+  else output.err(`queue ${name} has no ${isDone ? 'finished' : 'waiting'} item ${nameText(item)}`)
   return removed ? 0 : 1
 }
 
@@ -197,13 +199,18 @@ export const runWorker: RecipeHandler = async (client, { positionals: [, name = 
   // Loaded here, because it needs the storage packages, and the help must start without them.
   const { FinalError } = await import('../../recipes/queue/queue-failures.js')
   const [delay, maxDelay, finalCode] = [parsed.number('retry'), parsed.number('max-retry'), parsed.number('final-code')]
+  const wantsResult = parsed.flag('result')
+  if (wantsResult && (await client.queue(name).settings({ signal })).keep === undefined) {
+    throw new InvalidArgumentError(`Queue ${name} keeps no results, so --result would lose the output: run "raftmesh queue keep" first`)
+  }
   const missing = new AbortController()
   using stopped = new LinkedSignal([signal, missing.signal])
   output.err(`raftmesh: working on queue ${name}`)
   await client.queue(name).consume(async item => {
     let there = true
-    const code = await runFor(name, item, { command: rest, output, onMissing: () => { there = false } })
-    if (code === 0) return
+    const result = wantsResult ? new CommandResult() : undefined
+    const code = await runFor(name, item, { command: rest, output, onMissing: () => { there = false }, onOutput: result?.add })
+    if (code === 0) return result?.bytes
     // A missing command is not the item's fault. Continuing would turn all items into dead letters.
     if (!there) {
       missing.abort()
@@ -219,10 +226,10 @@ export const runWorker: RecipeHandler = async (client, { positionals: [, name = 
   return missing.signal.aborted ? NOT_FOUND : 0
 }
 
-interface Run { readonly command: readonly string[], readonly output: Output, readonly onMissing: () => void }
+interface Run extends Pick<CommandOptions, 'output' | 'onMissing' | 'onOutput'> { readonly command: readonly string[] }
 
 /** Runs the command for one item. Ends it at its timeout or if the item is lost, but not because of a stop signal. */
-async function runFor (queue: string, item: QueueItem, { command, output, onMissing }: Run): Promise<number> {
+async function runFor (queue: string, item: QueueItem, { command, ...options }: Run): Promise<number> {
   const env = {
     RAFTMESH_QUEUE_NAME: queue,
     RAFTMESH_QUEUE_ITEM: String(item.sequence),
@@ -232,7 +239,7 @@ async function runFor (queue: string, item: QueueItem, { command, output, onMiss
     RAFTMESH_QUEUE_ATTEMPTS: String(item.attempts),
     RAFTMESH_QUEUE_TOKEN: String(item.token)
   }
-  return await runCommand(command, { env, input: item.value, until: [item.signal], output, onMissing })
+  return await runCommand(command, { env, input: item.value, until: [item.signal], ...options })
 }
 
 export const queueCommands = {
@@ -268,6 +275,7 @@ export const queueCommands = {
       retry: { type: 'string', value: 'MS', help: 'instead of --backoff: a failed item waits this long in the group, not in the worker' },
       'max-retry': { type: 'string', value: 'MS', help: 'the wait of --retry doubles for each attempt, up to this (default 3600000)' },
       'final-code': { type: 'string', value: 'N', least: 1, help: 'this exit code makes the item a dead letter at once' },
+      result: { type: 'boolean', help: 'store the standard output of the command as the result of its item (see queue keep)' },
       worker: { type: 'string', value: 'NAME', help: 'name of this worker as the holder of items and in errors (default: its peer id)' },
       ...reach
     },
@@ -347,7 +355,7 @@ export const queueCommands = {
   'queue remove': {
     positionals: ['NS', 'NAME'],
     summary: 'remove an item that is ready or delayed (exit code 1 if there is none)',
-    options: { ...ITEM_FLAGS, ...reach },
+    options: { ...ITEM_FLAGS, done: { type: 'boolean', help: 'remove a finished item with its result instead' }, ...reach },
     run: withClient(removeItem)
   },
   'queue purge': {

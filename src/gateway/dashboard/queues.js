@@ -71,7 +71,39 @@ function drawQueue (app, queue) {
         open && state.page && el('p', { class: 'note' }, limitsText(state.page.limits)),
         app.mayChange && drawQueueMenu(app, queue)),
       el('div', { class: 'parts' }, Object.entries(STATES).filter(([which]) => queue[which] !== undefined).map(part))),
+    open && state.page && drawKeep(app, name, state.page.keep),
     open && state.page && drawList(app, open, state.page))
+}
+
+/** Returns a duration in the largest unit that is exact, as the gateway reads it. */
+function exactDuration (ms) {
+  const [unit, size] = [['d', 86_400_000], ['h', 3_600_000], ['m', 60_000], ['s', 1_000], ['ms', 1]].find(([, size]) => ms % size === 0)
+  return `${ms / size}${unit}`
+}
+
+/** Shows the setting `keep`, and a form that replaces it. */
+function drawKeep (app, name, keep) {
+  const age = keep?.age === undefined ? undefined : exactDuration(keep.age)
+  const limits = [keep?.count && `at most ${count(keep.count)}`, age && `for ${age}`].filter(Boolean)
+  const text = keep === undefined ? 'Keeps no finished items' : `Keeps finished items, ${limits.join(', ')}`
+  if (!app.mayChange) return el('p', { class: 'note keep' }, text)
+  const save = act(async ({ target: { elements } }) => {
+    const body = { count: elements.count.value === '' ? undefined : Number(elements.count.value), age: elements.age.value.trim() || undefined }
+    const isNone = (body.count ?? body.age) === undefined
+    const lost = isNone ? 'All its finished items' : 'Finished items beyond these limits'
+    if (keep !== undefined && !await confirmed(`Change what ${name} keeps?`, `${lost} are deleted with their results.`, 'Change')) return
+    await request(`queues/${inPath(name)}/keep`, { query: { ns: state.ns }, ...isNone ? { method: 'DELETE' } : { method: 'POST', body } })
+    say(`${name} keeps ${isNone ? 'no ' : ''}finished items`)
+    await load(app)
+  })
+  return el('details', { class: 'keep' }, el('summary', { class: 'note' }, text),
+    el('form', { onsubmit: save },
+      el('label', null, 'At most', el('input', { name: 'count', type: 'number', min: 1, max: 1_000_000, value: keep?.count })),
+      el('label', null, 'For', el('input', {
+        name: 'age', type: 'text', value: age, placeholder: '7d', pattern: '.*[a-z] *', title: 'A duration with its unit, such as 7d'
+      })),
+      el('button', { type: 'submit', class: 'small primary' }, 'Save'),
+      el('span', { class: 'note' }, 'Leave both empty to keep none')))
 }
 
 function limitsText ({ concurrency, rate, period }) {
@@ -134,7 +166,7 @@ function drawItem (app, name, item) {
       finishedAt !== undefined && el('span', { class: 'pill', title: finishedAt }, `done ${sinceText(Date.parse(finishedAt), app.mesh.at)}`),
       dropped !== undefined && el('span', { class: 'pill warn' }, `result dropped: ${dropped}`),
       holder !== undefined && el('span', { class: 'note', title: holder }, `${item.state === 'done' ? 'by' : 'held by'} ${workerText(holder)}`),
-      app.mayChange && item.state !== 'taken' && item.state !== 'done' && drawItemMenu(app, name, item)),
+      app.mayChange && item.state !== 'taken' && drawItemMenu(app, name, item)),
     drawValue(value),
     result !== undefined && drawValue(`result: ${result}`),
     errors.length > 0 && drawFailure(app, errors.at(-1)),
@@ -151,8 +183,9 @@ function drawItemMenu (app, name, { sequence, state: which }) {
   return el('menu', null,
     which === 'dead' && changeButton(app, name, { label: 'Retry', path: `/dead/${sequence}/retry`, done: () => `Returned item ${sequence}` }),
     changeButton(app, name, {
-      label: 'Delete', kind: 'danger', ask: [`Delete item ${sequence}?`, 'Its value is lost.', 'Delete'], done: () => `Deleted item ${sequence}`,
-      ...(which === 'dead' ? { method: 'DELETE', path: `/dead/${sequence}` } : { path: '/remove', body: { item: sequence } })
+      label: 'Delete', kind: 'danger', done: () => `Deleted item ${sequence}`,
+      ask: [`Delete item ${sequence}?`, which === 'done' ? 'Its value and its result are lost.' : 'Its value is lost.', 'Delete'],
+      ...(which === 'dead' || which === 'done' ? { method: 'DELETE', path: `/${which}/${sequence}` } : { path: '/remove', body: { item: sequence } })
     }))
 }
 

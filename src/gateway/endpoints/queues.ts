@@ -237,7 +237,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     method: 'POST',
     path: '/v1/queues/{name}/progress',
     tag,
-    summary: 'Report the progress of an item that you hold',
+    summary: 'Report the progress of an item that you hold. The newest value is written at most twice a second',
     body: z.strictObject({
       token: held.shape.token,
       item: z.int().min(0).describe('Sequence of the item'),
@@ -254,11 +254,13 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/keep',
     tag,
     summary: 'Keep finished items with their results, up to a count, an age or both',
-    body: z.strictObject({ count: z.int().min(1).optional(), age: durationSchema().optional() }),
+    body: z.strictObject({ count: z.int().min(1).optional(), age: durationSchema().optional().describe('In ms, or such as 7d') }),
     needsBody: true,
     answers: { 204: { description: 'Done' } },
     handle: async call => {
-      await queueToChange(call).configure({ keep: call.body }, { signal: call.signal })
+      const { body: { count, age }, signal } = call
+      // With its unit, because a warning about a bare number would reach the operator of the gateway, and not the caller.
+      await queueToChange(call).configure({ keep: { count, age: age === undefined ? undefined : `${age}ms` } }, { signal })
       return noContent()
     }
   }),
@@ -336,6 +338,18 @@ export const queueEndpoints: readonly Endpoint[] = [
       const removed = await client.queue(params.text('name')).deadLetters.remove([sequence], { signal })
       if (removed === 0) throw new NotFoundError(`The queue has no dead letter ${sequence}`)
       return noContent()
+    }
+  }),
+  namespaceEndpoint({
+    method: 'DELETE',
+    path: '/v1/queues/{name}/done/{sequence}',
+    tag,
+    summary: 'Delete a finished item with its result',
+    answers: { 204: { description: 'It is deleted' }, 404: { description: 'There is no such finished item' } },
+    handle: async ({ client, params, signal }) => {
+      const sequence = params.number('sequence')
+      if (await client.queue(params.text('name')).finished.remove(sequence, { signal })) return noContent()
+      throw new NotFoundError(`The queue has no finished item ${sequence}`)
     }
   }),
   namespaceEndpoint({

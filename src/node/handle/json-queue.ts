@@ -1,7 +1,8 @@
-import { formatJson, parseJson } from '../../base/json.js'
+import { formatConverted, formatJson, parseJson } from '../../base/json.js'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
+import { warnOnce } from '../../base/warn.js'
 import { consume } from '../../recipes/queue/queue-consumer.js'
 import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
@@ -15,6 +16,20 @@ import type { RecipeContext } from '../../recipes/shared/context.js'
 export function encodeResult (result: unknown): string | undefined {
   return result === undefined ? undefined : formatJson(result, 'The result', 'exact')
 }
+
+/** Returns the return value of a handler as JSON text. Its work is already done, so a date must not cost the whole result. */
+function encodeReturned (queue: string, result: unknown): string {
+  let isConverted = false
+  const text = formatConverted(result, 'The result', () => { isConverted = true })
+  if (isConverted) {
+    warnOnce('RAFTMESH_RESULT_CONVERTED', `A handler of queue ${queue} has returned a Date or another value with toJSON. ` +
+      'It is stored as JSON.stringify writes it, so readers get a date as a string. Convert it in the handler')
+  }
+  return text
+}
+
+const encodeAck = (options: AckOptions<unknown> | undefined): AckOptions | undefined =>
+  options?.result === undefined ? options as AckOptions | undefined : { ...options, result: encodeResult(options.result) }
 
 /** Returns the view of a queue in which items are JSON. */
 export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input, Result> {
@@ -41,9 +56,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
   const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => {
     const methods = {
       queue: name, token: item.token, errors: item.errors, progress: item.progress.bind(item), extend: item.extend.bind(item),
-      ack: async (options?: AckOptions<unknown>) => {
-        await item.ack(options?.result === undefined ? options as AckOptions : { ...options, result: encodeResult(options.result) })
-      },
+      ack: async (options?: AckOptions<unknown>) => { await item.ack(encodeAck(options)) },
       release: item.release.bind(item), fail: item.fail.bind(item), ...item.key === undefined ? {} : { key: item.key }
     }
     // A getter, because the item checks the clock whenever its signal is read.
@@ -63,7 +76,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
 
   return {
     name,
-    taken: queue.taken,
+    taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(options)) },
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
     finished: { ...queue.finished, list: async options => await Promise.all((await queue.finished.list(options)).map(toStatus)) },
     get: async (item, options) => {
@@ -108,7 +121,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
         return taken.filter(item => parsed.has(item))
       }
       const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
-      await consume({ name, select, encodeResult }, context, item => handler(viewOf(item)), {
+      await consume({ name, select, encodeResult: result => encodeReturned(name, result) }, context, item => handler(viewOf(item)), {
         ...options, onError: onError === undefined ? undefined : (error, item) => onError(error, viewOf(item))
       })
     }

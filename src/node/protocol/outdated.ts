@@ -20,6 +20,7 @@ export function featureOf (command: KvCommand): string {
   if (command.type === 'quota-set') return 'A quota'
   if (command.type === 'queue-keep') return 'The setting keep of a queue'
   if (command.type === 'queue-progress') return 'The progress of an item'
+  if (command.type === 'queue-erase') return 'The removal of a finished item'
   if (command.type === 'queue-ack') return 'The result of an item'
   if (command.type === 'put') return 'The ttl of a key'
   if (command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'push' && hasTies(op))) {

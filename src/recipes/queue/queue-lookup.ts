@@ -34,8 +34,6 @@ export interface GetItemOptions extends AbortOptions {
 
 /** The states in the order of an item's life. Reads in this order miss an item only if it moves back meanwhile. */
 const STATES = ['delayed', 'ready', 'taken', 'dead', 'done'] as const
-/** Number of times that an item is looked for in a queue that changes meanwhile. */
-const ROUNDS = 4
 const NO_ID = new Uint8Array(0)
 
 const WHY_DROPPED: Record<DropReason, string> = {
@@ -58,7 +56,7 @@ export class Lookup {
   async get (item: ItemName, options: GetItemOptions = {}): Promise<QueueItemStatus | undefined> {
     checkOptions(options, ['wait', 'signal'], 'the options of get')
     const wait = checkWait(options.wait ?? 0, 'wait')
-    const target = await this.#resolve(item, options.signal)
+    const target = await this.resolve(item, options.signal)
     if (target === undefined) return undefined
     if (wait > 0) {
       const late = new Error('the item has not ended')
@@ -80,7 +78,7 @@ export class Lookup {
     using linked = new LinkedSignal([options.signal, context.signal])
     const { signal } = linked
     const [target, keep] = await retryTransient(context, signal, async () =>
-      await Promise.all([this.#resolve(item, signal), context.kv.get(keys.keep, { signal }).then(decodeKeep)]))
+      await Promise.all([this.resolve(item, signal), context.kv.get(keys.keep, { signal }).then(decodeKeep)]))
     if (keep === undefined || !keepsItems(keep)) {
       throw new NoResultError(`Queue ${queue} keeps no results: set them up with configure({ keep }) before the push`, 'not-kept')
     }
@@ -115,7 +113,7 @@ export class Lookup {
     })
   }
 
-  async #resolve (name: ItemName, signal: AbortSignal | undefined): Promise<Target | undefined> {
+  async resolve (name: ItemName, signal: AbortSignal | undefined): Promise<Target | undefined> {
     if (typeof name === 'number') return { name, sequence: checkSequence(name), merge: 0 }
     const { context: { kv }, keys } = this
     const key = keyOfName(keys, name)
@@ -134,7 +132,7 @@ export class Lookup {
     const found = await this.#locate(sequence, signal)
     if (typeof name === 'string') {
       if (found !== undefined && idText(storedItem(found).id) === name) return found
-      const now = await this.#resolve(name, signal)
+      const now = await this.resolve(name, signal)
       return now === undefined || now.sequence === sequence ? undefined : await this.#locate(now.sequence, signal)
     }
     // Read last, because this node may move to the other group between two reads.
@@ -144,20 +142,34 @@ export class Lookup {
       'numbered its own items: name the item by its id, or find it in the lists of the queue', 'ambiguous')
   }
 
-  /** The reads are not one step. Every move of an item writes the counters, so an item is certainly missing if they have not changed. */
+  /**
+   * The reads are not one step, so they can miss an item that moves meanwhile. Every move writes the counters. An item is certainly missing
+   * if they have not changed since the first read, or if the changes up to theirs do not concern it.
+   */
   async #locate (sequence: number, signal: AbortSignal | undefined): Promise<Located | undefined> {
     const { context: { kv }, keys } = this
-    for (let round = 0, before: number | undefined; round < ROUNDS; round++) {
-      const reads = await Promise.all(STATES.map(async state =>
-        ({ state, ...await kv.read(state === 'done' ? keys.finished(sequence) : keys.item(state, sequence), { signal }) })))
+    const rowKeys = STATES.map(state => state === 'done' ? keys.finished(sequence) : keys.item(state, sequence))
+    for (let before: number | undefined; ;) {
+      const reads = await Promise.all(STATES.map(async (state, i) => ({ state, ...await kv.read(rowKeys[i], { signal }) })))
       const found = reads.flatMap(({ state, row, revision }) =>
         row === undefined ? [] : { state, row, revision: Math.max(revision, row.modRevision) })
       if (found.length > 0) return found.reduce((a, b) => b.row.modRevision > a.row.modRevision ? b : a)
       const changed = (await kv.read(keys.counters, { signal })).row?.modRevision ?? 0
-      if (changed === before || reads.every(({ revision }) => changed <= revision)) break
+      const first = Math.min(...reads.map(({ revision }) => revision))
+      if (changed === before || changed <= first || await this.#areUntouched(rowKeys, first, changed, signal)) return undefined
       before = changed
     }
-    return undefined
+  }
+
+  /** Returns true if none of these rows has changed after the revision `after`, up to `last`, at which the queue has changed. */
+  async #areUntouched (rowKeys: readonly Uint8Array[], after: number, last: number, signal: AbortSignal | undefined): Promise<boolean> {
+    using linked = new LinkedSignal([signal, this.context.signal])
+    let isTouched = false
+    const isComplete = await watchUntil(this.context, { prefix: this.keys.prefix }, after, linked.signal, batch => {
+      isTouched = batch.some(({ key }) => rowKeys.some(rowKey => equalBytes(key, rowKey)))
+      return isTouched || batch.some(({ revision }) => revision >= last)
+    })
+    return isComplete && !isTouched
   }
 
   async #toStatus ({ state, row }: Located, signal: AbortSignal | undefined): Promise<QueueItemStatus> {

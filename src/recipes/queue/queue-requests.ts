@@ -35,7 +35,7 @@ export interface Take {
   readonly sentAt: number
   /** The take found no items because of an earlier copy, so the queue may have some. */
   readonly isOutdated?: boolean
-  /** The queue may keep results. Otherwise the return values of handlers are not sent. */
+  /** The queue keeps results. Otherwise the return values of handlers are not sent. */
   readonly keepsResults?: boolean
 }
 
@@ -82,9 +82,8 @@ async function sendClaimed (context: RecipeContext, request: TakeRequest): Promi
     const taker = { claim, repeated: doubt !== undefined, worker: workerName(context, worker) }
     const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
     const attemptMs = count + 1 >= TRIES && !insists() ? undefined : attemptMsAfter(count)
-    const { items, revision, lease } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
-    const isNamed = lease !== undefined
-    return { items, revision, lease: lease ?? revision, sentAt, isOutdated: isNamed && items.length === 0, keepsResults: isNamed }
+    const { items, revision, lease, keepsResults } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
+    return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0, keepsResults }
   }, {
     clock, random, signal, backoff: RETRY,
     check: (error, { count, doubt }) => {

@@ -1,6 +1,7 @@
 import { formatJson } from '../../base/json.js'
 import { checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
+import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError, MembershipError, TooLargeError } from '../../errors.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
@@ -21,6 +22,16 @@ export function keepChanges (keep: KeepSetting<Duration> | null): Record<keyof K
     if (keep[name] === 0) throw new InvalidArgumentError(`keep.${name} is 0: leave it out for no limit, or set keep to null to keep none`)
   }
   return { count: keep.count ?? null, age: keep.age ?? null }
+}
+
+const MINUTE_MS = 60_000
+const DAY_IN_SECONDS = 86_400
+
+/** Warns of an age that was probably meant in seconds, as BullMQ counts it: less than a minute, or the seconds of whole days. */
+export function warnIfSeconds (age: Duration | undefined): void {
+  if (typeof age !== 'number' || (age >= MINUTE_MS && (age % DAY_IN_SECONDS !== 0 || age % MINUTE_MS === 0))) return
+  warnOnce('RAFTMESH_DURATION_UNIT', `The age ${age} of the setting keep is in ms, so finished items are deleted after ${age / 1_000} s. ` +
+    `Write '${age}s' if you mean seconds, or '${age}ms' to confirm it`)
 }
 
 /** Returns a result as it is in the log. @throws InvalidArgumentError if it is neither bytes nor text */

@@ -4,7 +4,7 @@ import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.
 import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
-import { InvalidArgumentError } from '../../errors.js'
+import { InvalidArgumentError, QuotaExceededError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { warnOnce } from '../../base/warn.js'
@@ -16,8 +16,9 @@ import { listDetails, listEntries, searchId } from './queue-listing.js'
 import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS, keyOfName } from './queue-operations.js'
 import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
+import { endReports, reportByToken } from './queue-progress.js'
 import { runExpecting } from './queue-requests.js'
-import { keepChanges, runAck, toProgress, toResult } from './queue-results.js'
+import { keepChanges, runAck, toProgress, toResult, warnIfSeconds } from './queue-results.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
@@ -96,6 +97,8 @@ export interface FinishedItems {
   list: (options?: PeekOptions) => Promise<QueueItemStatus[]>
   /** Deletes the items that have finished before the call, and resolves with their number. */
   purge: (options?: WriteOptions) => Promise<number>
+  /** Deletes one finished item with its result, by its id or its sequence. The id stays known. Resolves with false if there is none. */
+  remove: (item: ItemName, options?: WriteOptions) => Promise<boolean>
 }
 
 /**
@@ -106,7 +109,10 @@ export interface FinishedItems {
 export interface TakenItems {
   /** Acknowledges the items, which deletes them from the queue. A `result` needs a single item. */
   ack: (token: number, sequences: readonly number[], options?: AckOptions & WriteOptions) => Promise<number>
-  /** Replaces the progress of an item with a JSON value. Each call is a write, so the caller limits their rate. */
+  /**
+   * Replaces the progress of an item with a JSON value. One handle writes it at most twice a second. A call that comes sooner resolves
+   * without a write, and the newest such value is written when its turn has come.
+   */
   progress: (token: number, sequence: number, progress: unknown, options?: WriteOptions) => Promise<void>
   /** Returns the items to their places in the queue. `untried`: this attempt does not count. */
   release: (token: number, sequences: readonly number[], options?: { untried?: boolean | undefined } & WriteOptions) => Promise<number>
@@ -140,7 +146,8 @@ export class Queue {
     this.#lookup = new Lookup(context, name, this.#keys)
     this.finished = {
       list: async options => await this.#lookup.listFinished(options),
-      purge: async options => await this.#purgeFinished(options)
+      purge: async options => await this.#purgeFinished(options),
+      remove: async (item, options) => await this.#erase(item, options)
     }
     this.deadLetters = {
       list: async options => await listEntries(context, this.#keys, 'dead', options),
@@ -153,6 +160,7 @@ export class Queue {
         checkOptions(options, ['result', ...WRITE], 'the options of ack')
         const { result, ...write } = options ?? {}
         const ack = { type: 'queue-ack' as const, queue: name, ...checkTaken(token, sequences) }
+        endReports(context, ack)
         if (result === undefined) return (await this.#run('counted', ack, write)).count
         if (ack.items.length > 1) throw new InvalidArgumentError('A result belongs to one item: acknowledge each item by itself')
         await runAck(context, { ...ack, result: toResult(result) }, write)
@@ -161,17 +169,18 @@ export class Queue {
       progress: async (token, sequence, progress, options) => {
         checkOptions(options, WRITE, 'the options of progress')
         const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
-        await this.#run('written', { type: 'queue-progress', ...item, value: toProgress(progress) }, options)
+        await reportByToken(context, item, toProgress(progress), options)
       },
       release: async (token, sequences, { untried, ...options } = {}) => {
         checkOptions(options, WRITE, 'the options of release')
-        return (await this.#run('counted', {
-          type: 'queue-release', queue: name, untried, ...checkTaken(token, sequences)
-        }, options)).count
+        const release = { type: 'queue-release' as const, queue: name, untried, ...checkTaken(token, sequences) }
+        endReports(context, release)
+        return (await this.#run('counted', release, options)).count
       },
       fail: async (token, sequence, error, options = {}) => {
         checkOptions(options, [...FAIL_OPTIONS, 'forward'], 'the options of fail')
         const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
+        endReports(context, { ...item, items: [sequence] })
         await this.#run('counted', { ...toFailure(context, error, options), ...item }, { signal: options.signal, forward: options.forward })
       }
     }
@@ -188,6 +197,7 @@ export class Queue {
       return (await this.pushMany([{ id, pendingId, key, priority, ...at === undefined ? { delay } : { at }, value: bytes }], write))[0]
     }
     const { sequence, fresh } = await this.#run('pushed', { type: 'queue-push', queue: this.name, ...names, value: bytes }, write)
+      .catch(async (error: unknown) => await this.#explainRefusal(error, options.signal))
     return { sequence, fresh }
   }
 
@@ -208,6 +218,7 @@ export class Queue {
     })
     if (pushes.length === 0) return []
     const { results } = await this.#context.kv.txn({ then: pushes }, options)
+      .catch(async (error: unknown) => await this.#explainRefusal(error, options?.signal))
     return results.filter(result => result.type === 'push').map(({ sequence, fresh }) => ({ sequence, fresh }))
   }
 
@@ -279,8 +290,8 @@ export class Queue {
     const wanted = [counters, extras, limits, finishedCounters, this.#keys.keep, linkCounts]
     const values = await Promise.all(wanted.map(async key => await this.#context.kv.get(key, options)))
     const { ready, taken, dead } = decodeCounters(values[0])
-    const { first, next } = decodeFinishedCounters(values[3])
-    const done = next > first || keepsItems(decodeKeep(values[4]) ?? QUEUE_KEEP.defaults) ? { done: next - first } : {}
+    const { first, next, erased } = decodeFinishedCounters(values[3])
+    const done = next > first || keepsItems(decodeKeep(values[4]) ?? QUEUE_KEEP.defaults) ? { done: next - first - erased } : {}
     const [{ delayed }, { paused }, { blocked }] = [decodeExtras(values[1]), decodeLimits(values[2]), decodeLinkCounts(values[5])]
     return { ready, delayed, ...blocked === 0 ? {} : { blocked }, taken, dead, paused: paused === 1, ...done }
   }
@@ -311,7 +322,9 @@ export class Queue {
     const changes = checkChanges(QUEUE_SETTINGS, settings)
     if (settings.keep !== undefined) {
       // First, so that a group which refuses it has changed nothing.
-      await this.#run('written', { type: 'queue-keep', queue: this.name, ...checkChanges(QUEUE_KEEP, keepChanges(settings.keep)) }, options)
+      const keep = checkChanges(QUEUE_KEEP, keepChanges(settings.keep))
+      warnIfSeconds(settings.keep?.age)
+      await this.#run('written', { type: 'queue-keep', queue: this.name, ...keep }, options)
       if (Object.values(changes).every(value => value === undefined)) return
     }
     await this.#run('written', { type: 'queue-configure', queue: this.name, ...changes }, options)
@@ -395,12 +408,27 @@ export class Queue {
     checkOptions(options, WRITE, 'the options of purge')
     const { first, next } = decodeFinishedCounters(await this.#context.kv.get(this.#keys.finishedCounters, { signal: options.signal }))
     let done = 0
-    while (done < next - first) {
-      const { count } = await this.#run('counted', { type: 'queue-prune', queue: this.name, to: next }, options)
-      if (count === 0) break
-      done += count
+    for (let from = first; from < next;) {
+      const purged = await this.#run('purged', { type: 'queue-prune', queue: this.name, to: next }, options)
+      done += purged.count
+      from = purged.next
     }
     return done
+  }
+
+  async #erase (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
+    checkOptions(options, WRITE, 'the options of remove')
+    const sequence = (await this.#lookup.resolve(item, options.signal))?.sequence
+    return sequence !== undefined && (await this.#run('counted', { type: 'queue-erase', queue: this.name, sequence }, options)).count > 0
+  }
+
+  /** Rethrows the error of a push. Finished items can fill a quota while the queue looks empty, so the error then names them. */
+  async #explainRefusal (error: unknown, signal: AbortSignal | undefined): Promise<never> {
+    if (!(error instanceof QuotaExceededError)) throw error
+    const { done = 0 } = await this.counts({ signal }).catch(() => { throw error })
+    if (done === 0) throw error
+    throw new QuotaExceededError(`${error.message}. Queue ${this.name} keeps ${done} finished item${done === 1 ? '' : 's'}: ` +
+      'lower its setting keep, or delete them with finished.purge() or "raftmesh queue purge --state done"', { cause: error })
   }
 
   async #sequenceOfName (name: Exclude<ItemName, number>, signal: AbortSignal | undefined): Promise<number | undefined> {

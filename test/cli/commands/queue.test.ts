@@ -45,6 +45,22 @@ async function dead (...values: string[]): Promise<void> {
   for (const item of await world.run(q.pop({ limit: 100 }))) await world.run(item.release())
 }
 
+it('stores the output of a command as its result, and removes that', async () => {
+  const q = client.queue('q')
+  const work = ['queue', 'work', '/raft/a', 'q', '--result', '--', process.execPath, '-e', 'console.log("fine")']
+  const parsed = parseCommand(work) as Parsed
+  const context = { signal: new AbortController().signal, output: { out: () => {}, err: () => {} }, json: false }
+  await expect(world.run(runWorker(client as unknown as Recipes, parsed, context))).rejects.toThrow(/keeps no results/)
+  await world.run(q.configure({ keep: { count: 1 } }))
+  await world.run(q.push('a'))
+  const stop = new AbortController()
+  const [result] = await Promise.all([q.result(1).finally(() => { stop.abort() }), type(runWorker, work, stop.signal)])
+  expect(Buffer.from(result ?? []).toString()).toBe('fine\n')
+  expect((await run(awaitResult, 'result', '--item', '1')).lines).toEqual(['fine'])
+  expect(await run(removeItem, 'remove', '--item', '1', '--done')).toEqual({ code: 0, lines: ['item 1 removed'] })
+  expect(await run(removeItem, 'remove', '--item', '1', '--done')).toEqual({ code: 1, lines: ['queue q has no finished item 1'] })
+})
+
 it('keeps, shows, awaits and purges finished items', async () => {
   const q = client.queue('q')
   expect((await run(keepItems, 'keep', '--count', '5', '--age', '1h')).lines).toEqual(['keeps finished items, at most 5, for 3600000 ms'])

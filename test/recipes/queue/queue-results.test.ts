@@ -1,6 +1,7 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { InvalidArgumentError, LockLostError, MembershipError, NoResultError, TooLargeError } from '../../../src/errors.js'
 import { MAX_RESULT_BYTES } from '../../../src/machine/kv/commands/result-codec.js'
+import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { encodeFinished } from '../../../src/machine/kv/rules/queue-finished-rows.js'
 import { encodeItem, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { FinalError } from '../../../src/recipes/queue/queue.js'
@@ -21,6 +22,13 @@ const sleep = async (ms: number): Promise<void> => { await new Promise<void>(res
 const reasonOf = async (waiting: Promise<unknown>): Promise<unknown> => await waiting.catch((error: unknown) => error instanceof NoResultError ? error.reason : error)
 const closed = (error: Error): void => { expect(error.name).toBe('ClosedError') }
 
+function warnings (): unknown[] {
+  const warned: unknown[] = []
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(message => { warned.push(message) })
+  onTestFinished(() => { spy.mockRestore() })
+  return warned
+}
+
 function start (handler: (item: QueueItem) => unknown, client = world.client()): void {
   client.queue('q').consume(handler, { worker: 'w', backoff: 0 }).catch(closed)
 }
@@ -33,12 +41,59 @@ describe('the setting keep', () => {
     expect([await world.run(q.settings()), await world.run(q.counts())].map(Object.keys).flat()).not.toEqual(expect.arrayContaining([expect.stringMatching(/keep|done/)]))
   })
 
+  it('warns of an age that looks like seconds', async () => {
+    const warned = warnings()
+    for (const age of [3_600, 604_800, 60_000, 86_400_000, '3601ms'] as const) await world.run(q.configure({ keep: { age } }))
+    expect(warned).toEqual([expect.stringMatching(/deleted after 3.6 s. Write '3600s'/), expect.stringContaining('604800')])
+  })
+
   it.each([5, {}, { count: 0 }, { count: -1 }, { count: 1_000_001 }, { age: 'soon' }, { size: 1 }])('refuses %j', async keep => {
     await expect(world.run(q.configure({ keep: keep as never }))).rejects.toBeInstanceOf(InvalidArgumentError)
   })
 })
 
 describe('a result', () => {
+  it('is sent after a take whose response was lost', async () => {
+    await world.run(q.push('a'))
+    const worker = world.client()
+    let takes = 0
+    worker.fate = what => what === 'queue-take' && takes++ === 0 ? 'unanswered' : 'done'
+    start(({ attempts }) => `attempt ${attempts}`, worker)
+    expect(text(await world.run(q.result(1)))).toBe('attempt 1')
+  })
+
+  it('is removed by itself, and its id stays known', async () => {
+    await world.run(q.pushMany([...'abc'].map(id => ({ id, value: id }))))
+    for (const item of await world.run(q.pop({ limit: 2 }))) await world.run(item.ack({ result: 'secret' }))
+    expect(await world.run(Promise.all(['a', 3, 'unknown'].map(async item => await q.finished.remove(item))))).toEqual([true, false, false])
+    expect(await world.run(Promise.all([reasonOf(q.result('a')), q.counts(), q.push('a', { id: 'a' })]))).toMatchObject(['gone', { done: 1, ready: 1 }, { fresh: false }])
+    expect([await world.run(q.finished.purge()), (await world.run(q.counts())).done]).toEqual([1, 0])
+  })
+
+  it('that fills the quota is named by the refusal of a push, and can be purged', async () => {
+    await world.run(q.push('a'))
+    await world.run((await world.run(q.pop()))[0].ack({ result: 'r'.repeat(5_000) }))
+    world.group.apply(encodeKvCommand({ type: 'quota-set', limits: { bytes: 4_000 } }))
+    for (const options of [{}, { priority: 1 }]) {
+      await expect(world.run(q.push('b', options))).rejects.toMatchObject({ name: 'QuotaExceededError', message: expect.stringMatching(/keeps 1 finished item: .*finished\.purge/) })
+    }
+    expect([await world.run(q.finished.purge()), await world.run(q.push('b'))]).toMatchObject([1, { fresh: true }])
+  })
+
+  it('with a date is stored as JSON writes it, with a warning, if a handler has returned it', async () => {
+    const warned = warnings()
+    const reports = world.client().json<number>().queue('q')
+    const returned = [{ at: [new Date(0)] }, { at: new Date(NaN) }, { at: new Map() }]
+    await world.run(reports.pushMany([3, 4, 0, 1, 2].map(value => ({ value }))))
+    const [a, b] = await world.run(reports.pop({ limit: 2 }))
+    await expect(world.run(a.ack({ result: new Date(0) }))).rejects.toThrow(/instance of Date/)
+    await world.run(reports.taken.ack(b.token, [b.sequence], { result: { by: 'token' } }))
+    reports.consume(({ value }) => returned[value]).catch(closed)
+    expect(await world.run(Promise.all([2, 3, 4, 5].map(async sequence => await reasonOf(reports.result(sequence))))))
+      .toEqual([{ by: 'token' }, { at: ['1970-01-01T00:00:00.000Z'] }, 'dropped', 'dropped'])
+    expect(warned).toEqual([expect.stringMatching(/handler of queue q has returned a Date/)])
+  })
+
   it('reaches another client after a failed attempt and a lost response', async () => {
     const { sequence } = await world.run(q.push('a', { id: 'first', delay: 100 }))
     const worker = world.client()
@@ -149,4 +204,53 @@ it('progress is written at a limited rate, and only while the item is held', asy
   item.progress(1)
   await expect(world.run(q.taken.progress(item.token, 1, 1))).rejects.toBeInstanceOf(LockLostError)
   expect([client.sent.get('queue-progress'), (await world.run(q.get(1)))?.progress]).toEqual([2, undefined])
+})
+
+it('progress by token is written at a limited rate, and the newest value arrives', async () => {
+  const client = world.client()
+  await world.run(q.push('a'))
+  const [{ token }] = await world.run(q.pop())
+  const report = async (percent: number): Promise<void> => { await client.queue('q').taken.progress(token, 1, percent) }
+  await world.run(Promise.all([report(1), report(2)]))
+  for (let percent = 3; percent <= 100; percent++) await world.run(report(percent))
+  await world.run(sleep(2_000))
+  expect([client.sent.get('queue-progress'), (await world.run(q.get(1)))?.progress]).toEqual([2, 100])
+  await world.run(report(101))
+  await world.run(client.queue('q').taken.release(token, [1]))
+  for (const outcome of await world.run(Promise.allSettled([report(102), report(103)]))) expect(outcome).toMatchObject({ reason: expect.any(LockLostError) })
+})
+
+describe('a lookup', () => {
+  const keys = queueKeys('q')
+
+  it('finds an item that has left each row just before its read, many times in a row', async () => {
+    await world.run(q.push('a'))
+    const client = world.client()
+    const read = client.read.bind(client)
+    let [moves, last] = [0, Promise.resolve<unknown>(undefined)]
+    let held: QueueItem | undefined
+    vi.spyOn(client, 'read').mockImplementation(async (key, options) => {
+      const reading = last.then(async () => {
+        if (moves < 20 && Buffer.from(key as Uint8Array).equals(keys.item(held === undefined ? 'ready' : 'taken', 1))) {
+          moves++
+          await held?.release({ untried: true })
+          held = held === undefined ? (await q.pop())[0] : undefined
+        }
+        return await read(key, options)
+      })
+      last = reading
+      return await reading
+    })
+    expect([await world.run(client.queue('q').get(1)), moves]).toMatchObject([{ state: 'ready' }, 20])
+  })
+
+  it('ends for a missing item in a queue that changes between all reads', async () => {
+    const client = world.client()
+    const read = client.read.bind(client)
+    const reads = vi.spyOn(client, 'read').mockImplementation(async (key, options) => {
+      await q.push('other')
+      return await read(key, options)
+    })
+    expect([await world.run(client.queue('q').get(999)), reads.mock.calls.length < 10]).toEqual([undefined, true])
+  })
 })

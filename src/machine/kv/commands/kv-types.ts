@@ -205,6 +205,8 @@ export type QueueCommand =
   }
   /** Deletes the first finished items whose places in the order of finishing are below `to`, and counts them. */
   | { readonly type: 'queue-prune', readonly queue: string, readonly to: number }
+  /** Deletes one finished item with its result. */
+  | { readonly type: 'queue-erase', readonly queue: string, readonly sequence: number }
   /**
    * Returns items to their places in the queue, for the next consumer. `untried`: nobody has received them, so this attempt does not count.
    */
@@ -312,8 +314,11 @@ export type KvResult =
   | { readonly ok: true, readonly type: 'pushed', readonly revision: number, readonly sequence: number, readonly fresh: boolean }
   /** `count` items were deleted. The purge goes on at the sequence `next`. */
   | { readonly ok: true, readonly type: 'purged', readonly revision: number, readonly count: number, readonly next: number }
-  /** `lease`: only if an earlier copy of a take with a claim has granted it, or if the queue keeps results: see rules/queue-take.ts. */
-  | { readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[], readonly lease?: number }
+  /** Only a take with a claim has `lease`, if an earlier copy has granted it, and `keepsResults`, if the queue has the setting `keep`. */
+  | {
+    readonly ok: true, readonly type: 'taken', readonly revision: number, readonly items: readonly QueueItem[], readonly lease?: number,
+    readonly keepsResults?: true
+  }
   /** `excess`: only for `quota-exceeded`. */
   | { readonly ok: false, readonly reason: RefusalReason, readonly excess?: QuotaExcess }
 

@@ -3,7 +3,7 @@ import { PutCommand } from '../commands/applied-change.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
-import { adoptQueueId, adoptSequences } from '../rules/queue.js'
+import { adoptQueueId, adoptQueueKeep, adoptSequences } from '../rules/queue.js'
 import { runSteps } from '../rules/steps.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { deleteKey, written } from '../rules/write-row.js'
@@ -153,6 +153,7 @@ function runImport (view: View, { txn, pushes, ids = [], sequences = [] }: Comma
   const done = runSteps(view, txnSteps(view, txn, { ...context, time: undefined }, operationOf))
   if (!done.ok) return done
   const holds = done.type === 'txn' && done.succeeded
+  for (const op of holds ? txn.then : []) if (op.type === 'put') adoptQueueKeep(view, op.key, context)
   for (const push of holds ? pushes : []) {
     const pushed = QUEUE_COMMANDS['queue-push'].run(view, push, context)
     if (!pushed.ok) return pushed

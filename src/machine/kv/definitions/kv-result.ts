@@ -38,12 +38,18 @@ const RESULTS: { readonly [T in Exclude<KvAnswer['type'], 'written'>]: Codec<Ext
     read: { 4: input => ({ ok: true, type: 'pushed', revision: input.number(), sequence: input.number(), fresh: input.flag() }) }
   },
   taken: {
-    write: (out, { lease, revision, items }) => {
-      return (lease === undefined ? out.byte(5) : out.byte(33).number(lease)).number(revision).list(items, item => { writeItem(out, item) })
+    write: (out, { lease, revision, items, keepsResults }) => {
+      if (lease === undefined) out.byte(keepsResults === true ? 34 : 5)
+      else out.byte(keepsResults === true ? 35 : 33).number(lease)
+      return out.number(revision).list(items, item => { writeItem(out, item) })
     },
     read: {
       5: input => ({ ok: true, type: 'taken', revision: input.number(), items: readItems(input) }),
-      33: input => ({ ok: true, type: 'taken', lease: input.number(), revision: input.number(), items: readItems(input) })
+      33: input => ({ ok: true, type: 'taken', lease: input.number(), revision: input.number(), items: readItems(input) }),
+      34: input => ({ ok: true, type: 'taken', revision: input.number(), items: readItems(input), keepsResults: true }),
+      35: input => ({
+        ok: true, type: 'taken', lease: input.number(), revision: input.number(), items: readItems(input), keepsResults: true
+      })
     }
   },
   purged: {

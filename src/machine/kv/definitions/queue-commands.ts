@@ -114,7 +114,14 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     write: (out, { queue, to }) => out.byte(35).text(queue).number(to),
     read: { 35: input => ({ type: 'queue-prune', queue: readName(input), to: input.number() }) },
     isValid: () => true,
-    run: (queue, { to }) => ({ ok: true, type: 'counted', revision: queue.context.revision, count: queue.finished.purge(to) })
+    run: (queue, { to }) => queue.finished.purge(to)
+  }),
+  'queue-erase': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.followedJobs,
+    write: (out, { queue, sequence }) => out.byte(36).text(queue).number(sequence),
+    read: { 36: input => ({ type: 'queue-erase', queue: readName(input), sequence: input.number() }) },
+    isValid: () => true,
+    run: (queue, { sequence }) => queue.finished.erase(sequence)
   }),
   'queue-release': ofQueue({
     ...TIDIES, set: 1,

@@ -24,6 +24,8 @@ export interface QueueExtras {
   levels: PriorityLevel[]
   /** The oldest first. */
   takes: RecentTakes[]
+  /** The queue has the setting `keep`, finished items or a progress. Otherwise no command has to look for their rows. */
+  isFollowed: boolean
 }
 
 export interface StoredFailure {
@@ -54,6 +56,8 @@ export const MAX_KEPT_FAILURES = 5
 const PERIOD_PARTS = 32
 /** No real number reaches this. One that a program wrote directly could overflow into a number that cannot be encoded. */
 const MAX_NUMBER = 2 ** 52
+/** `isFollowed` is stored by adding this to the number of notes, because older clients cannot read a row with a further field. */
+const FOLLOWED = 2 ** 40
 
 /** Returns the date that a delayed item waits for, or undefined if it waits for the replicated clock. */
 export const dateOf = ({ due, dueWall }: ItemNotes): number | undefined => due === 0 && dueWall > 0 ? dueWall : undefined
@@ -67,20 +71,23 @@ export function decodeLimits (value: Uint8Array | undefined): StoredLimits {
 }
 
 /** Returns undefined if there is nothing to store. */
-export function encodeExtras ({ delayed, notes, levels, takes }: QueueExtras): Uint8Array | undefined {
-  if (delayed + notes + levels.length + takes.length === 0) return undefined
-  const out = new Output().number(delayed).number(notes)
+export function encodeExtras ({ delayed, notes, levels, takes, isFollowed }: QueueExtras): Uint8Array | undefined {
+  if (delayed + notes + levels.length + takes.length === 0 && !isFollowed) return undefined
+  const out = new Output().number(delayed).number(isFollowed ? notes + FOLLOWED : notes)
   out.list(levels, ({ priority, head, count }) => { out.number(priority).number(head).number(count) })
   return out.list(takes, ({ time, count }) => { out.number(time).number(count) }).finish()
 }
 
-export function decodeExtras (value: Uint8Array | undefined): QueueExtras {
-  return decodeRow(value, input => ({
+/** `canBeFollowed` is false before set 7. Older members know no such flag, so a row that a program wrote must not set it. */
+export function decodeExtras (value: Uint8Array | undefined, canBeFollowed = true): QueueExtras {
+  const extras = decodeRow(value, input => ({
     delayed: upTo(input),
     notes: upTo(input),
     levels: input.list(3, () => ({ priority: upTo(input, MAX_QUEUE_PRIORITY), head: upTo(input), count: upTo(input) })),
-    takes: input.list(2, () => ({ time: upTo(input), count: upTo(input) }))
-  })) ?? { delayed: 0, notes: 0, levels: [], takes: [] }
+    takes: input.list(2, () => ({ time: upTo(input), count: upTo(input) })),
+    isFollowed: false
+  })) ?? { delayed: 0, notes: 0, levels: [], takes: [], isFollowed: false }
+  return canBeFollowed && extras.notes >= FOLLOWED ? { ...extras, notes: extras.notes - FOLLOWED, isFollowed: true } : extras
 }
 
 /** Returns undefined if there is nothing to store. */

@@ -16,6 +16,8 @@ export interface AgeMark { readonly until: number, readonly time: number }
 export interface FinishedCounters {
   first: number
   next: number
+  /** Number of those places whose items were erased. */
+  erased: number
   /** Number of items with a progress. If it is 0, no command has to look for one. */
   progress: number
   /** Due time of the queue's entry for pruning, or 0. */
@@ -44,17 +46,18 @@ export function decodeKeep (value: Uint8Array | undefined): StoredKeep | undefin
   return keep !== undefined && QUEUE_KEEP.allows(keep) ? { ...QUEUE_KEEP.defaults, ...keep } : undefined
 }
 
-export function encodeFinishedCounters ({ first, next, progress, wake, marks }: FinishedCounters): Uint8Array {
-  const out = new Output().number(first).number(next - first).number(progress).number(wake)
+export function encodeFinishedCounters ({ first, next, erased, progress, wake, marks }: FinishedCounters): Uint8Array {
+  const out = new Output().number(first).number(next - first).number(erased).number(progress).number(wake)
   return out.list(marks, ({ until, time }) => { out.number(until).number(time) }).finish()
 }
 
 export function decodeFinishedCounters (value: Uint8Array | undefined): FinishedCounters {
   return decodeRow(value, input => {
     const first = upTo(input)
-    const [next, progress, wake] = [first + upTo(input, QUEUE_KEEP.options.count.max * 2), upTo(input), upTo(input)]
-    return { first, next, progress, wake, marks: input.list(2, () => ({ until: upTo(input), time: upTo(input) })) }
-  }) ?? { first: 0, next: 0, progress: 0, wake: 0, marks: [] }
+    const places = upTo(input, QUEUE_KEEP.options.count.max * 2)
+    const [next, erased, progress, wake] = [first + places, Math.min(places, upTo(input)), upTo(input), upTo(input)]
+    return { first, next, erased, progress, wake, marks: input.list(2, () => ({ until: upTo(input), time: upTo(input) })) }
+  }) ?? { first: 0, next: 0, erased: 0, progress: 0, wake: 0, marks: [] }
 }
 
 export function encodeFinished ({ time, worker, result, item, itemKey }: StoredFinished): Uint8Array {

@@ -1,5 +1,4 @@
 import { u64 } from '../../../base/codec.js'
-import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_VALUE_BYTES } from '../../../base/size-limits.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
@@ -11,9 +10,10 @@ import {
 import { holderOf } from './queue-holder.js'
 import { decodeSequence, MAX_PURGED_ITEMS } from './queue-rows.js'
 import { quotaAt } from './quota-record.js'
-import { deleteKey, putKey, written } from './write-row.js'
+import { deleteKey, written } from './write-row.js'
 import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, View } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
+import type { QueueExtras } from './queue-extras.js'
 import type { FinishedCounters } from './queue-finished-rows.js'
 import type { QueueKeys } from './queue-rows.js'
 
@@ -27,50 +27,66 @@ const MIN_AGE_STEP = 1_000
 /** A pruned item counts as this many bytes for the limit of a tick. */
 const PRUNED_BYTES = 1_024
 
+/** The part of a queue's state that finished items use. */
+interface Rows {
+  readonly view: View
+  readonly keys: QueueKeys
+  readonly context: CommandContext
+  readonly extras: QueueExtras
+  write: (key: Uint8Array, value: Uint8Array) => void
+  saveExtras: () => void
+}
+
 /**
- * The finished items of a queue and the progress of its taken ones, while one command runs. A queue that has never used either lacks the
- * row `keep`, and no other row is read.
+ * The finished items of a queue and the progress of its taken ones, while one command runs. The extras say whether the queue uses either,
+ * so an ordinary queue reads no row for them.
  *
  * A plain ack has no stamp, so an item does not know when it has finished by the group's clock. A tick soon afterwards marks all items so
  * far with its time, and the age counts from that mark. So an item is never pruned early, and at most one step late.
  */
 export class FinishedItems {
-  #keep: StoredKeep | undefined
+  #keep: StoredKeep
   #loaded: FinishedCounters | undefined
 
-  constructor (readonly view: View, readonly keys: QueueKeys, readonly context: CommandContext) {
-    // Before set 7, only a program can have written these rows. Older members ignore them, so this one must too.
-    this.#keep = hasSet(context, NEEDED_SETS.followedJobs) ? decodeKeep(view.row(keys.keep)?.value) : undefined
+  constructor (private readonly rows: Rows) { this.#keep = rows.extras.isFollowed ? this.#readKeep() : QUEUE_KEEP.defaults }
+
+  get areKept (): boolean { return keepsItems(this.#keep) }
+
+  get #counters (): FinishedCounters {
+    const { view, keys } = this.rows
+    return this.#loaded ??= decodeFinishedCounters(view.row(keys.finishedCounters)?.value)
   }
-
-  get areKept (): boolean { return this.#keep !== undefined && keepsItems(this.#keep) }
-
-  get #counters (): FinishedCounters { return this.#loaded ??= decodeFinishedCounters(this.view.row(this.keys.finishedCounters)?.value) }
 
   /** The first place that `keep.count` allows. Items with a lower place must be pruned. */
   get #firstByCount (): number {
-    const count = this.#keep?.count ?? 0
+    const { count } = this.#keep
     return this.#counters.next - (count > 0 ? count : this.areKept ? QUEUE_KEEP.options.count.max : 0)
   }
 
   configure (changes: Partial<StoredKeep>): KvResult {
-    this.#setKeep(QUEUE_KEEP.map((option, name) => changes[name] ?? this.#keep?.[name] ?? option.default))
+    this.#setKeep(QUEUE_KEEP.map((_, name) => changes[name] ?? this.#keep[name]))
     this.#save()
-    return written(this.context)
+    return written(this.rows.context)
+  }
+
+  /** Obeys the setting that a merge has written as a plain row. */
+  adoptSetting (): void {
+    this.#keep = this.#readKeep()
+    this.#save()
   }
 
   /** Keeps a taken item with its result, if the setting says so. The caller then deletes the taken item. */
   add (sequence: number, result: ItemResult | undefined, itemKey: Uint8Array | undefined): void {
     if (!this.areKept) return
-    const { view, keys, context } = this
+    const { view, keys, context } = this.rows
     const taken = view.row(keys.item('taken', sequence)) as KvRow
-    const worker = holderOf(this, taken.lease)?.worker ?? ''
+    const worker = holderOf(this.rows, taken.lease)?.worker ?? ''
     const place = this.#counters.next++
     const freed = this.#prune(this.#firstByCount, 1).bytes
     const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, taken.value.length, freed), item: taken.value }
     const before = this.#size(keys.finishedCounters)
-    this.#write(keys.finished(sequence), encodeFinished({ ...finished, itemKey }))
-    this.#write(keys.place(place), u64(sequence))
+    this.rows.write(keys.finished(sequence), encodeFinished({ ...finished, itemKey }))
+    this.rows.write(keys.place(place), u64(sequence))
     this.#save()
     if (view.excused === undefined) return
     const added = [keys.finished(sequence), keys.place(place), keys.finishedCounters].reduce((sum, key) => sum + this.#size(key), 0)
@@ -79,57 +95,67 @@ export class FinishedItems {
   }
 
   setProgress ({ lease, sequence, value }: CommandOf<'queue-progress'>): KvResult {
-    const { view, keys } = this
+    const { view, keys, context } = this.rows
     if (lease === 0 || view.rowMetadata(keys.item('taken', sequence))?.lease !== lease) return { ok: false, reason: 'not-held' }
-    if (this.#keep === undefined) this.#setKeep(QUEUE_KEEP.defaults)
     if (view.rowMetadata(keys.progress(sequence)) === undefined) {
       this.#counters.progress++
       this.#save()
     }
-    this.#write(keys.progress(sequence), value)
-    return written(this.context)
+    this.rows.write(keys.progress(sequence), value)
+    return written(context)
   }
 
   /** Deletes the progress of an item that is no longer taken. */
   dropProgress (sequence: number): void {
-    if (this.#keep === undefined || this.#counters.progress === 0 || !deleteKey(this.view, this.keys.progress(sequence))) return
+    if (this.#counters.progress === 0 || !deleteKey(this.rows.view, this.rows.keys.progress(sequence))) return
     this.#counters.progress--
     this.#save()
   }
 
-  /** Deletes the first finished items with a place below `to`, and returns their number. */
-  purge (to: number): number {
-    const { count } = this.#prune(to, MAX_PURGED_ITEMS)
-    if (count > 0) this.#save()
-    return count
+  /** Deletes the first finished items with a place below `to`. The purge goes on if `next` of the result is below `to`. */
+  purge (to: number): KvResult {
+    const { count, places } = this.#prune(to, MAX_PURGED_ITEMS)
+    if (places > 0) this.#save()
+    const next = places < MAX_PURGED_ITEMS ? to : this.#counters.first
+    return { ok: true, type: 'purged', revision: this.rows.context.revision, count, next }
   }
 
-  /** Runs a step of the queue's deletion, and returns the number of items that it has deleted. After the last step, that is 0. */
+  /** Deletes one finished item. Its place stays until it is pruned, because places have no gaps. */
+  erase (sequence: number): KvResult {
+    const { view, keys, context } = this.rows
+    const count = Number(deleteKey(view, keys.finished(sequence)))
+    if (count > 0) {
+      this.#counters.erased++
+      this.#save()
+    }
+    return { ok: true, type: 'counted', revision: context.revision, count }
+  }
+
+  /** Runs a step of the queue's deletion, and returns the number of places that it has deleted. After the last step, that is 0. */
   dissolve (): number {
-    if (this.#keep === undefined) return 0
+    if (!this.rows.extras.isFollowed) return 0
     // Stop keeping items first. Otherwise consumers could add finished items forever, and the deletion would never end.
-    if (this.areKept) this.#setKeep(QUEUE_KEEP.defaults)
-    const { count } = this.#prune(Infinity, MAX_PURGED_ITEMS)
+    this.#setKeep(QUEUE_KEEP.defaults)
+    const { places } = this.#prune(Infinity, MAX_PURGED_ITEMS)
     this.#save()
-    if (count === 0 && this.#counters.progress === 0) deleteKey(this.view, this.keys.keep)
-    return count
+    return places
   }
 
   /** Handles the queue's entry for pruning. Returns the bytes that count for the limit of the tick. */
   onDue (due: number): number {
-    if (this.#keep === undefined || this.#counters.wake !== due) return 0
-    const [counters, { age }, now] = [this.#counters, this.#keep, timeOf(this.view, this.context)]
+    if (!this.rows.extras.isFollowed || this.#counters.wake !== due) return 0
+    const [counters, { age }, now] = [this.#counters, this.#keep, timeOf(this.rows.view, this.rows.context)]
     counters.wake = 0
     if (this.#nextMark <= now) counters.marks = [...counters.marks.slice(0, 2 * AGE_STEPS), { until: counters.next, time: now }]
     const expired = age === 0 ? [] : counters.marks.filter(({ time }) => time + age < now)
-    const { count } = this.#prune(Math.max(this.#firstByCount, expired.at(-1)?.until ?? 0), MAX_PRUNED_ITEMS)
+    const { places } = this.#prune(Math.max(this.#firstByCount, expired.at(-1)?.until ?? 0), MAX_PRUNED_ITEMS)
     this.#save()
-    return count * PRUNED_BYTES
+    return places * PRUNED_BYTES
   }
 
   /** The time at which the next age mark is due. Infinity if no item needs one. */
   get #nextMark (): number {
-    const [{ first, next, marks }, age] = [this.#counters, this.#keep?.age ?? 0]
+    const [{ first, next, marks }, { age }] = [this.#counters, this.#keep]
     const last = marks.at(-1)
     if (age === 0 || (last?.until ?? first) >= next) return Infinity
     return last === undefined ? 0 : last.time + Math.max(MIN_AGE_STEP, Math.ceil(age / AGE_STEPS))
@@ -140,31 +166,34 @@ export class FinishedItems {
     if (result === undefined || typeof result === 'string') return result
     // A merge must be able to put the whole row into one command.
     if (result.length > MAX_RESULT_BYTES || itemBytes + result.length > MAX_VALUE_BYTES) return 'too-large'
-    const quota = this.view.hasQuota ? quotaAt(this.view) : undefined
+    const { view } = this.rows
+    const quota = view.hasQuota ? quotaAt(view) : undefined
     if (quota?.limits.bytes === undefined) return result
-    return quota.bytes + (this.view.excused?.bytes ?? 0) - freed + result.length > quota.limits.bytes ? 'quota' : result
+    return quota.bytes + (view.excused?.bytes ?? 0) - freed + result.length > quota.limits.bytes ? 'quota' : result
   }
 
-  /** Deletes up to `limit` of the items with a place below `to`. It reads single rows, as a tick must. `bytes` is 0 without a quota. */
-  #prune (to: number, limit: number): { count: number, bytes: number } {
-    const [{ view, keys }, counters] = [this, this.#counters]
-    const count = Math.max(0, Math.min(limit, Math.min(to, counters.next) - counters.first))
-    let bytes = 0
-    for (const end = counters.first + count; counters.first < end; counters.first++) {
+  /** Deletes up to `limit` places below `to`, with their `count` items. It reads single rows, as a tick must. `bytes` needs a quota. */
+  #prune (to: number, limit: number): { places: number, count: number, bytes: number } {
+    const [{ view, keys }, counters] = [this.rows, this.#counters]
+    const places = Math.max(0, Math.min(limit, Math.min(to, counters.next) - counters.first))
+    let [count, bytes] = [0, 0]
+    for (const end = counters.first + places; counters.first < end; counters.first++) {
       const row = view.row(keys.place(counters.first))
       const sequence = row === undefined ? undefined : decodeSequence(row.value)
-      for (const key of [keys.place(counters.first), ...sequence === undefined ? [] : [keys.finished(sequence)]]) {
-        bytes += this.#size(key)
-        deleteKey(view, key)
-      }
+      bytes += this.#size(keys.place(counters.first))
+      deleteKey(view, keys.place(counters.first))
+      if (sequence === undefined) continue
+      bytes += this.#size(keys.finished(sequence))
+      count += Number(deleteKey(view, keys.finished(sequence)))
     }
+    counters.erased = Math.max(0, counters.erased - (places - count))
     counters.marks = counters.marks.filter(({ until }) => until > counters.first && until <= counters.next)
-    return { count, bytes }
+    return { places, count, bytes }
   }
 
   /** Writes the counters, and schedules the next pruning. */
   #save (): void {
-    const [{ view, keys, context }, counters, age] = [this, this.#counters, this.#keep?.age ?? 0]
+    const [{ view, keys, context, extras }, counters, { age }] = [this.rows, this.#counters, this.#keep]
     const expiry = age === 0 || counters.marks.length === 0 ? Infinity : counters.marks[0].time + age + 1
     const next = this.#firstByCount > counters.first ? 0 : Math.min(this.#nextMark, expiry)
     const soonest = timeOf(view, context) + 1
@@ -177,20 +206,23 @@ export class FinishedItems {
       counters.wake = wake
     }
     // The places go on while items are kept, so that a purge which is under way deletes no later ones.
-    if (!this.areKept && counters.first === counters.next && counters.progress === 0) deleteKey(view, keys.finishedCounters)
-    else this.#write(keys.finishedCounters, encodeFinishedCounters(counters))
+    extras.isFollowed = this.areKept || counters.first < counters.next || counters.progress > 0
+    if (extras.isFollowed) this.rows.write(keys.finishedCounters, encodeFinishedCounters(counters))
+    else deleteKey(view, keys.finishedCounters)
+    this.rows.saveExtras()
   }
+
+  #readKeep (): StoredKeep { return decodeKeep(this.rows.view.row(this.rows.keys.keep)?.value) ?? QUEUE_KEEP.defaults }
 
   #setKeep (keep: StoredKeep): void {
     this.#keep = keep
-    this.#write(this.keys.keep, encodeKeep(keep))
+    if (this.areKept) this.rows.write(this.rows.keys.keep, encodeKeep(keep))
+    else deleteKey(this.rows.view, this.rows.keys.keep)
   }
 
   /** Returns the bytes that a row counts for the quota, or 0 if there is no quota. */
   #size (key: Uint8Array): number {
-    const bytes = this.view.hasQuota ? this.view.valueBytes(key) : undefined
+    const bytes = this.rows.view.hasQuota ? this.rows.view.valueBytes(key) : undefined
     return bytes === undefined ? 0 : key.length + bytes
   }
-
-  #write (key: Uint8Array, value: Uint8Array): void { putKey(this.view, { key, value }, this.context) }
 }

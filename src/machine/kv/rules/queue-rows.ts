@@ -26,9 +26,9 @@ import type { ItemTable } from '../commands/kv-types.js'
  *
  *   h<lease>   the holder of the items that are taken under this lease
  *
- * Only a queue that keeps finished items or has seen a progress has these (see queue-finished.ts):
+ * Only a queue that keeps finished items or has a progress has these, and its extras say so (see queue-finished.ts):
  *
- *   k             the setting `keep`; if missing, the others are not read
+ *   k             the setting `keep`; if missing, no items are kept
  *   g             counters of finished items and of progress
  *   f<sequence>   a finished item with its result
  *   e<place>      the sequence of a finished item, so that items can be pruned in the order of their ends

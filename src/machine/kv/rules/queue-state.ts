@@ -45,11 +45,11 @@ export class QueueState {
     this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }
     this.settings = decodeSettings(view.row(keys.settings)?.value)
     const extras = view.row(this.keys.extras)?.value
-    this.extras = decodeExtras(extras)
+    this.extras = decodeExtras(extras, hasSet(context, NEEDED_SETS.followedJobs))
     this.#storedExtras = extras === undefined ? undefined : encodeExtras(this.extras)
   }
 
-  get finished (): FinishedItems { return this.#finished ??= new FinishedItems(this.view, this.keys, this.context) }
+  get finished (): FinishedItems { return this.#finished ??= new FinishedItems(this) }
 
   /** Number of items in all tables. */
   get length (): number { return this.counters.ready + this.counters.taken + this.counters.dead + this.extras.delayed }
@@ -130,7 +130,7 @@ export class QueueState {
     deleteKey(this.view, this.keys.item(table, sequence))
     this.#count(table, -1)
     if (table === 'ready' && this.extras.levels.length > 0) this.unindex(this.notes(sequence).priority, sequence)
-    if (table === 'taken') this.finished.dropProgress(sequence)
+    if (table === 'taken' && this.extras.isFollowed) this.finished.dropProgress(sequence)
     if (table === 'delayed') unschedule(this.view, this.#dueEntry(sequence))
   }
 
@@ -215,11 +215,15 @@ export class QueueState {
     // Only now, so that no item changes its table while a command goes through one.
     this.links.takeUnblocked()?.forEach(sequence => { this.#unblock(sequence) })
     this.links.save()
+    this.saveExtras()
+    this.write(this.keys.counters, encodeCounters(this.counters))
+  }
+
+  saveExtras (): void {
     const [extras, stored] = [encodeExtras(this.extras), this.#storedExtras]
     if (extras !== undefined && (stored === undefined || !equalBytes(extras, stored))) this.write(this.keys.extras, extras)
     if (extras === undefined && stored !== undefined) deleteKey(this.view, this.keys.extras)
     this.#storedExtras = extras
-    this.write(this.keys.counters, encodeCounters(this.counters))
   }
 
   write (key: Uint8Array, value: Uint8Array, lease = 0): void {

@@ -23,8 +23,7 @@ export function take (queue: QueueState, command: Take): KvResult {
   if (result.ok && result.type === 'taken' && result.items.length > 0) {
     const holder = { ...taker, since: context.time ?? 0, countedAt: queue.extras.takes.at(-1)?.time ?? 0 }
     queue.write(keys.holder(context.revision), encodeHolder(holder), context.revision)
-    // A consumer sends results only if the take names its lease. Older consumers can read that too, unlike a new field.
-    if (queue.finished.areKept) return { ...result, lease: context.revision }
+    if (queue.finished.areKept) return { ...result, keepsResults: true }
   } else if (result.ok && taker.repeated) {
     // A delayed copy must find nothing either, because nobody waits for its result. Without room for a lease, it can take nothing now.
     grant(view, visibility, context, { claim })
@@ -40,7 +39,8 @@ function takenBefore (queue: QueueState, lease: number, repeated: boolean): KvRe
   }).sort((a, b) => queue.notes(b.sequence).priority - queue.notes(a.sequence).priority)
   const holder = holderOf(queue, lease)
   if (repeated && holder?.repeated === false) queue.write(queue.keys.holder(lease), encodeHolder({ ...holder, repeated }), lease)
-  return { ok: true, type: 'taken', revision: queue.context.revision, lease, items }
+  const result = { ok: true, type: 'taken', revision: queue.context.revision, lease, items } as const
+  return queue.finished.areKept ? { ...result, keepsResults: true } : result
 }
 
 /** Takes the first ready items that the limits of the queue allow: the highest priority first, and then in the order of their pushes. */

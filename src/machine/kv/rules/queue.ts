@@ -41,6 +41,12 @@ export function adoptSequences (view: View, { queue, next }: UsedSequences, cont
 
 const isQueueName = (name: string): boolean => name !== '' && !name.includes('\0') && utf8Bytes(name).length <= MAX_QUEUE_NAME
 
+/** Makes a queue obey its setting `keep`, if this is the key of that row. A merge has just written it. */
+export function adoptQueueKeep (view: View, key: Uint8Array, context: CommandContext): void {
+  const keys = hasSet(context, NEEDED_SETS.followedJobs) ? queueOfRow(key) : undefined
+  if (keys !== undefined && equalBytes(key, keys.keep)) new Queue(view, keys, context).finished.adoptSetting()
+}
+
 /** Runs the operations of one transaction on queues. */
 export class QueueOperations {
   /** Number of pushes, by the name of the queue. */

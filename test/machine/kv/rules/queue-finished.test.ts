@@ -1,13 +1,14 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { prefixEnd } from '../../../../src/base/bytes.js'
 import { MAX_VALUE_BYTES } from '../../../../src/base/size-limits.js'
 import { MAX_RESULT_BYTES } from '../../../../src/machine/kv/commands/result-codec.js'
 import { withoutResults } from '../../../../src/machine/kv/definitions/dropped-results.js'
 import { decodeKvCommand, encodeKvCommand, neededSet, takesSpace } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { DUE_ROWS, dueOf, TIMES } from '../../../../src/machine/kv/rules/clock.js'
+import { decodeExtras, encodeExtras } from '../../../../src/machine/kv/rules/queue-extras.js'
 import { MAX_PRUNED_ITEMS } from '../../../../src/machine/kv/rules/queue-finished.js'
-import { decodeFinished, encodeKeep } from '../../../../src/machine/kv/rules/queue-finished-rows.js'
-import { queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { decodeFinished, decodeFinishedCounters, encodeFinishedCounters, encodeKeep } from '../../../../src/machine/kv/rules/queue-finished-rows.js'
+import { MAX_PURGED_ITEMS, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'
 import { Random } from '../../../simulation/random.js'
 import { bytes } from '../../../storage/support.js'
@@ -63,18 +64,57 @@ describe('finished items', () => {
     expect(plain.under(keys.prefix).map(({ key }) => key)).toEqual([keys.counters])
     old.kv.commandSet = 6
     old.run({ type: 'put', key: keys.keep, value: encodeKeep({ count: 5, age: 0 }) })
+    old.run({ type: 'put', key: keys.extras, value: encodeExtras({ ...decodeExtras(undefined), isFollowed: true }) as Uint8Array })
     old.finish(1)
     expect(old.done).toEqual([])
     expect([ack(1, 1), ack(1, 1, 'disk'), txn({ type: 'ack', queue, lease: 1, sequence: 1, result: 'disk' })].map(neededSet)).toEqual([1, 7, 7])
   })
 
-  it('are announced by a take with a claim, which then names its lease', () => {
-    for (const q of [new Driver(), new Driver({ count: 1 })]) {
-      const keeps = q.kv.revision > 0
-      q.run({ type: 'queue-push', queue, value: bytes('item') })
-      const taken = q.run({ type: 'queue-take', queue, limit: 1, visibility: 1_000, taker: { claim: new Uint8Array(16), repeated: false, worker: 'w' } })
-      expect((taken as { lease?: number }).lease).toBe(keeps ? q.kv.revision : undefined)
+  it('are announced to a take with a claim and to its repetition, and not to the take of an older client', () => {
+    for (const [q, keepsResults] of [[new Driver(), undefined], [new Driver({ count: 1 }), true]] as const) {
+      q.run(txn(...[1, 2].map((): TxnOp => ({ type: 'push', queue, value: bytes('item'), priority: 0, delay: 0 }))))
+      const take = { type: 'queue-take', queue, limit: 1, visibility: 1_000 } as const
+      const claimed = { ...take, taker: { claim: new Uint8Array(16), repeated: false, worker: 'w' } }
+      const lease = q.kv.revision + 1
+      const results = [claimed, claimed, take].map(command => q.run(command) as { lease?: number, keepsResults?: true })
+      expect(results.map(result => [result.lease, result.keepsResults])).toEqual([[undefined, keepsResults], [lease, keepsResults], [undefined, undefined]])
     }
+  })
+
+  it('cost an ordinary job no read, also after the queue has had the setting and a progress', () => {
+    const q = new Driver({ count: 1 })
+    const held = q.hold()
+    q.run(progress(...held))
+    q.run(ack(...held))
+    q.run({ type: 'queue-keep', queue, count: 0 })
+    q.tick(10)
+    const row = vi.spyOn(q.kv.view, 'row')
+    q.finish(1)
+    expect(row.mock.calls.flat()).toContainEqual(keys.counters)
+    for (const key of [keys.keep, keys.finishedCounters]) expect(row.mock.calls.flat()).not.toContainEqual(key)
+  })
+
+  it('are erased one by one, and a purge goes on past their places', () => {
+    const q = new Driver({ count: 2_000 })
+    const erased = MAX_PURGED_ITEMS - 1
+    q.run({ type: 'put', key: keys.finishedCounters, value: encodeFinishedCounters({ ...decodeFinishedCounters(undefined), next: erased, erased }) })
+    q.finish(3)
+    expect([...[0, 1].map(() => q.run({ type: 'queue-erase', queue, sequence: 1 })), q.done]).toMatchObject([{ count: 1 }, { count: 0 }, [2, 3]])
+    const to = MAX_PURGED_ITEMS + 2
+    expect([0, 1].map(() => q.run({ type: 'queue-prune', queue, to }))).toMatchObject([{ count: 0, next: MAX_PURGED_ITEMS }, { count: 2, next: to }])
+    expect(decodeFinishedCounters(q.kv.row(keys.finishedCounters)?.value)).toMatchObject({ first: to, next: to, erased: 0 })
+  })
+
+  it('can be erased, purged and pruned beyond the quota, which refuses a progress', () => {
+    const q = new Driver({ count: 10 })
+    q.finish(5)
+    const held = q.hold()
+    q.run({ type: 'quota-set', limits: { bytes: 1, keys: 1 } })
+    expect(q.run(progress(...held))).toMatchObject({ reason: 'quota-exceeded' })
+    const steps: KvCommand[] = [{ type: 'queue-erase', queue, sequence: 5 }, { type: 'queue-prune', queue, to: 1 }, { type: 'queue-keep', queue, count: 3, age: 1_000 }]
+    expect(steps.map(step => q.run(step).ok)).toEqual([true, true, true])
+    expect([10, 2_000].map(now => { q.tick(now); return q.done })).toEqual([[3, 4], []])
+    expect(quotaAt(q.kv.view)?.keys).toBe(q.under(keys.prefix).length)
   })
 
   it.each([1, 2, 3])('have the result of the one ack that succeeded, and the last to finish stay (seed %i)', seed => {
@@ -120,7 +160,7 @@ describe('finished items', () => {
     expect([10, 20].map(now => { q.tick(now); return q.done.length })).toEqual([20, 5])
     q.run({ type: 'queue-keep', queue, count: 0 })
     q.tick(30)
-    expect([q.under(keys.prefix).map(({ key }) => key), q.under(DUE_ROWS)]).toEqual([[keys.counters, keys.keep], []])
+    expect([q.under(keys.prefix).map(({ key }) => key), q.under(DUE_ROWS)]).toEqual([[keys.counters], []])
   })
 
   it('are deleted with their queue, also by the commands of an older client', () => {
