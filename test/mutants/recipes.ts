@@ -173,6 +173,25 @@ export const recipes = [
       seeds: 200
     }
   ]),
+  ...inFile('src/machine/kv/rules/queue-take.ts', [
+    {
+      name: 'repeated-take-forgets-results',
+      bug: 'A consumer whose take was repeated does not send the result of its handler',
+      find: 'return queue.finished.areKept ? { ...result, keepsResults: true } : result',
+      replace: 'return result',
+      caughtBy: 'test/recipes/queue/queue-results.test.ts'
+    }
+  ]),
+  ...inFile('src/machine/kv/rules/queue.ts', [
+    {
+      name: 'transaction-loses-result',
+      bug: 'An acknowledgement in a transaction finishes its item without the result',
+      find: "queue.settle(lease, [sequence], 'done', result).ok",
+      replace: "queue.settle(lease, [sequence], 'done').ok",
+      caughtBy: 'results',
+      seeds: 20
+    }
+  ]),
   ...inFile('src/machine/kv/rules/queue-state.ts', [
     {
       name: 'given-back-to-the-end',

@@ -41,6 +41,17 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'results',
+    // `npm test` runs scripted cases in nodes/results.test.ts.
+    seeds: 0,
+    longSeeds: 1_000,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runNodes }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/run.js')])
+      return await inMacrotask(() => runNodes(seed, { plan: { programs: ['reporters'] } }, 'results'))
+    }
+  },
+  {
     name: 'many',
     seeds: 1,
     longSeeds: 300,
