@@ -8,14 +8,16 @@ import type { LogReplay, Step } from '../replay.js'
 import type { ItemTable, KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
 
-interface Item { readonly table: ItemTable, readonly lease: number, readonly priority: number, readonly key: string | undefined }
+interface Item {
+  readonly table: ItemTable, readonly lease: number, readonly priority: number, readonly key: string | undefined, readonly pendingId: string | undefined
+}
 type Items = ReadonlyMap<number, Item>
 
 const TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
 
 /**
  * Checks after each command that no item of a queue is lost or in two places, that items are taken in order and within the limits, that
- * only their holder acknowledges them, and that the items of a key go one at a time.
+ * only their holder acknowledges them, that the items of a key go one at a time, and that a pending id is in use until its item is taken.
  */
 export class QueueOrder extends NodeOracle {
   readonly name = 'a queue keeps its items'
@@ -46,6 +48,7 @@ export class QueueOrder extends NodeOracle {
     for (const [sequence, { table, lease }] of after) {
       if (table === 'taken' && !replay.state.leases().has(lease)) this.fail(`item ${sequence} is taken under lease ${lease}, which is not there, ${at}`)
     }
+    this.checkPendingIds(step, before, after, at)
     this.checkTakes(replay, command, before, after, at)
     this.checkPushes(step, after, this.checkKeys(replay, after, at), at)
   }
@@ -64,6 +67,24 @@ export class QueueOrder extends NodeOracle {
       blocked.add(sequence)
     }
     return blocked
+  }
+
+  private checkPendingIds ({ command, result }: Step, before: Items, after: Items, at: string): void {
+    const holders = new Map<string | undefined, number>()
+    for (const [sequence, { pendingId }] of before) {
+      const now = after.get(sequence)
+      if (now !== undefined && now.pendingId !== (now.table === 'taken' ? undefined : pendingId)) this.fail(`item ${sequence} had the pending id ${pendingId}, and is ${now.table} with ${now.pendingId} ${at}`)
+      if (pendingId !== undefined) holders.set(pendingId, sequence)
+    }
+    if (command?.type !== 'txn' || !result.ok || result.type !== 'txn') return
+    for (const [i, operation] of (result.succeeded ? command.then : command.else).entries()) {
+      const done = result.results[i]
+      if (operation.type !== 'push' || done.type !== 'push' || operation.pendingId === undefined) continue
+      const name = nameOf(operation.pendingId)
+      const holder = holders.get(name)
+      if (holder !== (done.fresh ? undefined : done.sequence) || after.get(done.sequence)?.pendingId !== name) this.fail(`the pending id ${name} belongs to item ${holder}, and its push returns ${JSON.stringify(done)} ${at}`)
+      holders.set(name, done.sequence)
+    }
   }
 
   /** The end of a lease must return the items that were taken with it. */
@@ -122,8 +143,8 @@ export class QueueOrder extends NodeOracle {
         const sequence = sequenceOf(key) ?? 0
         const other = items.get(sequence)
         if (other !== undefined) this.fail(`item ${sequence} is both ${other.table} and ${table} after revision ${replay.revision}`)
-        const itemKey = nameOf(decodeLink(replay.state.row(this.keys.link(sequence))?.value)?.key)
-        items.set(sequence, { table, lease, key: itemKey, priority: decodeNotes(replay.state.row(this.keys.notes(sequence))?.value).priority })
+        const link = decodeLink(replay.state.row(this.keys.link(sequence))?.value)
+        items.set(sequence, { table, lease, key: nameOf(link?.key), pendingId: nameOf(link?.pendingId), priority: decodeNotes(replay.state.row(this.keys.notes(sequence))?.value).priority })
       }
     }
     return items

@@ -41,7 +41,7 @@ const TRUSTED_WALL_MS = 1_000
 const text = new TextDecoder()
 
 /**
- * Uses a queue with delays, priorities, keys, retries, limits, pauses and transactions. Some producers and consumers use only the commands of
+ * Uses a queue with delays, priorities, keys, pending ids, retries, limits, pauses and transactions. Some producers and consumers use only the commands of
  * earlier versions. This class checks times and effects, and `../oracles/queue-order.ts` checks the rows.
  */
 export class Dispatchers extends Program {
@@ -149,6 +149,10 @@ export class Dispatchers extends Program {
     } else if (dice < 0.8) {
       const jobs = Array.from({ length: this.random.int(1, 4) }, () => this.newJob(ledger, place))
       await this.push(ledger, { values: jobs.map(({ value }) => value), isConfirmed: false }, async () => await kv.queue(JOBS).pushMany(jobs), 1)
+    } else if (dice < 0.9 && this.world.plan.older.length === 0) {
+      // Such a push may add nothing, so the ledger does not have it. The delay keeps the id in use for later pushes.
+      const options = [{ key: dice < 0.85 ? 'k0' : undefined, delay: DELAYS[1] }, {}]
+      await kv.queue(JOBS).pushMany(options.map(more => ({ value: `j${++this.values}`, pendingId: 'p', ...more })))
     } else {
       const value = `j${++this.values}`
       await this.push(ledger, { values: [value], isConfirmed: false }, async () => await kv.queue(JOBS).push(value), 1)
