@@ -43,7 +43,7 @@ it('results reach those who wait while the leader is killed, and are pruned afte
   await working
   expect(await reports.counts()).toMatchObject({ ready: 0, taken: 0, done: 12 })
 
-  await reports.configure({ keep: { age: 100 } })
+  await reports.configure({ keep: { age: '100ms' } })
   // The items that finished after the first mark get theirs a step later.
   await expect.poll(async () => (await reports.counts()).done, { timeout: 60_000 }).toBe(0)
   await expect(reports.result(1)).rejects.toMatchObject({ name: 'NoResultError', reason: 'gone' })
