@@ -336,11 +336,11 @@ describe('results and history', () => {
     expect(await (await add(new Date(0))).waitUntilFinished(events)).toEqual([new Date(0).toJSON(), new Date(0).toJSON()])
   })
 
-  onOurs('refuses a Date as a value, and drops it as a result', async ({ queue, work }) => {
+  onOurs('refuses a Date as a value, and turns it into text in a result', async ({ queue, work }) => {
     await queue.configure({ keep: { count: 10 } })
     await expect(queue.push(new Date(0))).rejects.toThrow('Date')
     work(() => new Date(0))
-    await expect(queue.result((await queue.push('job')).sequence)).rejects.toMatchObject({ reason: 'dropped' })
+    await expect(queue.result((await queue.push('job')).sequence)).resolves.toBe(new Date(0).toJSON())
   })
 })
 

@@ -17,8 +17,8 @@ export const MAX_BACKOFF_MS = 60_000
 /** Longest time that a handler gets to end after its timeout. */
 const MAX_WIND_DOWN_MS = 10_000
 
-/** The error of a handler, or undefined if it has succeeded. */
-type Outcome = { readonly error: unknown } | undefined
+/** The error or the return value of a handler. */
+type Outcome = { readonly error: unknown } | { readonly result: unknown }
 
 /** The checked options of a consumer. */
 export interface HandlingInit {
@@ -61,11 +61,14 @@ export class Handling {
     const stopExtending = this.#keepExtending(item)
     try {
       this.#rounds.handlerStarted()
-      const failed = await this.#call(item)
+      const outcome = await this.#call(item)
+      const result = 'result' in outcome ? outcome.result : undefined
+      const offering = result === undefined ? undefined : TakenItem.offerResult(item, () => this.#encode(item, result))
+      if (offering !== undefined) await offering
       this.#rounds.handlerEnded()
       // The item is extended until this is settled, because an acknowledgement may wait for a new leader.
-      if (failed === undefined) await this.#rounds.acknowledge(item, onDone)
-      else await this.#onFailure(item, failed.error, stopExtending)
+      if ('result' in outcome) await this.#rounds.acknowledge(item, onDone)
+      else await this.#onFailure(item, outcome.error, stopExtending)
     } catch (error) {
       context.log('%s: %s', this.#nameOf(item), messageOf(error))
     } finally {
@@ -87,11 +90,9 @@ export class Handling {
   /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
   async #call (item: TakenItem): Promise<Outcome> {
     const { context: { clock, work }, handler, timeout } = this.init
-    let late: Outcome
-    const run = async (): Promise<Outcome> => await counted(work, 'handlers', () => Promise.resolve(item).then(handler)).then(result => {
-      if (result !== undefined && late === undefined) TakenItem.offerResult(item, () => this.#encode(item, result))
-      return undefined
-    }, (error: unknown) => ({ error }))
+    let late: Outcome | undefined
+    const run = async (): Promise<Outcome> => await counted(work, 'handlers', () => Promise.resolve(item).then(handler))
+      .then(result => ({ result }), (error: unknown) => ({ error }))
     if (timeout === undefined) return await run()
     using own = TakenItem.separateSignal(item)
     own.limit(clock, timeout, () => {

@@ -5,7 +5,7 @@ import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter } from './queue-requests.js'
-import { runAck, toProgress, toResult } from './queue-results.js'
+import { mayKeepResults, runAck, toProgress, toResult } from './queue-results.js'
 import { isTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
@@ -108,7 +108,7 @@ export class VisibilityLease {
 
   constructor (
     readonly context: RecipeContext, readonly queue: string, readonly lease: number, readonly ttl: number, sent: number,
-    items: readonly StoredItem[], readonly keepsResults = false
+    items: readonly StoredItem[], readonly keepsResults?: boolean
   ) {
     for (const { sequence } of items) this.#open.add(sequence)
     this.#deadline = sent + ttl
@@ -228,9 +228,15 @@ export class TakenItem implements QueueItem {
     return linked
   }
 
-  /** Gives an item the result for its acknowledgement. Calls `encode` only if that result would be sent. */
-  static offerResult (item: TakenItem, encode: () => ItemResult | undefined): void {
-    if (item.#visibility.keepsResults && item.#end === undefined && item.#acking === undefined) item.#result ??= encode()
+  /**
+   * Gives an item the result for its acknowledgement. Calls `encode` only if that result would be sent. Returns a promise only after a
+   * plain take: the group may have got its newer commands and the setting `keep` since it refused a take with a claim.
+   */
+  static offerResult (item: TakenItem, encode: () => ItemResult | undefined): Promise<void> | undefined {
+    const { keepsResults } = item.#visibility
+    const isOpen = (): boolean => item.#end === undefined && item.#acking === undefined
+    const offer = (isWanted: boolean): undefined => { if (isWanted && isOpen()) item.#result ??= encode() }
+    return keepsResults === undefined && isOpen() ? mayKeepResults(item.#context, item.queue).then(offer) : offer(keepsResults === true)
   }
 
   /**

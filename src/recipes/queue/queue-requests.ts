@@ -35,7 +35,7 @@ export interface Take {
   readonly sentAt: number
   /** The take found no items because of an earlier copy, so the queue may have some. */
   readonly isOutdated?: boolean
-  /** The queue keeps results. Otherwise the return values of handlers are not sent. */
+  /** Whether the queue keeps results. Undefined after a plain take, whose result does not say it. */
   readonly keepsResults?: boolean
 }
 
@@ -82,7 +82,7 @@ async function sendClaimed (context: RecipeContext, request: TakeRequest): Promi
     const taker = { claim, repeated: doubt !== undefined, worker: workerName(context, worker) }
     const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
     const attemptMs = count + 1 >= TRIES && !insists() ? undefined : attemptMsAfter(count)
-    const { items, revision, lease, keepsResults } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
+    const { items, revision, lease, keepsResults = false } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
     return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0, keepsResults }
   }, {
     clock, random, signal, backoff: RETRY,

@@ -5,6 +5,7 @@ import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError, MembershipError, TooLargeError } from '../../errors.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
+import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { CommandOf, ItemResult, KvAnswer } from '../../machine/kv/commands/kv-types.js'
 import type { KeepSetting } from '../../machine/kv/rules/queue-rows.js'
 import type { Value } from '../key-value.js'
@@ -46,6 +47,11 @@ export function toProgress (progress: unknown): Uint8Array {
   const bytes = utf8Bytes(formatJson(progress, 'The progress', 'exact'))
   if (bytes.length <= MAX_PROGRESS_BYTES) return bytes
   throw new TooLargeError(`The progress has ${bytes.length} bytes as JSON, and at most ${MAX_PROGRESS_BYTES} are allowed: report less`)
+}
+
+/** Reads whether a queue keeps results. If that fails, returns true, because {@link runAck} copes with a needless result. */
+export async function mayKeepResults ({ kv, signal }: RecipeContext, queue: string): Promise<boolean> {
+  return await kv.get(queueKeys(queue).keep, { signal }).then(row => row !== undefined, () => true)
 }
 
 /** Runs an ack. If the group refuses its result, sends the ack again without that. */

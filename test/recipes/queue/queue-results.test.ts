@@ -62,6 +62,18 @@ describe('a result', () => {
     expect(text(await world.run(q.result(1)))).toBe('attempt 1')
   })
 
+  it('is sent by a consumer that still uses plain takes, because its group refused a claim before', async () => {
+    await world.run(q.pushMany([{ value: 'a' }, { value: 'b' }]))
+    const worker = world.client()
+    let takes = 0
+    worker.fate = what => {
+      if (what === 'queue-take' && takes++ === 0) throw new MembershipError('too old')
+      return 'done'
+    }
+    start(({ value }) => value, worker)
+    expect((await world.run(Promise.all([q.result(1), q.result(2)]))).map(text)).toEqual(['a', 'b'])
+  })
+
   it('is removed by itself, and its id stays known', async () => {
     await world.run(q.pushMany([...'abc'].map(id => ({ id, value: id }))))
     for (const item of await world.run(q.pop({ limit: 2 }))) await world.run(item.ack({ result: 'secret' }))
