@@ -1,17 +1,21 @@
+import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { resolveBackupOptions } from '../../../src/api/backup-options.js'
 import { resolveJoinOptions } from '../../../src/api/options.js'
 import { commands, execute, parseCommand } from '../../../src/cli/args.js'
 import { poolOptionsOf } from '../../../src/cli/commands/start-pool.js'
 import { joinOptions } from '../../../src/cli/commands/start.js'
 import { UsageError } from '../../../src/cli/usage-error.js'
 import { serveHttp } from '../../../src/gateway/index.js'
-import { createNode, ExactlyOnce, importEntries, InvalidArgumentError, openCommandSession } from '../../../src/index.js'
+import { createNode, ExactlyOnce, importEntries, InvalidArgumentError, NotFoundError, openCommandSession, UnknownNamespaceError } from '../../../src/index.js'
 import { RaftmeshStore } from '../../../src/keyv/index.js'
+import { RaftmeshHealthIndicator } from '../../../src/nestjs/index.js'
+import { RunningNode } from '../../../src/nestjs/running-node.js'
 import { RaftmeshCoordinator } from '../../../src/node-cron/index.js'
 import { resolvePoolOptions } from '../../../src/pool/options.js'
 import { testMesh } from '../../../src/testing/index.js'
@@ -20,9 +24,10 @@ import { HttpCaller } from '../../support/http-caller.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { CommandSpec, Parsed } from '../../../src/cli/command.js'
 import type { HttpServer } from '../../../src/gateway/index.js'
-import type { Client, Cluster, RaftNode } from '../../../src/index.js'
+import type { Client, Cluster, Pool, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/durations'
+const POOL = '/raft/pool'
 const SECRET = 'the secret of the gateway and the operator in this test'
 const VALUES = [2 ** 31, 2 ** 32, 2 ** 53, Infinity, 20_000.5, NaN]
 /** An overflow ends a timer after 1 ms. Whatever is still there after this time has none. */
@@ -32,6 +37,7 @@ let nodes: LocalNodes
 let cluster: Cluster
 let guest: RaftNode
 let client: Client
+let pool: Pool
 let server: HttpServer
 let names = 0
 const warnings: string[] = []
@@ -45,6 +51,8 @@ beforeAll(async () => {
   await writeFile(join(nodes.directory, 'token'), SECRET, { mode: 0o600 })
   cluster = await nodes.all[0].join(NS, { bootstrap: { mode: 'force' } })
   await cluster.waitForLeader()
+  pool = await nodes.all[0].pool(POOL, { replicas: 1, directory: { bootstrap: { mode: 'force' } } })
+  await pool.open('tenant')
   guest = await createNode({ bootstrap: nodes.all[0].addresses() })
   client = guest.client(NS)
   server = await serveHttp(nodes.all[0], { secret: SECRET })
@@ -121,10 +129,33 @@ async function consumes (name: string, options: object): Promise<void> {
   expect(seen).toEqual([false])
 }
 
+/** Expects that a restore or a recovery gets past its options, and ends because it has nothing to begin with. */
+async function findsNothing (call: Promise<unknown>): Promise<void> {
+  await call.then(() => { expect.unreachable() }, (error: unknown) => {
+    if (!(error instanceof NotFoundError) && !(error instanceof UnknownNamespaceError)) throw error
+  })
+}
+
+/** Expects that the function of a worker runs for a moment, and that `close` waits for it. */
+async function works (name: string, options: object): Promise<void> {
+  const seen: boolean[] = []
+  const worker = await pool.work(name, async (_tenant, _name, signal) => {
+    await sleep(SOON_MS)
+    seen.push(signal.aborted)
+    if (!signal.aborted) await once(signal, 'abort')
+    await sleep(SOON_MS)
+    seen.push(signal.aborted)
+  }, options)
+  await expect.poll(() => seen, { timeout: 20_000 }).toEqual([false])
+  await worker.close()
+  expect(seen).toEqual([false, true])
+}
+
 const joins = (options: (ms: number) => object): Use => ms => resolveJoinOptions(options(ms))
 
 /** A use of each option that has the type `Duration`, by its file in src/ and in the order of that file. */
 const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
+  'api/backup.ts': [['every', every => resolveBackupOptions({ to: 'backups', every })]],
   'api/client.ts': (['request', 'attempt'] as const).map(option => [option, async ms => {
     await using own = guest.client(NS, { timeouts: { [option]: ms } })
     await own.set('key', 'value')
@@ -143,8 +174,22 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     ['timeout', async (timeout, name) => { await (await nodes.all[0].join(`/raft/${name}`, { bootstrap: { mode: 'force' } })).leave({ timeout, force: true }) }],
     ['timeout', async timeout => { await client.ready({ timeout }) }]
   ],
-  'api/pool.ts': [['repairAfter', repairAfter => resolvePoolOptions({ repairAfter }, true)]],
+  'api/node.ts': [['grace', async grace => {
+    await using node = await createNode()
+    await node.raft.drain({ grace })
+  }]],
+  'api/pool-restore.ts': [['maxLeaseWait', async (maxLeaseWait, name) => { await findsNothing(pool.recover(name, { maxLeaseWait })) }]],
+  'api/pool.ts': [
+    ['repairAfter', repairAfter => resolvePoolOptions({ repairAfter }, true)],
+    ['ttl', async (ttl, name) => { await works(name, { ttl }) }],
+    ['grace', async (grace, name) => { await works(name, { grace }) }]
+  ],
   'api/verification.ts': [['timeout', async timeout => await cluster.verify({ timeout })]],
+  'backup/store/retention.ts': [['age', age => resolveBackupOptions({ to: 'backups', keep: { age } })]],
+  'nestjs/health.ts': [['timeout', async timeout => {
+    const indicator = new RaftmeshHealthIndicator(new RunningNode(guest, client, { namespace: NS, node: {} }))
+    expect(await indicator.isHealthy('group', { timeout })).toEqual({ group: { status: 'up' } })
+  }]],
   'recipes/command-session.ts': [['timeout', async (timeout, name) => {
     const machine = new ExactlyOnce({ apply: all => all.map(() => new Uint8Array(0)), snapshot: () => Readable.from([]), restore: async () => {} })
     const group = await nodes.all[0].join(`/raft/${name}`, { bootstrap: { mode: 'force' }, machine })
@@ -188,6 +233,10 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     await client.queue(name).push('')
     const [item] = await client.queue(name).pop()
     await isDelayed(name, item.fail(new Error('later'), { delay }))
+  }]],
+  'recipes/queue/queue-lookup.ts': [['wait', async (wait, name) => {
+    const { sequence } = await client.queue(name).push('')
+    await waits(async signal => await client.queue(name).get(sequence, { wait, signal }))
   }]],
   'recipes/queue/queue.ts': [['period', async (period, name) => {
     const queue = client.queue(name)
@@ -272,7 +321,10 @@ describe('a duration of the command line works, or is refused by name', () => {
     'cron run': async (name, flag) => { await waits(async signal => { await run('cron run', [NS, name, ...flag, ...CHILD], signal) }) },
     'queue push': async (name, flag) => { await isDelayed(name, run('queue push', [NS, name, 'v', ...flag])) },
     'queue work': async (name, flag) => { await waits(async signal => { await run('queue work', [NS, name, ...flag, ...CHILD], signal) }) },
-    'queue limits': async (name, flag) => { await run('queue limits', [NS, name, '--rate', '1', ...flag]) }
+    'queue limits': async (name, flag) => { await run('queue limits', [NS, name, '--rate', '1', ...flag]) },
+    'queue keep': async (name, flag) => { await run('queue keep', [NS, name, ...flag]) },
+    'pool restore': async (name, flag) => { await findsNothing(run('pool restore', [POOL, '--from', nodes.directory, '--name', name, ...flag])) },
+    'pool recover': async (name, flag) => { await findsNothing(run('pool recover', [POOL, name, ...flag])) }
   }
 
   it.each(flags.filter(({ command, flag }) => command !== 'start' && flag !== 'timeout'))('$command --$flag', async ({ command, flag }) => {
@@ -320,6 +372,7 @@ describe('a duration of the HTTP API works, or is refused by name', () => {
     ['visibility', (visibility, name) => [`POST /v1/queues/${name}/take`, { visibility }]],
     ['wait', (wait, name) => [`POST /v1/queues/${name}/take`, { wait }]],
     ['period', (period, name) => [`POST /v1/queues/${name}/limits`, { rate: 1, period }]],
+    ['age', (age, name) => [`POST /v1/queues/${name}/keep`, { age }]],
     ['every', (every, name) => [`PUT /v1/cron/${name}`, { ...job, schedule: { every } }]],
     ['grace', (grace, name) => [`PUT /v1/cron/${name}`, { ...job, grace }]],
     ['timeout', (timeout, name) => [`PUT /v1/cron/${name}`, { ...job, timeout }]],
