@@ -70,6 +70,7 @@ export class Raft implements Core {
   get uncommittedBytes (): number { return this.#s.log.uncommittedBytes }
   get firstIndex (): number { return this.#s.log.prevIndex + 1 }
   get lastIndex (): number { return this.#s.log.lastIndex }
+  get lastTerm (): number { return this.#s.log.lastTerm }
   get replicated (): number { return this.#s.isLeader ? this.#s.tracker.lowestMatch : this.commit }
   get quiesced (): boolean { return this.#s.quiesced }
   get closed (): boolean { return this.#s.options.closes?.(this.#s.configuration.policy) ?? false }

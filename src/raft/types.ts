@@ -417,6 +417,7 @@ export interface Core {
   readonly uncommittedBytes: number
   readonly firstIndex: number
   readonly lastIndex: number
+  readonly lastTerm: number
   /** The last index that all members have. Only a leader knows that, and the others report their commit index. */
   readonly replicated: number
   readonly quiesced: boolean

@@ -173,6 +173,33 @@ describe('three nodes', () => {
     expect(least).toBeGreaterThan(0)
   }, 300_000)
 
+  it('serve reads while all disks are full, also with a write that cannot commit, and with a new leader', async () => {
+    await using nodes = await LocalNodes.start([])
+    let free = 2 * RESERVE
+    const clusters = await start(nodes, async () => await Promise.resolve(free))
+    await using outside = await createNode()
+    const client = outside.client(NAMESPACE, { peers: nodes.all[1].addresses() })
+    await client.set('key', 'value')
+    await client.queue('jobs').pushMany([{ value: '1' }, { value: '2' }])
+    const [held] = await client.queue('jobs').pop({ visibility: '10m' })
+    free = RESERVE / 10
+    await expect.poll(() => statesOf(nodes.all), wait).toEqual(['full', 'full', 'full'])
+    const leader = clusters.findIndex(cluster => cluster.isLeader())
+    const { lastIndex } = clusters[leader].stats()
+    const acknowledged = refusalOf(held.ack())
+    await expect.poll(() => clusters[leader].stats().lastIndex, wait).toBeGreaterThan(lastIndex)
+    for (const handle of [...clusters, client]) {
+      expect(await handle.getText('key')).toBe('value')
+      expect(await handle.queue('jobs').counts()).toMatchObject({ ready: 1, taken: 1 })
+      expect(await handle.queue('jobs').get(2)).toMatchObject({ state: 'ready' })
+    }
+    await nodes.all[leader].stop()
+    for (const handle of [...clusters.toSpliced(leader, 1), client]) expect(await handle.getText('key')).toBe('value')
+    free = 2 * RESERVE
+    await expect.poll(async () => await refusalOf(client.set('key', 'there is room again')), wait).toBeUndefined()
+    await acknowledged
+  }, 120_000)
+
   it('go on without one whose disk is full, and it catches up when it has room', async () => {
     await using nodes = await LocalNodes.start([])
     const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }

@@ -12,7 +12,7 @@ import { PendingWrites } from '../loop/pending-writes.js'
 import { ApplyQueue, SMALL_PAGE_BYTES } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
 import { GroupSnapshots, noRoomError } from './group-snapshots.js'
-import { Inbox } from './inbox.js'
+import { beginsTerm, Inbox } from './inbox.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
 import { LivenessChecks, waitsForSlow } from './liveness-checks.js'
 import { MessageBatcher } from './message-batcher.js'
@@ -293,7 +293,7 @@ export class ActiveGroup {
     for (const message of frame.messages) {
       // Only this node's own engine may report that a snapshot has been received completely.
       const valid = message.type !== 'install-snapshot' && message.from === frame.from && message.to === this.#core.id
-      if (valid) this.#inbox.push(message, takesEntries && hasRoom)
+      if (valid) this.#inbox.push(message, takesEntries && (hasRoom || beginsTerm(message, this.#core.lastTerm)))
     }
     this.requestTurn()
     return true

@@ -2,12 +2,22 @@ import { Fifo } from '../../base/async/fifo.js'
 import type { Message } from '../../raft/types.js'
 
 const MAX_BYTES = 64 << 20
+const MAX_BEGINNING_BYTES = 256 << 10
 
 const bytesOf = (message: Message): number => {
   if (message.type !== 'append') return 0
   let bytes = 0
   for (const entry of message.entries) bytes += entry.data.length
   return bytes
+}
+
+/**
+ * Returns whether a small append brings the first entry of a leader to a log that ends in `lastTerm`. Even a full disk takes that one,
+ * because the leader serves no read until it is committed.
+ */
+export function beginsTerm (message: Message, lastTerm: number): boolean {
+  return message.type === 'append' && lastTerm < message.term && message.entries.at(-1)?.term === message.term &&
+    bytesOf(message) <= MAX_BEGINNING_BYTES
 }
 
 /**
