@@ -5,6 +5,12 @@ import type { DropReason, ItemResult } from './kv-types.js'
 export const MAX_RESULT_BYTES = 512 * 1024
 export const MAX_PROGRESS_BYTES = 1_024
 
+/** A result up to this size is stored also on a short disk. Its work is done and cannot be repeated, and its item's other rows go. */
+const SMALL_RESULT_BYTES = 1_024
+
+export const resultTakesSpace = ({ result }: { readonly result?: ItemResult | undefined }): boolean =>
+  result instanceof Uint8Array && result.length > SMALL_RESULT_BYTES
+
 /** Their positions are stored, and never change. */
 export const DROP_REASONS: readonly DropReason[] = ['too-large', 'quota', 'disk', 'invalid']
 

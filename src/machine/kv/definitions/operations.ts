@@ -1,7 +1,7 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { readName } from '../commands/queue-codec.js'
-import { readResult, writeResult } from '../commands/result-codec.js'
+import { readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
@@ -136,7 +136,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   ack: {
     set: ({ result }) => result === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.followedJobs,
-    needsTime: false, takesSpace: ({ result }) => result instanceof Uint8Array, hasSmallResult: true, attachesLease: false,
+    needsTime: false, takesSpace: resultTakesSpace, hasSmallResult: true, attachesLease: false,
     uses: (uses, { queue, result }) => {
       uses.queue(queue)
       if (result instanceof Uint8Array) uses.value(result)

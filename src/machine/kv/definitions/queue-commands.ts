@@ -2,7 +2,7 @@ import { NEEDED_SETS } from '../../../base/command-set.js'
 import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import { ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName } from '../commands/queue-codec.js'
 import { QUEUE_KEEP, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
-import { MAX_PROGRESS_BYTES, readResult, writeResult } from '../commands/result-codec.js'
+import { MAX_PROGRESS_BYTES, readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
 import { writeClaim } from '../commands/txn-codec.js'
 import { isItemId, Queue } from '../rules/queue.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
@@ -81,7 +81,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-ack': ofQueue({
     ...TIDIES, set: ({ result }) => result === undefined ? 1 : NEEDED_SETS.followedJobs,
-    takesSpace: ({ result }) => result instanceof Uint8Array,
+    takesSpace: resultTakesSpace,
     uses: (uses, { result }) => { if (result instanceof Uint8Array) uses.value(result) },
     write: (out, { queue, lease, items, result }) => {
       out.byte(result === undefined ? 19 : 32).text(queue).number(lease).numbers(items)

@@ -204,14 +204,18 @@ describe('finished items', () => {
     expect(q.run(txn(...acks)).ok).toBe(true)
   })
 
-  it('lose their results on a short disk, so that the ack takes no space', () => {
-    const inTxn = txn({ type: 'ack', queue, lease: 1, sequence: 1, result: bytes('r') })
+  it('lose their large results on a short disk, so that the ack takes no space', () => {
+    const large = new Uint8Array(1_025)
+    const inTxn = txn({ type: 'ack', queue, lease: 1, sequence: 1, result: large })
     const session: KvCommand = { type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encodeKvCommand(inTxn) }
-    for (const command of [ack(1, 1, bytes('r')), inTxn, session]) {
+    for (const command of [ack(1, 1, large), inTxn, session]) {
       expect([command, decodeKvCommand(withoutResults(command) as Uint8Array)].map(takesSpace)).toEqual([true, false])
     }
-    expect(decodeKvCommand(withoutResults(ack(1, 1, bytes('r'))) as Uint8Array)).toMatchObject({ result: 'disk' })
-    expect(withoutResults(ack(1, 1))).toBeUndefined()
+    expect(decodeKvCommand(withoutResults(ack(1, 1, large)) as Uint8Array)).toMatchObject({ result: 'disk' })
+    const small = large.subarray(1)
+    for (const command of [ack(1, 1), ack(1, 1, small), txn({ type: 'ack', queue, lease: 1, sequence: 1, result: small })]) {
+      expect([withoutResults(command), takesSpace(command)]).toEqual([undefined, false])
+    }
   })
 })
 

@@ -62,6 +62,6 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   // An acknowledgement loses its result instead.
   noSpace = new DiskFullError('no room')
   const ack = { type: 'queue-ack', queue: 'q', lease: 1, items: [1] } as const
-  await operations.propose(PendingWrite.of(encodeKvCommand({ ...ack, result: key })), true, { timeoutMs: 10_000 })
+  await operations.propose(PendingWrite.of(encodeKvCommand({ ...ack, result: new Uint8Array(2_000) })), true, { timeoutMs: 10_000 })
   expect(log.at(-1)).toEqual(encodeKvCommand({ ...ack, result: 'disk' }))
 })
