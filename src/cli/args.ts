@@ -101,7 +101,10 @@ export function parseCommand (
   if (values.help === true) return { help: name }
   const unnamed = Object.keys(given).find(option => given[option] === '' && spec.options[option]?.value === 'FILE')
   if (unnamed !== undefined) throw new UsageError(`--${unnamed} is empty: give it the name of a file, or leave it out`, name)
-  if (spec.rest !== undefined && behind.length === 0) throw new UsageError(`${name} needs "-- ${spec.rest}" at its end`, name)
+  if (spec.rest !== undefined && behind.length === 0) {
+    const listing = positionals[0] === 'list' && isCommand(`${name} ls`) ? `. Did you mean "${name} ls"?` : ''
+    throw new UsageError(`${name} needs "-- ${spec.rest}" at its end${listing}`, name)
+  }
   const least = spec.positionals.filter(argument => !argument.startsWith('[')).length
   if (positionals.length < least || positionals.length > spec.positionals.length) {
     const expected = spec.positionals.length === 0 ? 'no arguments' : spec.positionals.join(' ')

@@ -1,12 +1,15 @@
 import { parseNumber } from '../../base/values.js'
 import { MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
-import { printLines, table, textField, toJson } from '../output.js'
+import { printData, printLines, table, textField, toJson } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { ItemName, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Command, Parsed } from '../command.js'
 import type { RecipeHandler } from './queue.js'
+
+/** Exit code if the wait for a result is over. */
+const NOT_DONE = 75
 
 /** The options that name one item. */
 export const ITEM_FLAGS = {
@@ -67,9 +70,16 @@ export const getItem: RecipeHandler = async (client, { positionals: [, name = ''
 }
 
 export const awaitResult: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
-  const result = await client.queue(name).result(namedItem(parsed), { signal })
+  const [queue, item, wait] = [client.queue(name), namedItem(parsed), parsed.number('timeout')]
+  const status = wait === undefined ? undefined : await queue.get(item, { wait, signal })
+  if (status !== undefined && status.state !== 'done' && status.state !== 'dead') {
+    output.err(`item ${nameText(item)} of queue ${name} is still ${status.state}`)
+    return NOT_DONE
+  }
+  // A pending id no longer names an item that has ended.
+  const result = await queue.result(typeof item === 'object' && status !== undefined ? status.sequence : item, { signal })
   if (json) output.out(toJson(result === undefined ? {} : textField('result', result)))
-  else if (result !== undefined) output.out(Buffer.from(result).toString().replace(/\n$/, ''))
+  else if (result !== undefined) printData(output, result)
   return 0
 }
 
@@ -110,7 +120,11 @@ export const resultCommands = {
   'queue result': {
     positionals: ['NS', 'NAME'],
     summary: 'wait until an item is done, and print its result',
-    options: { ...ITEM_FLAGS, ...reach },
-    run: withClient(awaitResult)
+    options: {
+      ...ITEM_FLAGS,
+      ...reach,
+      timeout: { type: 'string', value: 'MS', help: 'wait at most this many ms, then exit with 75 (default: no limit)' }
+    },
+    run: withClient(awaitResult, { isPatient: true })
   }
 } as const satisfies Record<string, Command>

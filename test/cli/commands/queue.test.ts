@@ -56,9 +56,23 @@ it('stores the output of a command as its result, and removes that', async () =>
   const stop = new AbortController()
   const [result] = await Promise.all([q.result(1).finally(() => { stop.abort() }), type(runWorker, work, stop.signal)])
   expect(Buffer.from(result ?? []).toString()).toBe('fine\n')
-  expect((await run(awaitResult, 'result', '--item', '1')).lines).toEqual(['fine'])
+  expect((await run(awaitResult, 'result', '--item', '1')).lines).toEqual(['fine\n'])
   expect(await run(removeItem, 'remove', '--item', '1', '--done')).toEqual({ code: 0, lines: ['item 1 removed'] })
   expect(await run(removeItem, 'remove', '--item', '1', '--done')).toEqual({ code: 1, lines: ['queue q has no finished item 1'] })
+})
+
+it('waits for a result only until its timeout, and prints its bytes unchanged', async () => {
+  const q = client.queue('q')
+  await world.run(q.configure({ keep: { count: 1 } }))
+  await world.run(q.push('a'))
+  expect(await run(awaitResult, 'result', '--item', '1', '--timeout', '1s')).toEqual({ code: 75, lines: ['item 1 of queue q is still ready'] })
+  const result = Uint8Array.of(0x25, 0xff, 0xd8, 0x0a)
+  await world.run((await world.run(q.pop()))[0].ack({ result }))
+  const printed: number[] = []
+  const output = { out: () => {}, err: () => {}, data: (bytes: Uint8Array) => { printed.push(...bytes) } }
+  const parsed = parseCommand(['queue', 'result', '/raft/a', 'q', '--item', '1', '--timeout', '0']) as Parsed
+  await world.run(awaitResult(client as unknown as Recipes, parsed, { signal: new AbortController().signal, output, json: false }))
+  expect(printed).toEqual([...result])
 })
 
 it('keeps, shows, awaits and purges finished items', async () => {
