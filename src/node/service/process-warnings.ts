@@ -9,6 +9,7 @@ const CODES = {
   listener: 'RAFTMESH_LISTENER_FAILED',
   group: 'RAFTMESH_GROUP_FAILED',
   clock: 'RAFTMESH_CRON_AHEAD',
+  room: 'RAFTMESH_NO_ROOM',
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
   stall: 'RAFTMESH_DISK_STALLED',

@@ -2,7 +2,7 @@ import { messageOf, RaftMeshError } from '../../errors.js'
 import { failureText } from '../../base/failure-text.js'
 import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../lock/ticket.js'
-import { retryTransient } from '../shared/waiting.js'
+import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { fromBase64 } from './job.js'
 import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -20,6 +20,8 @@ export interface AttemptInit {
   readonly lease: Lease
   readonly tick: number
   readonly claim: Seen<RunRecord>
+  /** Aborts when the worker closes. */
+  readonly closing: AbortSignal
   readonly ended: () => void
 }
 
@@ -130,13 +132,16 @@ export class Attempt {
   }
 
   async #end ({ run, definition }: Begun, error: string | undefined, signal: AbortSignal): Promise<void> {
-    const { context, job, tick } = this.init
+    const { context, job, tick, closing } = this.init
     const key = runKey(job, tick)
     const value = encodeRecord(outcome(run.record, definition, error, context.clock.wall()))
-    await retryTransient(context, signal, async () => await context.kv.txn({
+    const write = async (): Promise<unknown> => await retryTransient(context, signal, async () => await context.kv.txn({
       compare: [{ key, modRevision: run.revision }],
       then: [{ type: 'set', key, value }]
     }, { signal }))
+    // Without this write the run counts as lost, and may be repeated. Only a worker that ends does not wait for room.
+    using waiting = new LinkedSignal([signal, this.#over.signal, closing])
+    await retryForRoom(context, `a finished run of cron job ${job}`, waiting.signal, write)
   }
 }
 

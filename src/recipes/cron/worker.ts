@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
 import { revokeSoon } from '../lock/ticket.js'
-import { retryTransient } from '../shared/waiting.js'
+import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
@@ -73,7 +73,8 @@ export class Worker implements Subscription {
         await this.#serveUnderLease()
         if (this.#closing.signal.aborted || given.aborted) return
         using until = new LinkedSignal([given, this.#closing.signal])
-        this.#lease = await register(this.init, until.signal)
+        const who = `the worker of cron job ${job}`
+        this.#lease = await retryForRoom(context, who, until.signal, async () => await register(this.init, until.signal))
       } catch (error) {
         if (this.#closing.signal.aborted || given.aborted || error instanceof ClosedError) return
         // Only a new lease helps against these errors. Others would just occur again.
@@ -163,6 +164,7 @@ export class Worker implements Subscription {
       lease,
       tick,
       claim,
+      closing: this.#closing.signal,
       ended: () => {
         this.#attempts.delete(tick)
         if (attempt.next !== undefined) this.#waiting.set(tick, attempt.next)

@@ -1,13 +1,15 @@
 import {
-  BusyError, CompactedError, GroupFailedError, NoLeaderError, NotLeaderError, RaftMeshError, StorePoisonedError, UnavailableError,
-  UnknownNamespaceError
+  BusyError, CompactedError, DiskFullError, GroupFailedError, NoLeaderError, NotLeaderError, QuotaExceededError, RaftMeshError,
+  StorePoisonedError, UnavailableError, UnknownNamespaceError
 } from '../../errors.js'
 import { retry } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
+import { logFailure } from '../../base/log.js'
 import type { KeyRange, WatchEvent } from '../key-value.js'
 import type { RecipeContext } from './context.js'
 
 const RETRY = { minMs: 20, maxMs: 1_000 }
+const RETRY_FOR_ROOM = { minMs: 500, maxMs: 2_000 }
 /** Pause before the state is read again after a watch ended early. */
 const READ_AGAIN_MS = 100
 
@@ -36,6 +38,23 @@ export async function retryTransient<T> (
       signal.throwIfAborted()
       if (!isTransient(error)) throw error
       log('retries after: %s', error.message)
+    }
+  })
+}
+
+/** Returns whether a write was refused because of the disks or the quota. Nothing was written. */
+export const lacksRoom = (error: unknown): error is Error => error instanceof DiskFullError || error instanceof QuotaExceededError
+
+/** Repeats a write that nobody awaits until there is room for it, or `signal` aborts. Warns once that `who` waits. */
+export async function retryForRoom<T> (
+  { clock, random, log }: RecipeContext, who: string, signal: AbortSignal, write: () => Promise<T>
+): Promise<T> {
+  return await retry(write, {
+    clock, random, signal,
+    backoff: RETRY_FOR_ROOM,
+    check: (error, { count }) => {
+      if (!lacksRoom(error)) throw error
+      if (count === 1) logFailure(log, { kind: 'room', source: who, message: `${who} waits until its write is accepted`, error })
     }
   })
 }

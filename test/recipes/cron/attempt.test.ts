@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { TooLargeError } from '../../../src/errors.js'
+import { DiskFullError, quotaExceeded, TooLargeError } from '../../../src/errors.js'
 import { job, led, takes } from './support.js'
 import type { NewJob, RunState } from '../../../src/recipes/cron/types.js'
+import type { SimClient } from '../support/client.js'
 import type { Led } from './support.js'
 
 let { world, leader, scheduler } = {} as Led
@@ -39,6 +40,48 @@ describe('a handler', () => {
     await world.run(world.work(client, 'j', () => { if (world.calls.length === 1) throw new Error('too long') }))
     await world.advance(20_500)
     expect(await states()).toEqual(['lost', 'done'])
+  })
+})
+
+describe.each([new DiskFullError('no room'), quotaExceeded('no room')])('a worker that gets a $name', refusal => {
+  let isRefused = false
+  const limited = (): SimClient => {
+    const client = world.client()
+    const [txn, set] = [client.txn.bind(client), client.set.bind(client)]
+    client.txn = async (...call) => isRefused ? await Promise.reject(refusal) : await txn(...call)
+    client.set = async (...call) => isRefused ? await Promise.reject(refusal) : await set(...call)
+    isRefused = false
+    return client
+  }
+
+  it('records the end of its run when there is room again', async () => {
+    await world.run(leader.cron.add(job()))
+    await world.run(world.work(limited(), 'j', () => { isRefused = world.calls.length === 1 }))
+    await world.advance(15_000)
+    expect(await states()).toEqual(['running'])
+    isRefused = false
+    await world.advance(5_500)
+    expect(await states()).toEqual(['done', 'done'])
+  })
+
+  it('registers again when there is room', async () => {
+    await world.run(leader.cron.add(job()))
+    await world.run(world.work(limited(), 'j'))
+    isRefused = true
+    await world.advance(25_000)
+    expect(world.calls).toEqual([])
+    isRefused = false
+    await world.advance(15_500)
+    expect((await states()).at(-1)).toBe('done')
+  })
+
+  it('closes without waiting for room', async () => {
+    await world.run(leader.cron.add(job()))
+    const worker = await world.run(world.work(limited(), 'j', () => { isRefused = true }))
+    await world.advance(11_000)
+    await world.run(worker.close())
+    await world.advance(1_000)
+    expect(await states()).toEqual(['lost'])
   })
 })
 
