@@ -2,11 +2,10 @@ import { Logger } from '@nestjs/common'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { retry } from '../base/async/backoff.js'
 import { systemClock } from '../base/async/clock.js'
-import { timeLimit } from '../base/async/signals.js'
 import { InvalidArgumentError } from '../errors.js'
 import { createNode } from '../index.js'
 import { checkGrace } from '../node/service/drain.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { isTransient, lacksRoom } from '../recipes/shared/waiting.js'
 import type { OnApplicationShutdown } from '@nestjs/common'
 import type { Client, ClientOptions, Cluster, CreateNodeOptions, DrainOptions, JoinOptions, RaftNode, StopOptions } from '../index.js'
 
@@ -24,8 +23,8 @@ export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, '
   workers?: boolean | undefined
 }
 
-/** Time that a stopping application waits for a group that does not respond, in ms. It is longer than an election. */
-const LAST_WAIT_MS = 5_000
+/** Least time that the hooks and requests of a stopping application get, in ms. It is longer than an election. */
+const LEAST_WAIT_MS = 5_000
 
 export const logger = new Logger('Raftmesh')
 
@@ -62,7 +61,7 @@ export class RunningNode implements OnApplicationShutdown {
     if (this.#isStopped) return
     const { abandoned } = await this.node.raft.drain({ grace: this.options.grace })
     if (abandoned > 0) logger.warn(`The application stops while ${abandoned} of its handlers run: obey their signal, or raise grace`)
-    this.#stopWithoutGroup()
+    this.#stopAtTheLatest()
   }
 
   async onApplicationShutdown (): Promise<void> { await this.stop({ leave: this.options.leave }) }
@@ -72,26 +71,31 @@ export class RunningNode implements OnApplicationShutdown {
     await this.node.stop(options)
   }
 
-  /** Repeats a call while the group has no leader or cannot be reached. */
-  async whenServed (call: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
-    await retry(call, {
+  /** Repeats a call while the group has no leader, cannot be reached, or has no room. */
+  async whenServed<T> (label: string, call: () => Promise<T>): Promise<T> {
+    let hasWarned = false
+    return await retry(call, {
       clock: systemClock,
       random: Math.random,
       backoff: { minMs: 50, maxMs: 1_000 },
-      signal,
-      check: error => { if (this.#isStopped || !isTransient(error)) throw error }
+      check: error => {
+        if (this.isStopping || !(isTransient(error) || lacksRoom(error))) throw error
+        if (!lacksRoom(error) || hasWarned) return
+        logger.warn(`${label} waits until its write is accepted: ${error.message}`)
+        hasWarned = true
+      }
     })
   }
 
-  /** Calls wait without a limit for a group that is forming, and Nest waits for the hooks and requests that have made them. */
-  #stopWithoutGroup (): void {
-    const signal = timeLimit(systemClock, LAST_WAIT_MS)
-    this.whenServed(async () => await this.handle.barrier({ signal }), signal).catch(async () => {
-      // Any earlier error is a response, and the calls of the application get it, too.
-      if (this.#isStopped || !signal.aborted) return
-      logger.warn(`The group of ${this.handle.namespace} does not respond. The node stops now, so that waiting calls end`)
-      await this.stop({ leave: this.options.leave })
-    }).catch((error: unknown) => { logger.error(error) })
+  /** Nest waits for its hooks and requests, and those may wait without a limit: for a group that is forming, or the result of a job. */
+  #stopAtTheLatest (): void {
+    const ms = Math.max(checkGrace(this.options), LEAST_WAIT_MS)
+    systemClock.setTimer(ms, () => {
+      if (this.#isStopped) return
+      logger.warn(`Hooks or requests still run ${ms} ms after the handlers have ended. The node stops now, so that waiting calls end. ` +
+        'Raise grace if they need more time')
+      this.stop({ leave: this.options.leave }).catch((error: unknown) => { logger.error(error) })
+    })
   }
 }
 

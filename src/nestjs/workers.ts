@@ -52,10 +52,12 @@ export class Workers implements OnApplicationBootstrap, OnModuleDestroy {
   async #run (handler: Handler): Promise<void> {
     if (handler.kind === 'queue') return await this.#consume(handler)
     const { cron } = this.running.handle
-    const { name, options, call } = handler
-    await this.running.whenServed(async () => await cron.add(wholeJob(name, options), { ifExists: 'update' }))
-    if (this.running.isStopping) return
-    await (await cron.run(name, call, { concurrency: options.concurrency, ttl: options.ttl })).closed
+    const { name, options, call, label } = handler
+    const worker = await this.running.whenServed(label, async () => {
+      await cron.add(wholeJob(name, options), { ifExists: 'update' })
+      return this.running.isStopping ? undefined : await cron.run(name, call, { concurrency: options.concurrency, ttl: options.ttl })
+    })
+    await worker?.closed
   }
 
   async #consume ({ name, options, call }: Handler, signal?: AbortSignal): Promise<void> {

@@ -1,6 +1,6 @@
-import { Injectable, Scope } from '@nestjs/common'
+import { Injectable, Logger, Scope } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { createNode } from '../../../src/index.js'
 import { CronHandler, QueueHandler, RAFTMESH_HANDLE, RAFTMESH_NODE, RaftmeshHealthIndicator, RaftmeshModule } from '../../../src/nestjs/index.js'
@@ -104,4 +104,30 @@ it('stores what a method returns as the result of its item', async () => {
   await numbers.configure({ keep: { count: 10 } })
   const { sequence } = await numbers.push(21)
   expect(await numbers.result(sequence)).toEqual({ doubled: 42 })
+})
+
+it('ends a wait for a result that holds up its shutdown', async () => {
+  class Waits { async beforeApplicationShutdown (): Promise<void> { await waiting } }
+  const app = await start({ ...await member(), grace: 0 }, [Waits])
+  const reports = handleOf(app).queue('reports')
+  await reports.configure({ keep: { count: 10 } })
+  const waiting = reports.result((await reports.push('nobody takes it')).sequence).catch((error: unknown) => error)
+  await app.close()
+  expect(await waiting).toMatchObject({ name: 'ClosedError' })
+})
+
+it('starts a cron job when the namespace has room for it', async () => {
+  const options = await member()
+  const first = await start(options)
+  await handleOf(first).setQuota({ keys: 1 })
+  await handleOf(first).set('key', 'fills the quota')
+  await first.close()
+  let runs = 0
+  const app = await start(options, [provider(CronHandler('report', { ...daily, schedule: { every: '1s' } }), () => { runs++ })])
+  const warned = vi.spyOn(Logger.prototype, 'warn')
+  onTestFinished(() => { warned.mockRestore() })
+  await expect.poll(() => warned.mock.calls.join(), PATIENT).toContain('Jobs.handle waits')
+  await handleOf(app).setQuota({})
+  await expect.poll(() => runs, PATIENT).toBeGreaterThan(0)
+  expect(await healthOf(app)).toEqual({ status: 'up' })
 })
