@@ -632,6 +632,7 @@ declare module 'raftmesh' {
   export interface FinishedItems {
     list: (options?: PeekOptions) => Promise<QueueItemStatus[]>;
     purge: (options?: WriteOptions) => Promise<number>;
+    remove: (item: ItemName, options?: WriteOptions) => Promise<boolean>;
   }
   export interface FollowOptions extends AbortOptions {
     after?: number | undefined;
@@ -694,6 +695,9 @@ declare module 'raftmesh' {
   export class InvalidValueError extends InvalidArgumentError {
     static readonly name: string;
   }
+  export type ItemName = number | string | {
+    readonly pendingId: string;
+  };
   export interface ItemOptions {
     id?: string | undefined;
     pendingId?: string | undefined;
@@ -829,13 +833,16 @@ declare module 'raftmesh' {
   export interface JsonPage<T> extends Omit<Page, 'rows'> {
     readonly rows: ReadonlyArray<JsonRow<T>>;
   }
-  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'taken' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete'> {
+  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete'> {
     push: (value: Input, options?: PushOptions) => Promise<Pushed>;
     pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>;
     pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>;
     consume: (handler: (item: JsonQueueItem<T, Result>) => Result | void | PromiseLike<Result | void>, options?: JsonConsumeOptions<T>) => Promise<void>;
-    get: (item: string | number, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>;
-    result: (item: string | number, options?: AbortOptions) => Promise<Result>;
+    get: (item: ItemName, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>;
+    result: (item: ItemName, options?: AbortOptions) => Promise<Result>;
+    readonly taken: Omit<TakenItems, 'ack'> & {
+      ack: (token: number, sequences: readonly number[], options?: AckOptions<Result> & WriteOptions) => Promise<number>;
+    };
     readonly finished: Omit<FinishedItems, 'list'> & {
       list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>>;
     };
@@ -1213,9 +1220,9 @@ declare module 'raftmesh' {
     static readonly name: string;
   }
   export class NoResultError extends NotFoundError {
-    readonly reason: 'dead' | 'gone' | 'not-kept' | 'dropped';
+    readonly reason: 'dead' | 'gone' | 'not-kept' | 'dropped' | 'ambiguous';
     static readonly name: string;
-    constructor(message: string, reason: 'dead' | 'gone' | 'not-kept' | 'dropped', options?: ErrorOptions);
+    constructor(message: string, reason: 'dead' | 'gone' | 'not-kept' | 'dropped' | 'ambiguous', options?: ErrorOptions);
   }
   export interface NodeLimitOptions {
     frameBytes?: Size | undefined;
@@ -1527,8 +1534,8 @@ declare module 'raftmesh' {
     pushMany(items: readonly NewItem[], options?: WriteOptions): Promise<Pushed[]>;
     pop(options?: PopOptions): Promise<QueueItem[]>;
     consume(handler: (item: QueueItem) => unknown, options?: ConsumeOptions): Promise<void>;
-    get(item: string | number, options?: GetItemOptions): Promise<QueueItemStatus | undefined>;
-    result(item: string | number, options?: AbortOptions): Promise<Uint8Array | undefined>;
+    get(item: ItemName, options?: GetItemOptions): Promise<QueueItemStatus | undefined>;
+    result(item: ItemName, options?: AbortOptions): Promise<Uint8Array | undefined>;
     peek(options?: PeekOptions): Promise<QueueEntry[]>;
     list(state: QueueState, options?: PeekOptions): Promise<QueueEntryDetails[]>;
     counts(options?: AbortOptions): Promise<QueueCounts>;
@@ -1543,7 +1550,7 @@ declare module 'raftmesh' {
     }>>, options?: WriteOptions): Promise<void>;
     pause(options?: WriteOptions): Promise<void>;
     resume(options?: WriteOptions): Promise<void>;
-    remove(item: string | number, options?: WriteOptions): Promise<boolean>;
+    remove(item: ItemName, options?: WriteOptions): Promise<boolean>;
     purge(options?: PurgeOptions): Promise<number>;
     delete(options?: WriteOptions): Promise<number>;
   }
@@ -1581,6 +1588,7 @@ declare module 'raftmesh' {
   }
   export interface QueueItem extends QueueEntry {
     readonly queue: string;
+    readonly key?: string | undefined;
     readonly errors: readonly QueueFailure[];
     readonly token: number;
     readonly signal: AbortSignal;
