@@ -176,7 +176,8 @@ describe('one of three nodes that is down', () => {
 describe('a node of a pool with a frozen disk', () => {
   it.each([0, 1, 2])('is named by the status, and its copies do not count until the thaw (node %i)', async index => {
     await inMacrotask(() => {
-      const world = new PoolWorld(1, { nodes: 3 })
+      // After `repairAfter`, the node would count as lost.
+      const world = new PoolWorld(1, { nodes: 3, optionsOf: () => ({ repairAfter: 60_000 }) })
       const [frozen, asked] = [world.nodes[index], world.nodes[(index + 1) % 3]]
       const statusAfter = (ms: number): PoolStatus | undefined => {
         world.pass(ms)
