@@ -4,13 +4,15 @@ import type { Shortage } from '../base/group-safety.js'
 
 export interface PlannedNode {
   readonly peer: string
+  /** Only alarms use it. */
+  readonly name?: string | undefined
   /** A node without a zone shares its zone with no other node. */
   readonly zone: string | undefined
   readonly state: 'up' | 'down' | 'lost'
   readonly draining: boolean
   /** Set if the node is up, but its disk has a fault. Such a node takes no copies. */
   readonly trouble?: Shortage | 'stalled' | undefined
-  /** The node gets a copy only if no other node can take it. */
+  /** The node gets a copy only for a repair, a drain or a new namespace, and only if no other node can take it. */
   readonly avoided?: boolean | undefined
 }
 

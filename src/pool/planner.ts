@@ -64,7 +64,7 @@ export function plan (input: PlanInput): Plan {
   const planning = new Planning(survey, new Targets(nodes, isOutage ? Math.min(1, input.movesPerNode) : input.movesPerNode))
   const unrepaired = planning.replace(survey.repairs.sort((a, b) => a.live - b.live), 'repair')
   const undrained = planning.replace(survey.drains, 'drain')
-  planning.relieve()
+  const unrelieved = planning.relieve()
   if (!isOutage) {
     planning.spread()
     planning.balance()
@@ -75,7 +75,8 @@ export function plan (input: PlanInput): Plan {
     ...alarm(survey.withoutMajority, 'No majority of copies is up', `The pool cannot repair that. ${remedy}. ${LAST_RESORT}`),
     ...isOutage ? [`${absent} of ${total} nodes are down or lost. The pool repairs slowly and does not balance. Check the network.`] : [],
     ...alarm(unrepaired, 'No node can take a missing copy', `Add a node to the pool${nodes.some(isShort) ? ', or free disk space' : ''}.`),
-    ...alarm(undrained, 'No node can take the copy of a draining node', 'Add a node to the pool, or cancel the drain.')
+    ...alarm(undrained, 'No node can take the copy of a draining node', 'Add a node to the pool, or cancel the drain.'),
+    ...alarm(unrelieved.names, 'Copies wait on a disk that is short of space', avoidanceAdvice(unrelieved.avoided))
   ]
   return { moves: planning.moves, alarms }
 }
@@ -88,9 +89,16 @@ const LAST_RESORT = 'If they are lost for good, "raftmesh pool recover" continue
 /** Returns the sentence for some namespaces with the same trouble, or none if there are none. */
 export function alarm (names: readonly string[], what: string, advice: string): string[] {
   if (names.length === 0) return []
-  const examples = names.slice(0, NAMES_IN_ALARM).map(name => `"${name}"`).join(', ') + (names.length > NAMES_IN_ALARM ? ', …' : '')
-  return [`${what} for ${names.length} ${names.length === 1 ? 'namespace' : 'namespaces'} (${examples}). ${advice}`]
+  return [`${what} for ${names.length} ${names.length === 1 ? 'namespace' : 'namespaces'} (${examplesOf(names)}). ${advice}`]
 }
+
+const examplesOf = (names: readonly string[]): string =>
+  names.slice(0, NAMES_IN_ALARM).map(name => `"${name}"`).join(', ') + (names.length > NAMES_IN_ALARM ? ', …' : '')
+
+const avoidanceAdvice = (avoided: readonly PlannedNode[]): string =>
+  `Only avoided nodes could take them (${examplesOf(avoided.map(({ peer, name = peer }) => name).sort())}). ` +
+  'A node is avoided while it has less than twice its reserve free or a failed copy, and for ten minutes to a day after a shortage or ' +
+  'a copy without progress. Wait, add a node with room, or restart an avoided node whose disk is mended.'
 
 /** A copy that needs a new node. */
 interface Need {
@@ -181,8 +189,8 @@ class Survey {
 export const giversOf = ({ leaving, abandoned }: Pick<PlannedNamespace, 'leaving' | 'abandoned'>): readonly string[] =>
   abandoned === undefined ? leaving : leaving.filter(peer => !abandoned.includes(peer))
 
-const unloaded = ({ peer, zone, state, draining, trouble, avoided }: PlannedNode): LoadedNode =>
-  ({ peer, zone, state, draining, trouble, avoided, copies: 0, arrivals: 0, departures: 0 })
+const unloaded = ({ peer, name, zone, state, draining, trouble, avoided }: PlannedNode): LoadedNode =>
+  ({ peer, name, zone, state, draining, trouble, avoided, copies: 0, arrivals: 0, departures: 0 })
 
 /** Returns whether a node's copy stores the entries of its group. On a full disk, only a leader does. */
 const works = ({ nodes, failed }: PlannedNamespace, { peer, state, trouble }: PlannedNode): boolean =>
@@ -228,13 +236,20 @@ class Planning {
       fit(namespace.leaving).find(node => takesCopies(node) && (from.state === 'lost' || !node.avoided))
   }
 
-  /** Moves copies off nodes that are short of space, to nodes with ample room. */
-  relieve (): void {
+  /**
+   * Moves copies off nodes that are short of space, to nodes with ample room. Returns the namespaces that only avoided nodes could take,
+   * and those nodes. Such a copy waits, because it may be the cause of the shortage, and would go back and forth between two nodes.
+   */
+  relieve (): { names: string[], avoided: LoadedNode[] } {
+    const avoided = this.targets.nodes.filter(node => node.avoided === true)
+    const waiting: PlannedNamespace[] = []
     for (const { namespace, from } of this.survey.cramped) {
       if (from.departures >= RELIEFS_PER_NODE) continue
       const choice = this.targets.choose(namespace, this.survey.holders(namespace).filter(node => node !== from))
       if (choice !== undefined) this.#moveOrWait(namespace, from, choice, 'space')
+      else if (avoided.some(node => isFreeOf(namespace, node))) waiting.push(namespace)
     }
+    return { names: waiting.map(({ name }) => name), avoided: avoided.filter(node => waiting.some(each => isFreeOf(each, node))) }
   }
 
   spread (): void {

@@ -21,11 +21,11 @@ export interface Contents extends NodeRows {
 }
 
 export function plannedNodes ({ records, presence }: Pick<Contents, 'records' | 'presence'>): PlannedNode[] {
-  return [...records].map(([peer, { value: { zone, draining = false, lost = false } }]) => {
+  return [...records].map(([peer, { value: { name, zone, draining = false, lost = false } }]) => {
     const present = presence.get(peer)?.value
     if (present === undefined) return { peer, zone, draining, state: lost ? 'lost' : 'down' }
     const trouble = present.diskStalled === true ? 'stalled' : shortageOf(present)
-    return { peer, zone, draining, state: 'up', trouble, avoided: present.avoided }
+    return { peer, name, zone, draining, state: 'up', trouble, avoided: present.avoided }
   })
 }
 

@@ -70,6 +70,18 @@ describe('the planner and the status', () => {
     expect(moves(pool('abcd', { d: { avoided: true } }, ...four))).toEqual([])
   })
 
+  it('say which avoided nodes a relief waits for, until it can begin', () => {
+    const alarms = (contents: Contents): string[] => statusOf(contents).alarms.filter(alarm => alarm.startsWith('Copies wait'))
+    const avoided = { avoided: true } as const
+    const waiting = pool('abcdef', { a: avoided, c: short, d: avoided, e: avoided, f: short }, on('abc'), on('abd'))
+    const records = new Map(waiting.records).set('d', { value: { addresses: [], name: 'dora' }, revision: 1 })
+    expect(alarms({ ...waiting, records })).toEqual([expect.stringContaining('1 namespace ("n0"). Only avoided nodes could take them ("dora", "e").')])
+    expect(alarms(pool('abcde', { c: short, d: avoided }, on('abc')))).toEqual([])
+    expect(alarms(pool('abc', { a: avoided, c: short }, on('abc')))).toEqual([])
+    const urgent = pool('abcd', { c: full, d: avoided }, on('abc'))
+    expect([alarms(urgent), moves(urgent)]).toEqual([[], ['repair n0 c>d']])
+  })
+
   it('give a move another target, or leave the copy where it was', () => {
     expect(moves(pool('abcd', { c: { stuck: ['n0'] } }, on('abc', 'c', 'x')))).toEqual(['repair n0 c>d'])
     expect(moves(pool('abcd', { c: short }, on('abc', 'c', 'x')))).toEqual(['repair n0 c>d'])

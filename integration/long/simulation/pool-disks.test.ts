@@ -76,6 +76,26 @@ describe('a pool with faulty disks', () => {
     })
   })
 
+  it('says that copies wait for a node that was short before, and moves them once it has restarted', async () => {
+    await inMacrotask(() => {
+      const world = poolWith(4, 3, ['a'])
+      const [short, , , spare] = world.nodes
+      world.begin(world.nodes)
+      world.break(spare, 'short')
+      world.whenStatus('the shortage is seen', ({ alarms }) => alarms.length > 0)
+      world.mend(spare)
+      world.whenStatus('the alarm ends', ({ alarms }) => alarms.length === 0)
+      world.break(short, 'short')
+      const waiting = world.whenStatus('the wait is explained', ({ alarms }) => alarms.some(alarm => alarm.includes(`could take them ("${spare.name}")`)))
+      expect(waiting).toMatchObject({ lackingCount: 1, moveCount: 0 })
+      world.crash(spare)
+      world.start(spare)
+      const { alarms } = world.whenStatus('the copy moves', ({ lackingCount, moveCount }) => lackingCount + moveCount === 0)
+      expect(world.votersOf('a')).toContain(spare)
+      expect(alarms).toEqual([expect.stringContaining(`The disk of node ${short.name} is short`)])
+    })
+  })
+
   it('drains a leader whose heirs may be short of space, on a slow network', async () => {
     await inMacrotask(() => {
       const world = poolWith(4, 3, ['a'])

@@ -20,6 +20,8 @@ const FOR_GOOD_MS = 1e9
 /** A pool whose disks fill up, stall and fail while the programs run on. */
 export class DiskWorld extends PoolWorld {
   readonly faults = new Map<SimNode, DiskFault>()
+  /** The nodes that have been short of space since they started. The pool may avoid them for longer than a run lasts. */
+  readonly #onceShort = new Set<SimNode>()
 
   constructor (seed: number, setting: PoolSetting, options: RunOptions = {}) {
     super(seed, setting, options)
@@ -31,12 +33,18 @@ export class DiskWorld extends PoolWorld {
     else super.failed(node, error)
   }
 
+  override crash (node: SimNode): void {
+    this.#onceShort.delete(node)
+    super.crash(node)
+  }
+
   /** Gives a disk a fault that lasts until {@link mend}. */
   break (node: SimNode, fault: DiskFault): void {
     this.trace(`the disk of ${node.name} is ${fault}`)
     this.faults.set(node, fault)
     if (fault === 'short' || fault === 'full') {
       node.freeBytes = FREE[fault]
+      this.#onceShort.add(node)
       if (node.up) void node.shared.space?.gauge.measure()
       return
     }
@@ -92,15 +100,28 @@ export class DiskWorld extends PoolWorld {
     }
   }
 
-  /** Waits until each name has three voters with sound disks, and each faulty disk has an alarm. The faults last meanwhile. */
+  /**
+   * Waits until each name has three voters with sound disks, and each faulty disk has an alarm. The faults last meanwhile.
+   * If an alarm says that copies wait for an avoided node, and that node really was short of space, it is restarted as the alarm advises.
+   */
   whenRepaired (names: readonly string[]): PoolStatus {
     return this.whenStatus('tenants are repaired while a disk is faulty', ({ lackingCount, moveCount, alarms, planner }) => {
+      this.#restartAvoided(alarms)
       const { fit } = this
       const planning = this.faults.get(this.nodeOf(planner ?? '') as SimNode)
       return lackingCount + moveCount === 0 && planner !== undefined && planning !== 'failed' && planning !== 'stalled' &&
         names.map(name => this.votersOf(name)).every(voters => voters.length === 3 && voters.every(node => fit.includes(node))) &&
         [...this.faults.keys()].every(({ name }) => alarms.some(alarm => alarm.includes(`node ${name} `)))
     })
+  }
+
+  #restartAvoided (alarms: readonly string[]): void {
+    const named = /Only avoided nodes could take them \((.*?)\)/.exec(alarms.join('\n'))?.[1] ?? ''
+    const node = this.fit.find(each => this.#onceShort.has(each) && named.includes(`"${each.name}"`))
+    if (node === undefined) return
+    this.trace(`${node.name} is restarted, because copies wait for it`)
+    this.crash(node)
+    this.start(node)
   }
 
   override finish (): SeedResult {
