@@ -66,7 +66,7 @@ it('says that a pool has no state machines of the program', async () => {
   await using nodes = await PoolNodes.start(['a'], { replicas: 1, directory: {} })
   const { pool, node } = nodes.get('a')
   const given = { machine: {} } as object
-  const refusal = /cannot have a state machine of your own.*node\.join\(\)/
+  const refusal = /cannot have a state machine of your own.*outside the pool/
   for (const options of [given, { namespaces: given }, { directory: given }]) {
     await expect(node.pool('/raft/other', options)).rejects.toThrow(refusal)
   }

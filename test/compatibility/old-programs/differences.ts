@@ -40,6 +40,12 @@ export const EDITS: readonly Edit[] = [
     reason: 'the response has new fields'
   },
   {
+    file: 'integration/gateway-security.test.ts',
+    from: "'no voter may fail now' } }])",
+    to: "'no voter may fail now', '/raft/missing': 'this node has not joined it yet' } }])",
+    reason: 'a namespace that is not joined yet may need this node, so it is one more reason against a stop'
+  },
+  {
     file: 'integration/gateway-cli.test.ts',
     from: "toEqual(['letters'])",
     to: "toContain('letters')",
