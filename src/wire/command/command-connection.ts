@@ -303,7 +303,8 @@ export class CommandConnection implements AsyncDisposable {
   }
 
   #end (error?: Error): void {
-    const why = this.#closeReason ??= error ?? new ClosedError(`${this.peer} closed the command stream`)
+    // libp2p ends the streams of a connection without an error, even if this node has aborted that connection.
+    const why = this.#closeReason ??= error ?? new ClosedError('the connection was lost, or the peer closed the stream')
     this.#outbox.end()
     this.#waitingForSalt.clear()
     for (const id of [...this.#pending.keys()]) {

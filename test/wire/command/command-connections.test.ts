@@ -46,3 +46,12 @@ it('sends new requests over a new stream after it has left a connection, and clo
   await clock.advance(500)
   expect([old.open, next.open]).toEqual([false, true])
 })
+
+it('does not blame the peer for a stream that ends without an error, as it does when this node closes a silent connection', async () => {
+  const stream = new FakeStream()
+  const components = { connectionManager: { openStream: async () => stream.asStream }, peerId: fakeConnection.remotePeer, logger: { forComponent: () => silent } }
+  await using connections = new CommandConnections(components)
+  const response = (await connections.get(peer)).request({ namespace: '/raft/a', forwarded: false, timeoutMs: 0 })
+  await stream.close()
+  await expect(response).rejects.toThrow(`the command stream to ${peer} ended before the response: the connection was lost, or the peer closed the stream`)
+})
