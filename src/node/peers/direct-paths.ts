@@ -46,6 +46,7 @@ export class DirectPaths {
   readonly #onConnection = ({ detail }: Libp2pEvents['connection:open']): void => {
     const peer = detail.remotePeer
     if (detail.direct && !this.#relayed.has(peer.toString())) return
+    if (!detail.direct && detail.status === 'aborted') this.#leaveSamePath(detail)
     // libp2p may update its list of connections after this listener.
     this.#review(peer, usableConnections([...new Set([...this.#connections(peer), detail])]))
   }
@@ -93,6 +94,15 @@ export class DirectPaths {
   }
 
   #connections (peer: PeerId): Connection[] { return usableConnections(this.init.components.connectionManager.getConnections(peer)) }
+
+  /**
+   * A link aborts only the silent connections that carry its lanes. If both ends have dialled, requests may use another connection through
+   * the same relay, which is most likely dead too. They move to the best connection, so that a write is not lost after the link is up again.
+   */
+  #leaveSamePath ({ remotePeer, remoteAddr }: Connection): void {
+    const [relay] = relaysOf([remoteAddr])
+    for (const other of this.#connections(remotePeer).slice(1)) if (relaysOf([other.remoteAddr]).includes(relay)) this.init.leave(other)
+  }
 
   /** Sets the timers that a peer with these connections needs. */
   #review (peer: PeerId, connections: readonly Connection[]): void {

@@ -90,3 +90,17 @@ it('requests leave a silent relay once another path works, and its connection st
   await world.pass(500)
   expect(world.dials).toHaveLength(3)
 })
+
+it('requests leave the older connections through a relay when one of them is aborted', async () => {
+  const connect = async (address: string): Promise<Connection> => {
+    await world.pass(1)
+    return world.connect(peer, address, { streams: [LANE] })
+  }
+  const [idle, ofLanes, ofRequests] = [await connect(CIRCUIT), await connect(CIRCUIT), await connect(CIRCUIT)]
+  await connect(OTHER_CIRCUIT)
+  await connect(CIRCUIT)
+  await idle.close()
+  expect(left).toEqual([])
+  ofLanes.abort(new Error('the relay is silent'))
+  expect([left, ofRequests.status]).toEqual([[ofRequests], 'open'])
+})

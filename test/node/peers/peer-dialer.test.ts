@@ -155,7 +155,7 @@ it('a handshake that ends after the stop leaves no open connection', async () =>
   dialer.stop()
   const late = world.dials[0].connect()
   await world.pass()
-  expect(late.status).toBe('closed')
+  expect(late.status).toBe('aborted')
 })
 
 it('a dial of another service gets a head start', async () => {

@@ -68,8 +68,8 @@ export class DialWorld {
   }
 
   connect (peer: PeerId | string, address: string, more: object = {}): Connection {
-    const close = (): void => {
-      connection.status = 'closed'
+    const close = (status: Connection['status']): void => {
+      connection.status = status
       this.connections = this.connections.filter(other => other !== connection)
       this.events.safeDispatchEvent('connection:close', { detail: connection })
     }
@@ -81,8 +81,8 @@ export class DialWorld {
       status: 'open',
       streams: [],
       timeline: { open: this.clock.now() },
-      close: async () => { close() },
-      abort: close,
+      close: async () => { close('closed') },
+      abort: () => { close('aborted') },
       ...more
     } as unknown as Connection
     this.connections.push(connection)
