@@ -27,6 +27,14 @@ async function agree (writer: CliNode, reader: CliNode, value: string): Promise<
   expect(await reader.run('get', NAMESPACE, 'key', '--timeout', '40s')).toMatchObject({ code: 0, out: value, err: '' })
 }
 
+/**
+ * Resolves when a node reaches its group again after its connections have gone silent. The node needs seconds to notice the silence. A write
+ * that it forwards in that time has an unknown outcome, whereas a read is retried.
+ */
+async function recovered (node: CliNode, lastValue: string): Promise<void> {
+  expect(await node.run('get', NAMESPACE, 'key', '--timeout', '40s')).toMatchObject({ code: 0, out: lastValue, err: '' })
+}
+
 describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
   it('form one group of three homes, which serves a client and outlasts a restart of the relay and a change of network', async () => {
     await using network = await RoutedNetwork.open()
@@ -49,6 +57,7 @@ describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${miss
     await agree(nodes[1], nodes[2], 'after the restart')
 
     await network.move(hosts[0], { subnet: '10.0.0' })
+    await recovered(nodes[0], 'after the restart')
     await agree(nodes[0], nodes[2], 'after the move')
     expect(nodes.map(({ errors }) => errors).join()).not.toContain('relay')
   }, 180_000)
@@ -88,6 +97,7 @@ describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${miss
     await network.start(servers[0], '--relay').addresses()
     // A stopped process closes no connection, like a machine that has lost its power.
     relays[1].signal('SIGSTOP')
+    await recovered(nodes[1], 'without the first')
     await agree(nodes[1], nodes[2], 'without the second')
   }, 180_000)
 })
