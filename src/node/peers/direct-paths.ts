@@ -97,7 +97,7 @@ export class DirectPaths {
 
   /**
    * A link aborts only the silent connections that carry its lanes. If both ends have dialled, requests may use another connection through
-   * the same relay, which is most likely dead too. They move to the best connection, so that a write is not lost after the link is up again.
+   * the same relay, which is most likely dead too. They move to the best connection, or a write could be lost after the link is up.
    */
   #leaveSamePath ({ remotePeer, remoteAddr }: Connection): void {
     const [relay] = relaysOf([remoteAddr])
