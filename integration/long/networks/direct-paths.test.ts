@@ -60,8 +60,11 @@ describe.skipIf(missing !== undefined)(`direct paths between homes${missing === 
     }
     const { relay } = await vi.waitUntil(async () => (await relayed()).find(({ spares }) => spares.length > 0), PATIENCE)
 
+    await expectAgreement(nodes[0], nodes[1], 'through the first relay')
     // A stopped process closes no connection, like a machine that has lost its power.
     relays.get(relay)?.signal('SIGSTOP')
+    // A write has an unknown outcome until the node has noticed the silence. A read is retried, so it waits for the new path.
+    expect(await nodes[0].run('get', NAMESPACE, 'key', '--timeout', '40s')).toMatchObject({ code: 0, out: 'through the first relay' })
     await expectAgreement(nodes[0], nodes[1], 'through the other relay')
 
     await network.forward(hosts[0])
