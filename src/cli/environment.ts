@@ -4,7 +4,7 @@ import type { CommandSpec, Parsed } from './command.js'
 const PREFIX = 'RAFTMESH_'
 
 /** Variables that raftmesh sets for the commands that it runs. Such a command may call raftmesh again. */
-const FOR_CHILDREN = /^RAFTMESH_((LOCK|ELECTION)_(NAME|TOKEN)|QUEUE_(NAME|ITEM|ID|ATTEMPTS|TOKEN)|CRON_(JOB|TICK|ATTEMPT|TOKEN))$/
+const FOR_CHILDREN = /^RAFTMESH_((LOCK|ELECTION)_(NAME|TOKEN)|QUEUE_(NAME|ITEM|ID|KEY|ATTEMPTS|TOKEN)|CRON_(JOB|TICK|ATTEMPT|TOKEN))$/
 
 /** Returns whether Kubernetes has made a variable for a service that is named `raftmesh` or `raftmesh-…`. */
 function isOfService (name: string, value: string): boolean {
