@@ -1,6 +1,7 @@
 import type { Output } from './output.js'
 import type { ReachedNode } from './reached-node.js'
 import type { Client } from '../api/api.js'
+import type { Recipes } from '../recipes/recipes.js'
 
 /** An option of a command. `value` names its value in the help: `MS` makes it a duration. `least` is the minimum of a number. */
 export interface OptionSpec {
@@ -63,3 +64,9 @@ export interface Context extends RunContext {
 
 /** Runs a command against a running node. Returns the exit code. */
 export type Handler = (client: Client, parsed: Parsed, context: Context) => Promise<number>
+
+/** Input of a command that only uses data, whichever node serves it. */
+export type DataContext = Pick<Context, 'signal' | 'output' | 'json'>
+
+/** A {@link Handler} that uses only recipes. */
+export type RecipeHandler = (client: Recipes, parsed: Parsed, context: DataContext) => Promise<number>

@@ -12,12 +12,8 @@ import type {
   Delivery, Job, JobOptions, Missed, Overlap, RemovableOptions, Run, RunContext, Schedule, Skip, SkipReason
 } from '../../recipes/cron/types.js'
 import type { Changes } from '../../recipes/key-value.js'
-import type { Recipes } from '../../recipes/recipes.js'
-import type { Command, OptionSpec, Parsed } from '../command.js'
+import type { Command, OptionSpec, Parsed, RecipeHandler } from '../command.js'
 import type { Output } from '../output.js'
-
-interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
-type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
 
 export const addJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals

@@ -8,10 +8,8 @@ import { UsageError } from '../usage-error.js'
 import { withClient } from '../with-client.js'
 import type { KeyValue } from '../../recipes/key-value.js'
 import type { Recipes } from '../../recipes/recipes.js'
-import type { Command, Parsed } from '../command.js'
-import type { Output } from '../output.js'
+import type { Command, DataContext, Parsed } from '../command.js'
 
-interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
 type Client = KeyValue & Pick<Recipes, 'queue'>
 
 /** Describes the list of one kind of recipe. `read` returns undefined for a name that is no longer in use. */
@@ -28,7 +26,7 @@ const AT_ONCE = 16
 
 /** Makes a command that prints one page of a list. */
 const listing = <Entry> ({ kind, heads, read, cells }: Listing<Entry>) => async (
-  client: Client, parsed: Parsed, { signal, output, json }: Context
+  client: Client, parsed: Parsed, { signal, output, json }: DataContext
 ): Promise<number> => {
   const limit = parsed.number('limit') ?? NAMES_PER_PAGE
   if (!Number.isInteger(limit) || limit > MAX_LIMIT) {

@@ -3,8 +3,7 @@ import { runCommand } from '../child.js'
 import { toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { Command, Parsed } from '../command.js'
-import type { Output } from '../output.js'
+import type { Command, DataContext, Parsed } from '../command.js'
 import type { Lock } from '../../recipes/lock/lock.js'
 import type { Recipes } from '../../recipes/recipes.js'
 
@@ -12,10 +11,8 @@ import type { Recipes } from '../../recipes/recipes.js'
 export const NOT_FREE = 75
 export const LOST = 76
 
-interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
-
 /** Runs a command while holding a lock. Returns the command's exit code. */
-export async function runLock (client: Recipes, parsed: Parsed, context: Context): Promise<number> {
+export async function runLock (client: Recipes, parsed: Parsed, context: DataContext): Promise<number> {
   const { signal, output, json } = context
   const [, name = ''] = parsed.positionals
   const graceMs = parsed.number('grace')

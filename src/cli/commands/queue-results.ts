@@ -5,8 +5,7 @@ import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { ItemName, QueueItemStatus } from '../../recipes/queue/queue.js'
-import type { Command, Parsed } from '../command.js'
-import type { RecipeHandler } from './queue.js'
+import type { Command, Parsed, RecipeHandler } from '../command.js'
 
 /** Exit code if the wait for a result is over. */
 const NOT_DONE = 75

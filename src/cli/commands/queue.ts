@@ -18,11 +18,7 @@ import { withClient } from '../with-client.js'
 import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { CommandOptions } from '../child.js'
-import type { Command, Parsed } from '../command.js'
-import type { Output } from '../output.js'
-
-interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
-export type RecipeHandler = (client: Recipes, parsed: Parsed, context: Context) => Promise<number>
+import type { Command, DataContext, Parsed, RecipeHandler } from '../command.js'
 
 const STATES: ReadonlyArray<QueueItemStatus['state']> = ['ready', 'delayed', 'taken', 'dead', 'done']
 /** Columns of a list that appear only if an item has the field. */
@@ -41,7 +37,7 @@ function toState (text: string, command: string): QueueItemStatus['state'] {
 }
 
 export async function pushItem (
-  client: Recipes, { positionals: [, name = '', value = ''], ...parsed }: Parsed, { signal, output, json }: Context
+  client: Recipes, { positionals: [, name = '', value = ''], ...parsed }: Parsed, { signal, output, json }: DataContext
 ): Promise<number> {
   const options = { priority: parsed.number('priority'), delay: parsed.number('delay'), at: timeOption(parsed, 'at') }
   const names = { id: parsed.text('id'), pendingId: parsed.text('pending-id'), key: parsed.text('key') }
@@ -70,7 +66,7 @@ function parseItems (json: string): NewItem[] {
 }
 
 export async function listItems (
-  client: Recipes, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: Context
+  client: Recipes, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: DataContext
 ): Promise<number> {
   const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
   const wanted = toState(state, parsed.command)
@@ -123,7 +119,7 @@ export const queueLength: RecipeHandler = async (client, { positionals: [, name 
 }
 
 export const switchQueue = (action: 'pause' | 'resume') => async (
-  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: Context
+  client: Recipes, { positionals: [, name = ''] }: Parsed, { signal, output, json }: DataContext
 ): Promise<number> => {
   await client.queue(name)[action]({ signal })
   output.out(json ? toJson({ paused: action === 'pause' }) : `${action}d ${name}`)

@@ -2,14 +2,11 @@ import { escapeLine } from '../../base/escape-line.js'
 import { textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import type { Command, Parsed } from '../command.js'
-import type { Output } from '../output.js'
+import type { Command, DataContext, Parsed } from '../command.js'
 import type { KeyValue, WatchEvent } from '../../recipes/key-value.js'
 
-interface Context { readonly signal: AbortSignal, readonly output: Output, readonly json: boolean }
-
 /** Prints changes until it is interrupted, which is its normal end. */
-export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
+export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed, { signal, output, json }: DataContext): Promise<number> {
   const revision = parsed.number('from')
   try {
     await using watch = await client.watch({ prefix: parsed.text('prefix') ?? '', signal, ...(revision === undefined ? {} : { revision }) })
