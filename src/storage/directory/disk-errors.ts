@@ -79,8 +79,8 @@ export function poisonedError (path: string, cause: Error): StorePoisonedError {
 
 /** Returns the message of an error and of its cause. */
 export function describe (error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  const cause = error.cause instanceof Error ? `: ${error.cause.message}` : ''
+  if (!isError(error)) return String(error)
+  const cause = isError(error.cause) ? `: ${error.cause.message}` : ''
   return error.message + cause
 }
 
@@ -96,4 +96,7 @@ function causeOf (error: unknown): Pick<Cause, 'Error' | 'advice'> {
   return CAUSES.find(({ codes, text }) => chain.some(({ code = '', message }) => codes.includes(code) || text.test(message))) ?? OTHER_CAUSE
 }
 
-const chainOf = (error: unknown): NodeJS.ErrnoException[] => error instanceof Error ? [error, ...chainOf(error.cause)] : []
+/** Under Jest, the errors of Node's own modules come from another context, and are no instances of this one's `Error`. */
+const isError = (error: unknown): error is Error => error instanceof Error || Object.prototype.toString.call(error) === '[object Error]'
+
+const chainOf = (error: unknown): NodeJS.ErrnoException[] => isError(error) ? [error, ...chainOf(error.cause)] : []

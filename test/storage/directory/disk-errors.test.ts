@@ -1,4 +1,6 @@
+import { runInNewContext } from 'node:vm'
 import { describe, expect, it, vi } from 'vitest'
+import { diskError } from '../../../src/storage/directory/disk-errors.js'
 import { JournalFile } from '../../../src/storage/node/journal/journal-file.js'
 import { LevelOrderedStore } from '../../../src/storage/node/level-store.js'
 import { bytes, diskStore, openLevel, put, temporaryDirectory, text } from '../support.js'
@@ -16,6 +18,11 @@ describe('a failed read', () => {
     vi.spyOn(level, 'getSync').mockImplementationOnce(() => { throw Object.assign(new Error(message), { code }) })
     await expect(store.get(bytes('key'))).rejects.toMatchObject({ name })
     expect(text(await store.get(bytes('key')))).toBe('value')
+  })
+
+  it('is named also if its error comes from another context, as under Jest', () => {
+    const error = runInNewContext("Object.assign(new Error('EACCES: denied'), { code: 'EACCES', syscall: 'open' })")
+    expect(diskError('data', error)).toMatchObject({ name: 'StorePermissionError', message: expect.stringContaining('(EACCES: denied)') })
   })
 
   it('of the journal is not called damage', async () => {
