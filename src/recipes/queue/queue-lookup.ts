@@ -43,6 +43,15 @@ const WHY_DROPPED: Record<DropReason, string> = {
   invalid: 'the handler returned a value that cannot be stored. The log of its process says why'
 }
 
+/** Says why an item was not found. If its name is unknown, the item itself may still be there. */
+function whyGone (item: ItemName, target: Target | undefined): string {
+  if (target !== undefined) return 'does not exist: it was removed, pruned or never pushed'
+  const why = typeof item === 'string'
+    ? 'it was never pushed, the queue has forgotten the id (see dedupe), or an item with the same pending id took its place'
+    : 'it was never pushed, or it was taken, which frees its pending id'
+  return `is not known: ${why}. Use the sequence that push returned`
+}
+
 /** The row of an item. It has not changed up to `revision`. */
 interface Located { readonly state: QueueItemStatus['state'], readonly row: Row, readonly revision: number }
 
@@ -84,7 +93,7 @@ export class Lookup {
     }
     const name = `${typeof item === 'number' ? 'Item' : 'The item'} ${describeItem(item)} of queue ${queue}`
     const status = target === undefined ? undefined : await this.#untilEnded(target, signal)
-    if (status === undefined) throw new NoResultError(`${name} does not exist: it was removed, pruned or never pushed`, 'gone')
+    if (status === undefined) throw new NoResultError(`${name} ${whyGone(item, target)}`, 'gone')
     const { state, errors, dropped, result } = status
     if (state === 'dead') throw new NoResultError(`${name} is a dead letter: ${errors.at(-1)?.message ?? 'no attempts are left'}`, 'dead')
     if (dropped !== undefined) throw new NoResultError(`${name} is done, but its result was dropped: ${WHY_DROPPED[dropped]}`, 'dropped')

@@ -148,6 +148,15 @@ describe('a result', () => {
     expect(await world.run(reasons)).toEqual(['dead', 'gone', 'gone', 'gone', 'not-kept'])
   })
 
+  it('says why a name is not known while its item is there', async () => {
+    await world.run(q.push('first', { pendingId: 'page' }))
+    const { sequence } = await world.run(q.push('second', { id: 'b', pendingId: 'page' }))
+    await expect(world.run(q.result('b'))).rejects.toThrow('an item with the same pending id took its place')
+    start(() => 'made')
+    expect(text(await world.run(q.result(sequence)))).toBe('made')
+    await expect(world.run(q.result({ pendingId: 'page' }))).rejects.toThrow('it was taken, which frees its pending id')
+  })
+
   it('is not that of another item which has got the sequence during the wait, as after a merge', async () => {
     const keys = queueKeys('q')
     await world.run(q.push('mine'))
