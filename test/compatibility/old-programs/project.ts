@@ -34,7 +34,8 @@ const CONFIG = `export default {
     globalSetup: 'integration/bundle.ts',
     // Node loads the build as it is.
     server: { deps: { external: [/\\/dist\\/(src|test)\\//] } },
-    testTimeout: 300_000,
+    // The release gives its long tests this much time.
+    testTimeout: 30 * 60_000,
     hookTimeout: 120_000
   }
 }
