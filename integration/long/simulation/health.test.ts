@@ -56,6 +56,25 @@ describe('a follower with a frozen disk', () => {
     })
   })
 
+  it('has the leader serve a watch and a wait for a lock that began earlier', async () => {
+    await inMacrotask(() => {
+      const triangle = new Triangle()
+      const [leader, { cluster, cutOff }] = [hostOf(triangle.leader).cluster, triangle]
+      const held = triangle.await('the leader has the lock', async () => await leader.lock('lock'))
+      const seen: string[] = []
+      triangle.await('the waits begin', async () => {
+        void cluster.lock('lock').then(() => seen.push('lock'))
+        void (await cluster.watch({ key: 'k' })).nextBatch().then(() => seen.push('watch'))
+        await triangle.world.sleep(1_000)
+      })
+      cutOff.disk.stall(600_000)
+      const began = triangle.world.scheduler.now
+      triangle.await('the others write', async () => await Promise.all([leader.set('k', 'v'), held.release()]))
+      triangle.until('the waits end', () => seen.length === 2)
+      expect(triangle.world.scheduler.now - began).toBeLessThan(5_000)
+    })
+  })
+
   it('counts again within seconds after the thaw, and the group then survives the loss of its leader', async () => {
     await inMacrotask(() => {
       const triangle = frozen(15_000)

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
+import { raceSignal } from 'race-signal'
 import { describe, expect, it } from 'vitest'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { execute, parseCommand } from '../../../src/cli/args.js'
@@ -198,6 +199,30 @@ describe('three nodes', () => {
     free = 2 * RESERVE
     await expect.poll(async () => await refusalOf(client.set('key', 'there is room again')), wait).toBeUndefined()
     await acknowledged
+  }, 120_000)
+
+  it.each([['leader', 0], ['follower', 2]])('serve the watches, locks and cron workers of a %s whose disk fills up', async (_, index) => {
+    await using nodes = await LocalNodes.start([])
+    const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }
+    const clusters = await start(nodes, async name => free[name])
+    const [full, other] = [clusters[index], clusters[1]]
+    // These waits end before a long poll would.
+    const signal = AbortSignal.timeout(40_000)
+    await other.cron.add({ name: 'job', schedule: { every: '1h' }, delivery: 'at-least-once' })
+    let onRun = (): void => {}
+    const ran = new Promise<void>(resolve => { onRun = resolve })
+    await full.cron.run('job', () => { onRun() })
+    const held = await other.lock('lock')
+    await using watch = await full.watch({ key: 'key', signal })
+    const waits = Promise.all([watch.nextBatch(), full.lock('lock', { signal }), raceSignal(ran, signal)])
+
+    free[NAMES[index]] = RESERVE / 10
+    await expect.poll(() => statesOf(nodes.all)[index] === 'full' && !full.isLeader(), wait).toBe(true)
+    await Promise.all([other.set('key', 'value'), held.release(), other.cron.trigger('job')])
+    const [changes, lock] = await waits
+    expect(changes).toMatchObject([{ type: 'set' }])
+    expect(lock.token).toBeGreaterThan(held.token)
+    expect(await full.get('key', { consistency: 'stale' })).toBeUndefined()
   }, 120_000)
 
   it('go on without one whose disk is full, and it catches up when it has room', async () => {

@@ -42,7 +42,7 @@ export interface MemberQueriesInit {
   readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
   readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
   readonly callLeader: CallLeader
-  /** Throws CutOffError if this member has followed no leader for an election timeout, or if its disk is too full for entries. */
+  /** Throws CutOffError if this member has followed no leader for an election timeout, or if its disk takes no entries. */
   readonly checkRoute: () => void
 }
 

@@ -88,6 +88,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   #isMachineUsed = false
   #guest: GuestClient | undefined
   #queries: MemberQueries | undefined
+  /** Exists from the first query on, because a node may have thousands of groups that get none. */
+  #onNodeFacts: (() => void) | undefined
   /** Ends formation, while it runs. */
   #forming: AbortController | undefined
   #closing: Promise<void> | undefined
@@ -173,8 +175,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
 
   get queries (): MemberQueries {
+    if (this.#queries !== undefined) return this.#queries
     const { member, node, options, membership: { access }, kv, workers, operations: { callLeader, checkFollowing } } = this
-    return this.#queries ??= new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: checkFollowing })
+    if (!member.isStopping) node.health?.watch(this.#onNodeFacts = () => { this.#moveWatches() })
+    return this.#queries = new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: checkFollowing })
   }
 
   get guest (): GuestClient {
@@ -534,9 +538,13 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.#wasClosed = group.closed
     this.kv.lead(member.leading && !group.closed ? term : undefined)
     if (leader !== undefined) this.backups?.onLeader()
+    this.#moveWatches()
     this.#emit('leader', { leader: member.leader, term })
     member.wake()
   }
+
+  /** A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader. */
+  #moveWatches (): void { if (this.operations.diskFault !== undefined) this.kv.wakeWatches() }
 
   #onConfiguration (group: GroupHandle, index: number): void {
     this.member.updateRole(group)
@@ -630,6 +638,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.#forming?.abort(new ClosedError(`${this.namespace} is closing`))
     this.#electionTimer?.cancel()
     this.route.stop()
+    if (this.#onNodeFacts !== undefined) this.node.health?.unwatch(this.#onNodeFacts)
     this.#stopBackups()
     this.snapshots.close()
     const storing = this.#storeClock()

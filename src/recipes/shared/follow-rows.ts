@@ -1,4 +1,5 @@
 import { byteString } from '../../base/bytes.js'
+import { CompactedError } from '../../errors.js'
 import { handleWatchError } from './waiting.js'
 import type { Key, KeyValue, ReadOptions, Row, ScanOptions } from '../key-value.js'
 import type { RecipeContext } from './context.js'
@@ -53,11 +54,13 @@ export async function scanThenWatch (kv: Pick<KeyValue, 'scan' | 'watch'>, optio
 
 /** Like {@link scanThenWatch} with stale reads, and starts again after a gap or a transient error. */
 export async function followRows (context: RecipeContext, prefix: Key, signal: AbortSignal, follower: RowFollower): Promise<never> {
-  for (;;) {
+  for (let consistency: FollowOptions['consistency'] = 'stale'; ;) {
     try {
-      await scanThenWatch(context.kv, { prefix, consistency: 'stale', signal }, follower)
+      await scanThenWatch(context.kv, { prefix, consistency, signal }, follower)
     } catch (error) {
       await handleWatchError(context, error, signal)
+      // A member that takes no entries would return the same old rows again, and the leader has no history that far back.
+      consistency = error instanceof CompactedError ? 'linearizable' : 'stale'
     }
   }
 }

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ConflictError, InvalidArgumentError, NotFoundError, TooLargeError } from '../../../src/errors.js'
+import { CompactedError, ConflictError, InvalidArgumentError, NotFoundError, TooLargeError } from '../../../src/errors.js'
 import { followRows, scanThenWatch } from '../../../src/recipes/shared/follow-rows.js'
 import { newDefinition } from '../../../src/recipes/cron/job.js'
 import { plan } from '../../../src/recipes/cron/plan.js'
@@ -447,6 +447,15 @@ describe('following rows', () => {
     const followed = followRows({ kv, clock: world.clock } as unknown as RecipeContext, 'p', stop.signal, { onReset: () => {}, onChange: () => {}, onCaughtUp: () => {} })
     await expect(followed).rejects.toThrow('enough')
     expect(asked).toEqual([51])
+  })
+
+  it('reads the newest rows after a gap, because its own member may stay behind', async () => {
+    const kv = {
+      scan: async ({ consistency }: { consistency: string }) => ({ rows: [], revision: consistency === 'stale' ? 5 : 90 }),
+      watch: async ({ revision = 0 }: WatchOptions) => { throw revision <= 50 ? new CompactedError('gone', 50) : new Error(`watches from ${revision}`) }
+    }
+    const followed = followRows({ kv, clock: world.clock } as unknown as RecipeContext, 'p', new AbortController().signal, { onChange: () => {} })
+    await expect(world.run(followed)).rejects.toThrow('watches from 91')
   })
 
   it('does not take a row of a later page back to an older value', async () => {

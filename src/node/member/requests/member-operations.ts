@@ -51,7 +51,9 @@ export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
   readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
-  readonly node: Pick<NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'pools' | 'random' | 'space'>
+  readonly node: Pick<
+    NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'health' | 'pools' | 'random' | 'space'
+  >
   readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'leaseReads' | 'limits'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
@@ -266,15 +268,21 @@ export class MemberOperations {
     if (refusal !== undefined) throw refusal
   }
 
+  /** Says why this node's disk takes no log entries. Undefined if it takes them. */
+  get diskFault (): 'full' | 'stalled' | undefined {
+    const { space, health } = this.init.node
+    if (space?.gauge.state === 'full') return 'full'
+    return health?.isStalled === true ? 'stalled' : undefined
+  }
+
   get #catchUp (): CatchUp { return this.#madeCatchUp ??= new CatchUp(this.init.member) }
 
   /** Returns the error for a read, if this member follows a leader but is too far behind it. */
   #refusal (): CutOffError | undefined {
-    const { member: { namespace, leading, leader }, node } = this.init
+    const { namespace, leading, leader } = this.init.member
     if (leading || leader === undefined) return undefined
-    if (node.space?.gauge.state === 'full') {
-      return new CutOffError(`The disk of this member of ${namespace} is full, so it falls behind: ask another`)
-    }
+    const fault = this.diskFault
+    if (fault !== undefined) return new CutOffError(`The disk of this member of ${namespace} is ${fault}, so it falls behind: ask another`)
     return this.#catchUp.isBehind ? new CutOffError(`This member of ${namespace} is still catching up with its leader`) : undefined
   }
 
