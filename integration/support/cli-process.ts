@@ -16,7 +16,7 @@ export interface CliResult { code: number | null, out: string, err: string }
 
 export type CliEvent = { event: string } & Record<string, unknown>
 
-function launchCli (args: readonly string[], { execPath = process.execPath, cwd, main = programPath('src/cli/main.js') }: CliPlace = {}): ChildProcess {
+export function launchCli (args: readonly string[], { execPath = process.execPath, cwd, main = programPath('src/cli/main.js') }: CliPlace = {}): ChildProcess {
   return spawn(execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd })
 }
 

@@ -33,6 +33,8 @@ const MAX_GREETING = 16 * 1024 * 1024
 export class LocalNode implements ReachedNode, CommandPort {
   readonly peerId: PeerId
   readonly #deadlines = new Deadlines(systemClock)
+  /** The timers of the clock do not keep the process alive, and there is no socket while the node restarts. */
+  readonly #keepAlive = setInterval(() => {}, 3_600_000)
   #connection: Promise<CommandConnection>
   #guest: RaftNode | undefined
 
@@ -86,6 +88,7 @@ export class LocalNode implements ReachedNode, CommandPort {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> {
+    clearInterval(this.#keepAlive)
     this.#deadlines.close()
     await this.#guest?.stop()
     await this.#connection.then(async connection => { await connection.close() }, () => { /* there is none to close */ })

@@ -8,16 +8,19 @@ import { UsageError } from './usage-error.js'
 export interface Output {
   readonly out: (line: string) => void
   readonly err: (line: string) => void
-  /** Prints stored data and a line end: unchanged into a pipe or a file, and escaped on a terminal. Default: `out`. */
-  readonly data?: (bytes: Uint8Array) => void
+  /**
+   * Prints stored data: escaped on a terminal, and unchanged into a pipe or a file. There, `end` follows it, which is a line end unless
+   * given. Default: `out`.
+   */
+  readonly data?: (bytes: Uint8Array, end?: string) => void
 }
 
 export function printLines (output: Output, lines: readonly string[]): void { for (const line of lines) output.out(line) }
 
 /** Prints stored data that a program may read: see {@link Output.data}. */
-export function printData (output: Output, bytes: Uint8Array): void {
+export function printData (output: Output, bytes: Uint8Array, end?: string): void {
   if (output.data === undefined) output.out(Buffer.from(bytes).toString())
-  else output.data(bytes)
+  else output.data(bytes, end)
 }
 
 /** Formats rows as lines with aligned columns. The first row is the heading. */

@@ -17,9 +17,9 @@ export function streamOutput ({ stdout, stderr }: Streams, onLost: (error: Error
   return {
     out: line => { lines.log(escapeLine(line)) },
     err: line => { lines.error(escapeLine(line)) },
-    data: bytes => {
+    data: (bytes, end = '\n') => {
       if (!stdout.listeners('error').includes(onError)) stdout.on('error', onError)
-      stdout.write(stdout.isTTY === true ? `${escapeText(bytes)}\n` : Buffer.concat([bytes, Buffer.from('\n')]))
+      stdout.write(stdout.isTTY === true ? `${escapeText(bytes)}\n` : Buffer.concat([bytes, Buffer.from(end)]))
     }
   }
 }

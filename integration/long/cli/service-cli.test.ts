@@ -1,8 +1,8 @@
 import { chown, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { CliNode, runCli } from '../../support/cli-process.js'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { CliNode, launchCli, runCli } from '../../support/cli-process.js'
 import { DeadPorts } from '../../support/dead-ports.js'
 import type { CliEvent, CliResult } from '../../support/cli-process.js'
 
@@ -85,6 +85,28 @@ describe('raftmesh', () => {
     expect(await second.exit).toBe(0)
     expect(JSON.parse((await run('members', NS, '--json', ...at)).out)).toMatchObject({ members: [{ voter: true }] })
     expect(await run('leave', NS, ...at)).toMatchObject({ code: 1, err: expect.stringContaining('the only voter') as string })
+  })
+
+  it('works on a queue through a restart of its node, and ends a wait for a result in time while the node is away', async () => {
+    const first = startNode('worked', '--bootstrap-mode', 'force')
+    await first.until(settled)
+    await first.run('queue', 'keep', NS, 'q', '--count', '5')
+    await first.run('queue', 'push', NS, 'q', 'later', '--delay', '1h')
+    const worker = launchCli(['queue', 'work', NS, 'q', '--data', first.dataDir, '--result', '--', 'cat'])
+    onTestFinished(() => { worker.kill('SIGKILL') })
+    const waiting = first.run('queue', 'result', NS, 'q', '--item', '1', '--timeout', '10s')
+    await first.run('queue', 'push', NS, 'q', 'before')
+    expect(await first.run('queue', 'result', NS, 'q', '--item', '2')).toMatchObject({ code: 0, out: 'before' })
+    first.signal('SIGTERM')
+    await first.exit
+    expect(await waiting).toMatchObject({ code: 75 })
+    expect(worker.exitCode).toBeNull()
+
+    const again = startNode('worked')
+    await again.until(settled)
+    await again.run('queue', 'push', NS, 'q', 'after')
+    expect(await again.run('queue', 'result', NS, 'q', '--item', '3')).toMatchObject({ code: 0, out: 'after' })
+    expect((await again.run('queue', 'get', NS, 'q', '--item', '3')).out).toContain('12D3KooW')
   })
 
   it('continues with its data after the node was killed, and ends it cleanly after SIGTERM', async () => {

@@ -1,3 +1,5 @@
+import { systemClock } from '../../base/async/clock.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import { parseNumber } from '../../base/values.js'
 import { MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
 import { printData, printLines, table, textField, toJson } from '../output.js'
@@ -9,6 +11,8 @@ import type { Command, Parsed, RecipeHandler } from '../command.js'
 
 /** Exit code if the wait for a result is over. */
 const NOT_DONE = 75
+/** Time in ms that the reads after a wait may take. */
+const LOOKUP_MS = 2_000
 
 /** The options that name one item. */
 export const ITEM_FLAGS = {
@@ -68,18 +72,28 @@ export const getItem: RecipeHandler = async (client, { positionals: [, name = ''
   return 0
 }
 
-export const awaitResult: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+export const awaitResult: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal: stop, output, json }) => {
   const [queue, item, wait] = [client.queue(name), namedItem(parsed), parsed.number('timeout')]
-  const status = wait === undefined ? undefined : await queue.get(item, { wait, signal })
-  if (status !== undefined && status.state !== 'done' && status.state !== 'dead') {
-    output.err(`item ${nameText(item)} of queue ${name} is still ${status.state}`)
+  const notDone = (why: string): number => {
+    output.err(`item ${nameText(item)} of queue ${name} ${why}`)
     return NOT_DONE
   }
-  // A pending id no longer names an item that has ended.
-  const result = await queue.result(typeof item === 'object' && status !== undefined ? status.sequence : item, { signal })
-  if (json) output.out(toJson(result === undefined ? {} : textField('result', result)))
-  else if (result !== undefined) printData(output, result)
-  return 0
+  const late = new Error('the lookup is late')
+  using limit = new LinkedSignal([stop])
+  if (wait !== undefined) limit.limit(systemClock, wait + LOOKUP_MS, () => late)
+  const { signal } = limit
+  try {
+    const status = wait === undefined ? undefined : await queue.get(item, { wait, signal })
+    if (status !== undefined && status.state !== 'done' && status.state !== 'dead') return notDone(`is still ${status.state}`)
+    // A pending id no longer names an item that has ended.
+    const result = await queue.result(typeof item === 'object' && status !== undefined ? status.sequence : item, { signal })
+    if (json) output.out(toJson(result === undefined ? {} : textField('result', result)))
+    else if (result !== undefined) printData(output, result, '')
+    return 0
+  } catch (error) {
+    if (signal.reason !== late) throw error
+    return notDone('has no known result yet: the group did not respond in time')
+  }
 }
 
 /** Replaces the setting if an option is given, and prints it. */

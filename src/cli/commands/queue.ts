@@ -191,7 +191,10 @@ export const discardItem: RecipeHandler = async (client, { positionals: [, name 
  * Runs a command for each item, with its value as standard input. The item is acknowledged if the command ends with 0. After a stop signal,
  * no more items are taken, and current commands continue to their end.
  */
-export const runWorker: RecipeHandler = async (client, { positionals: [, name = ''], rest, ...parsed }, { signal, output }) => {
+export async function runWorker (
+  client: Recipes, { positionals: [, name = ''], rest, ...parsed }: Parsed,
+  { signal, output, node }: DataContext & { readonly node?: string }
+): Promise<number> {
   // Loaded here, because it needs the storage packages, and the help must start without them.
   const { FinalError } = await import('../../recipes/queue/queue-failures.js')
   const [delay, maxDelay, finalCode] = [parsed.number('retry'), parsed.number('max-retry'), parsed.number('final-code')]
@@ -217,7 +220,9 @@ export const runWorker: RecipeHandler = async (client, { positionals: [, name = 
     concurrency: parsed.number('concurrency'), visibility: parsed.number('visibility'),
     timeout: parsed.number('timeout-run'),
     backoff: parsed.number('backoff'), retry: (delay ?? maxDelay) === undefined ? undefined : { delay, maxDelay },
-    worker: parsed.text('worker'), signal: stopped.signal
+    // Through a data directory, the command has no peer id of its own.
+    worker: parsed.text('worker') ?? (parsed.list('peer').length === 0 ? node : undefined),
+    signal: stopped.signal
   })
   return missing.signal.aborted ? NOT_FOUND : 0
 }
@@ -272,7 +277,7 @@ export const queueCommands = {
       'max-retry': { type: 'string', value: 'MS', help: 'the wait of --retry doubles for each attempt, up to this (default 3600000)' },
       'final-code': { type: 'string', value: 'N', least: 1, help: 'this exit code makes the item a dead letter at once' },
       result: { type: 'boolean', help: 'store the standard output of the command as the result of its item (see queue keep)' },
-      worker: { type: 'string', value: 'NAME', help: 'name of this worker as the holder of items and in errors (default: its peer id)' },
+      worker: { type: 'string', value: 'NAME', help: 'name of this worker as the holder of items and in errors (default: a peer id)' },
       ...reach
     },
     run: withClient(runWorker)

@@ -69,7 +69,7 @@ it('waits for a result only until its timeout, and prints its bytes unchanged', 
   const result = Uint8Array.of(0x25, 0xff, 0xd8, 0x0a)
   await world.run((await world.run(q.pop()))[0].ack({ result }))
   const printed: number[] = []
-  const output = { out: () => {}, err: () => {}, data: (bytes: Uint8Array) => { printed.push(...bytes) } }
+  const output = { out: () => {}, err: () => {}, data: (bytes: Uint8Array, end = '\n') => { printed.push(...bytes, ...Buffer.from(end)) } }
   const parsed = parseCommand(['queue', 'result', '/raft/a', 'q', '--item', '1', '--timeout', '0']) as Parsed
   await world.run(awaitResult(client as unknown as Recipes, parsed, { signal: new AbortController().signal, output, json: false }))
   expect(printed).toEqual([...result])
