@@ -35,14 +35,16 @@ export class RaftmeshHealthIndicator {
 
   /** Anybody may see the result, so it names no members, addresses or paths. */
   async #whyDown (timeoutMs: number): Promise<string | undefined> {
-    const { node, handle, failedWorkers, isStopping } = this.#running
+    const { node, handle, options, failedWorkers, isStopping } = this.#running
     if (isStopping) return 'The application is shutting down'
     if (failedWorkers.length > 0) return `The worker of ${failedWorkers.join(' and ')} has ended: see the log for the cause`
     // A member that has just lost its majority still knows a leader, and a client knows nothing without a request.
     using limit = new LinkedSignal([])
     limit.limit(systemClock, timeoutMs, () => new UnavailableError(`No response within ${timeoutMs} ms`))
     try {
-      await handle.barrier({ signal: limit.signal })
+      // A member's barrier waits for its own disk. If that is full, the leader still serves its reads. A client may not read every key.
+      const canRead = options.client === undefined && options.join?.machine === undefined
+      await (canRead ? handle.get('health', { signal: limit.signal }) : handle.barrier({ signal: limit.signal }))
     } catch (error) {
       return `No majority of the group has responded (${asError(error).name})`
     }

@@ -2,9 +2,11 @@ import { Injectable, Logger, Scope } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
+import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { createNode } from '../../../src/index.js'
 import { CronHandler, QueueHandler, RAFTMESH_HANDLE, RAFTMESH_NODE, RaftmeshHealthIndicator, RaftmeshModule } from '../../../src/nestjs/index.js'
 import { temporaryDirectory } from '../../../test/storage/support.js'
+import { LocalNodes } from '../../support/local-nodes.js'
 import type { DynamicModule, INestApplicationContext, Provider, Type } from '@nestjs/common'
 import type { Cluster, RaftNode } from '../../../src/index.js'
 import type { RaftmeshModuleOptions } from '../../../src/nestjs/index.js'
@@ -91,6 +93,24 @@ it('runs handlers for JSON and bytes on a client, and none in a process without 
   expect(await healthOf(client)).toEqual({ status: 'up' })
   await host.close()
   expect(await healthOf(client)).toMatchObject({ status: 'down' })
+})
+
+it('is up on a member whose disk is full, and the leader indeed serves it', async () => {
+  const join = { bootstrap: { mode: 'expect', expect: 3 } } as const
+  await using others = await LocalNodes.start(['a', 'b'])
+  const [other] = await Promise.all(others.all.map(async node => await node.join('/raft/shop', join)))
+  let freeBytes = 1e9
+  const node = {
+    dataDir: await temporaryDirectory(), bootstrap: others.all[0].addresses(), diskReserve: 1e8,
+    [SPACE_OVERRIDES]: { diskSize: async () => ({ freeBytes, totalBytes: 1e10 }) }
+  }
+  const app = await start({ namespace: '/raft/shop', node, join })
+  await handleOf(app).ready()
+  freeBytes = 0
+  await expect.poll(() => handleOf(app).stats().disk?.state === 'full' && !handleOf(app).isLeader(), PATIENT).toBe(true)
+  await other.set('key', 'value')
+  expect(await healthOf(app)).toEqual({ status: 'up' })
+  expect(await handleOf(app).getText('key')).toBe('value')
 })
 
 it('is down after a worker has ended with an error', async () => {
