@@ -1,8 +1,10 @@
 import { inspect } from 'node:util'
 import { describe } from '../../base/arguments.js'
+import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { escapeEntry, escapeLine } from '../../base/escape-line.js'
 import { resolveName } from '../../api/node-name.js'
+import { LogLimit } from '../../wire/stream/log-limit.js'
 import { ProcessWarnings } from './process-warnings.js'
 import type { WarningKind } from './process-warnings.js'
 import type { Logger } from '../../api/logger.js'
@@ -24,6 +26,8 @@ export class NodeLogger implements ComponentLogger {
   /** Returns the text that stands for a peer id in a line. */
   describePeer = (peer: string): string => peer
   readonly #logger: Logger
+  /** A lack of room hits every item of a queue alike. */
+  readonly #roomLimit = new LogLimit(systemClock)
   #hasLoggerFailed = false
 
   /** @throws InvalidArgumentError for a wrong option */
@@ -64,7 +68,8 @@ export class NodeLogger implements ComponentLogger {
   #fail (namespace: string | undefined, { kind, source, message, error }: Failure): void {
     const text = (note: string): string => this.#line(namespace, `${escapeLine(message)}${note}: ${errorText(error)}`)
     if (this.#logger instanceof ProcessWarnings) this.#logger.emitLimited(kind, `${namespace} ${source}`, text)
-    else this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
+    else if (kind !== 'room') this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
+    else if (this.#roomLimit.pass(`${namespace} ${source}`) !== undefined) this.#write('warn', text(''))
   }
 
   #line (namespace: string | undefined, text: string): string {

@@ -2,7 +2,7 @@ import { raceSignal } from 'race-signal'
 import { logFailure } from '../../base/log.js'
 import { pause } from '../../base/async/signals.js'
 import { LockLostError } from '../../errors.js'
-import { isTransient } from '../shared/waiting.js'
+import { isTransient, lacksRoom } from '../shared/waiting.js'
 import type { WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 
@@ -65,7 +65,8 @@ export class ProgressWriter {
   #warn (error: unknown): void {
     const { queue, sequence } = this.target
     const message = `the progress of item ${sequence} of queue ${queue} was not stored`
-    if (!this.#hasWarned) logFailure(this.context.log, { kind: 'handler', source: `queue ${queue}`, message, error })
+    const kind = lacksRoom(error) ? 'room' : 'handler'
+    if (!this.#hasWarned) logFailure(this.context.log, { kind, source: `queue ${queue}`, message, error })
     this.#hasWarned = true
   }
 }

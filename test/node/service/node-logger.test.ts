@@ -56,6 +56,13 @@ describe('the logger of a node', () => {
     expect(warnings()).toEqual(['RAFTMESH_DAMAGE damaged'])
   })
 
+  it('gives a logger one warning for a source that lacks room again and again', () => {
+    const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+    const log = new NodeLogger(silent, { logger }).forComponent('raft')
+    for (const source of ['a', 'a', 'b', 'a']) logFailure(log, { kind: 'room', source, message: 'm', error: 1 })
+    expect([logger.warn.mock.calls.length, logger.error.mock.calls.length]).toEqual([2, 0])
+  })
+
   it('leaves out what the commands print by themselves', () => {
     const warnings = recordWarnings()
     const node = new NodeLogger(silent, { logger: commandLogger() })
