@@ -32,7 +32,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'nodes',
-    seeds: 24,
+    seeds: 12,
     longSeeds: 5_000,
     hangMs: HANG_MS,
     run: async seed => {

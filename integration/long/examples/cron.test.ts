@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runExample } from '../../test/support/run-example.js'
+import { runExample } from '../../../test/support/run-example.js'
 
 it('cron: runs each tick once and in order, and repeats only failed runs', async () => {
   const output = await runExample('cron')

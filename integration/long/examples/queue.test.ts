@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runExample } from '../../test/support/run-example.js'
+import { runExample } from '../../../test/support/run-example.js'
 
 it('queue: an unfinished item goes to another worker, and a late acknowledgement is refused', async () => {
   const output = await runExample('queue')

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runExample } from '../../test/support/run-example.js'
+import { runExample } from '../../../test/support/run-example.js'
 
 it('leader-election: an observer sees every leader in order', async () => {
   const output = await runExample('leader-election')

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runExample } from '../../test/support/run-example.js'
+import { runExample } from '../../../test/support/run-example.js'
 
 it('locks: one holder at a time, and a previous holder can write nothing', async () => {
   const output = await runExample('locks')

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { serveHttp } from '../../src/gateway/index.js'
-import { HttpCaller } from '../support/http-caller.js'
-import { cluster, http, node, SECRET, useOneGateway } from '../support/one-gateway.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import { HttpCaller } from '../../support/http-caller.js'
+import { cluster, http, node, SECRET, useOneGateway } from '../../support/one-gateway.js'
 
 const NS = '/raft/http'
 const asEvents = { accept: 'text/event-stream' }
