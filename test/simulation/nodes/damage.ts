@@ -7,8 +7,6 @@ import type { Random } from '../random.js'
 import type { KvMachine } from '../../../src/machine/index.js'
 import type { StoreOp } from '../../../src/storage/index.js'
 
-/** A key that no program reads. */
-const COLD_KEY = 'cold'
 /** Time limit for a moment in which an older copy of a disk is safe, and the interval of the checks. */
 const SAFE_WITHIN_MS = 400
 const LOOK_MS = 1
@@ -30,6 +28,7 @@ export interface Losses {
 export class Damage {
   /** Whether a disk has been damaged. Its member may find that at any later time. */
   isDone = false
+  private coldKeys = 0
 
   constructor (private readonly world: World, private readonly random: Random, private readonly losses: Losses) {}
 
@@ -47,9 +46,9 @@ export class Damage {
    * scrubs and snapshots read.
    */
   ofRunning (node: SimNode): void {
-    this.withRows(node, namespace => {
+    this.withRows(node, (namespace, coldKey) => {
       const damage = this.random.pick(rowDamages)
-      const ops = this.draw(node, namespace, damage, damage === 'value changed' ? this.random.pick(this.world.workload.keys) : COLD_KEY)
+      const ops = this.draw(node, namespace, damage, damage === 'value changed' ? this.random.pick(this.world.workload.keys) : coldKey)
       if (ops.length > 0) this.run(node.disk.store.batch(ops, { sync: true }))
     })
   }
@@ -97,15 +96,19 @@ export class Damage {
     }
   }
 
-  /** Brings rows to the disk, some in two versions, because a short run writes few by itself. Then calls `strike`, if a disk may be lost. */
-  private withRows (node: SimNode, strike: (namespace: string) => void): void {
+  /**
+   * Brings rows to the disk, some in two versions, because a short run writes few by itself. Then calls `strike`, if a disk may be lost.
+   * No program reads `coldKey`. Each fault has its own, because a write reads the version of its row.
+   */
+  private withRows (node: SimNode, strike: (namespace: string, coldKey: string) => void): void {
     if (node.hosts.size === 0 || !this.losses.mayLose()) return
+    const coldKey = `${this.coldKeys++}-cold`
     const { life } = node
     const { namespace, cluster, kv } = this.random.pick([...node.hosts.values()])
     const machine = kv.state as KvMachine | undefined
     const isRunning = (): boolean => node.life === life && kv.state === machine && node.disk.store.failure === undefined
     const write = async (): Promise<boolean> => {
-      await cluster.set(COLD_KEY, this.world.workload.value())
+      await cluster.set(coldKey, this.world.workload.value())
       await cluster.barrier()
       // A flush is refused while a snapshot is installed.
       return isRunning() && machine !== undefined && await machine.flush().then(() => true, () => false)
@@ -113,7 +116,7 @@ export class Damage {
     this.run((async () => {
       if (!await write() || !await write()) return
       // A crash must be an event of its own, because it drains the promise reactions.
-      this.world.scheduler.after(0, () => { if (isRunning() && this.losses.mayLose()) strike(namespace) })
+      this.world.scheduler.after(0, () => { if (isRunning() && this.losses.mayLose()) strike(namespace, coldKey) })
     })())
   }
 
