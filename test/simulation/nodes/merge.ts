@@ -92,7 +92,9 @@ function merge (world: World): SeedResult {
   nemesis.heal()
   const host = (node: SimNode): ReturnType<typeof node.hosts.get> => node.hosts.get(NAME)
   world.await('the two groups become one', MERGE_MS, async () => {
-    const isOne = (): boolean => new Set(members.map(node => host(node)?.clusterId)).size === 1 && members.every(node => ['leader', 'follower'].includes(host(node)?.state ?? ''))
+    // A restart that began before the faults ended may still be under way.
+    const serves = (node: SimNode): boolean => !node.isStopping && ['leader', 'follower'].includes(host(node)?.state ?? '')
+    const isOne = (): boolean => new Set(members.map(node => host(node)?.clusterId)).size === 1 && members.every(serves)
     while (!isOne()) await world.sleep(50)
   })
   isOver = true

@@ -50,6 +50,8 @@ export class SimNode {
   /** The addresses that the node dials at the start. Empty if the world introduces all nodes to each other. */
   entryPoints: () => readonly EntryPoint[] = () => []
   life: Life | undefined
+  /** The life in which `stop` was last called. */
+  private stoppedLife: Life | undefined
   network: SimNetwork
   components: SimComponents
   wallOffset = 0
@@ -84,6 +86,7 @@ export class SimNode {
   }
 
   get up (): boolean { return this.life !== undefined }
+  get isStopping (): boolean { return this.up && this.life === this.stoppedLife }
 
   /** The services for requests without a namespace. */
   get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' | 'health' | 'space'> { return this.context as NodeContext }
@@ -216,6 +219,7 @@ export class SimNode {
   async stop (): Promise<void> {
     const { life, engine } = this
     if (life === undefined) return
+    this.stoppedLife = life
     this.world.trace(`${this.name} stops`)
     await Promise.all([...this.hosts.values()].map(async host => { await host.stop() }))
     for (const client of this.clients) await client.close()
