@@ -6,6 +6,7 @@ import { drawPlan, drawPrograms, withComebacks, withDamage, withOlderNodes, with
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
 import { Upgrades } from './upgrades.js'
+import { commandSetOf } from '../../../src/base/command-set.js'
 import { judge } from './verdict.js'
 import { Watch } from './watch.js'
 import { Workload } from './workload.js'
@@ -210,9 +211,15 @@ export class World {
     this.mesh.join()
   }
 
+  /** A node that is older than all founders of its group is refused until its upgrade. */
   private formed (): boolean {
+    const isRefused = (node: SimNode, name: string): boolean => this.nodes.some(({ hosts }) => {
+      const host = hosts.get(name)
+      return host?.leading === true && host.group !== undefined && commandSetOf(host.group.status().configuration) > node.commandSet
+    })
     return this.plan.namespaces.every(({ name, founders, late }) => [...founders, ...late].every(i => {
       const host = this.nodes[i].hosts.get(name)
+      if (host?.state === 'joining' && isRefused(this.nodes[i], name)) return true
       return host?.leader !== undefined && (host.state === 'leader' || host.state === 'follower')
     }))
   }
