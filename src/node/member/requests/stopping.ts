@@ -1,10 +1,11 @@
-import { pause, timeLimit } from '../../../base/async/signals.js'
-import { InvalidArgumentError, messageOf, NotAuthorizedError } from '../../../errors.js'
+import { LinkedSignal, pause, timeLimit } from '../../../base/async/signals.js'
+import { InvalidArgumentError, messageOf, NotAuthorizedError, UnavailableError } from '../../../errors.js'
 import { faultTolerance } from '../../../raft/quorum.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 import type { GroupHandle } from '../../../engine/index.js'
+import type { MemberId } from '../../../raft/types.js'
 
 /** Pause while there is no leader, or after a failed notice, in ms. */
 const RETRY_MS = 25
@@ -40,8 +41,12 @@ function mayHelp ({ member, node, options }: Parts, group: GroupHandle): boolean
   const { voters, learners, outgoing } = configuration
   if (!isMember(configuration, group.self)) return false
   if (voters.length <= options.minVoters && learners.length + outgoing.length === 0) return false
-  const isLinked = (voter: string): boolean => voter === group.self || node.engine?.network.isUp(peerOf(voter)) === true
-  return (member.leader !== undefined && !member.leading) || faultTolerance(voters, isLinked) >= 0
+  return (member.leader !== undefined && !member.leading) || reachesMajority(node, group)
+}
+
+function reachesMajority ({ engine }: Parts['node'], group: GroupHandle): boolean {
+  const isLinked = (voter: string): boolean => voter === group.self || engine?.network.isUp(peerOf(voter)) === true
+  return faultTolerance(group.status().configuration.voters, isLinked) >= 0
 }
 
 /** Returns false if there is another leader by now, which must be told too. */
@@ -57,8 +62,24 @@ async function tellLeader (parts: Parts, group: GroupHandle, timeoutMs: number):
   if (!member.leading || group.status().term !== term) return false
   const heir = membership.heir()
   if (heir === undefined) return true
-  await group.transfer(heir, { signal })
+  await handOver(parts, group, heir, signal)
   return false
+}
+
+/** Ends as soon as too few voters are left to elect the heir, as when all nodes stop. */
+async function handOver ({ node }: Parts, group: GroupHandle, heir: MemberId, signal: AbortSignal): Promise<void> {
+  const hopeless = new AbortController()
+  const look = (): void => {
+    if (reachesMajority(node, group)) timer = node.clock.setTimer(RETRY_MS, look)
+    else hopeless.abort(new UnavailableError('too few voters are left to elect another leader'))
+  }
+  let timer = node.clock.setTimer(RETRY_MS, look)
+  using either = new LinkedSignal([signal, hopeless.signal])
+  try {
+    await group.transfer(heir, { signal: either.signal })
+  } finally {
+    timer.cancel()
+  }
 }
 
 /** Ends as soon as the leader changes, because the old one may never respond. */
