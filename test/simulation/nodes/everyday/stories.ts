@@ -346,7 +346,8 @@ export const stories: readonly Story[] = [
       people.expectsService = true
       const before = incarnation()
       await people.kill(away)
-      await people.until('the member is removed', 180_000, () => incarnation() === undefined)
+      // A quiet leader records the absence within 120 s after it has noticed it, and looks again 60 s later.
+      await people.until('the member is removed', 200_000, () => incarnation() === undefined)
       await people.start(away)
       await people.ready(away)
       await people.until('the member is there with a new incarnation', 10_000, () => incarnation() !== undefined && incarnation() !== before)
