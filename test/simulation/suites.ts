@@ -63,7 +63,8 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'everyday',
-    seeds: 2,
+    // `npm test` runs scripted cases in nodes/everyday/everyday.test.ts.
+    seeds: 0,
     longSeeds: 2_000,
     hangMs: HANG_MS,
     run: async seed => {
@@ -94,7 +95,8 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'platform',
-    seeds: 2,
+    // `npm test` runs scripted cases in nodes/platform/platform.test.ts.
+    seeds: 0,
     longSeeds: 1_000,
     hangMs: HANG_MS,
     run: async seed => {
@@ -156,7 +158,8 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'merge',
-    seeds: 2,
+    // `npm test` runs a few in nodes/merge.test.ts.
+    seeds: 0,
     longSeeds: 1_000,
     hangMs: HANG_MS,
     run: async seed => {

@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { createNode, InvalidArgumentError } from '../../src/index.js'
-import type { CreateNodeOptions, RaftNode } from '../../src/index.js'
+import { createNode, InvalidArgumentError } from '../../../src/index.js'
+import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
 
 const NAMESPACE = '/raft/unpatched'
 
