@@ -28,7 +28,7 @@ export type Step =
 export function nextStep (
   placement: Placement, { leader, voters, learners, removed, short = [] }: GroupMembers, replicas: number, isLate = false
 ): Step {
-  const { state, nodes, arriving } = placement
+  const { state, nodes, arriving, leaving } = placement
   const voting = nodes.filter(peer => voters.includes(peer))
   const waiting = without(nodes, voters)
   const others = without([...voters, ...learners], nodes)
@@ -36,9 +36,12 @@ export function nextStep (
     return { type: 'confirm', placement: { ...placement, state: 'ready', arriving: others.length === 0 ? waiting : arriving } }
   }
   const awaited = waiting.filter(peer => arriving.includes(peer))
-  // A wished node that is down may have lost its vote. It must not keep the move from ending, or the planner could never replace it.
-  const isHeldUp = state === 'ready' && arriving.length > 0 && awaited.length === 0 && waiting.length > 0
-  if (isHeldUp) return { type: 'confirm', placement: { ...placement, arriving: [] } }
+  if (state === 'ready' && awaited.length === 0 && waiting.length > 0) {
+    // A wished node that is down may have lost its vote. If a leaving node still votes, the wished one is the target of the move now,
+    // so the planner may take the move back. Otherwise the move must end, or the planner could never replace that node.
+    if (leaving.some(peer => voters.includes(peer))) return { type: 'confirm', placement: { ...placement, arriving: waiting } }
+    if (arriving.length > 0) return { type: 'confirm', placement: { ...placement, arriving: [] } }
+  }
   // The planner finds another target for a move to a node without room.
   const unfit = state === 'ready' ? awaited.filter(peer => short.includes(peer)) : []
   const learner = without(awaited.length > 0 ? awaited : waiting, unfit).find(peer => learners.includes(peer))

@@ -22,9 +22,17 @@ describe('the next step of a leader', () => {
     expect(step(move, 'abc', 'd', { leader: 'c' })).toMatchObject({ type: 'hand-over' })
   })
 
-  it('ends a move although another wished node has lost its vote, and removes nobody then', () => {
-    expect(step(move, 'acd', 'b')).toEqual({ type: 'confirm', placement: { ...move, arriving: [] } })
-    expect(step({ ...move, arriving: [] }, 'acd', 'b')).toEqual({ type: 'replace', old: 'c', peer: 'b' })
+  it('makes a wished node the target of the move if it has lost its vote, and the old node still votes', () => {
+    const turned = { ...move, arriving: ['b'] }
+    expect(step(move, 'acd', 'b')).toEqual({ type: 'confirm', placement: turned })
+    // A leader of an earlier release has ended the move.
+    expect(step({ ...move, arriving: [] }, 'acd', 'b')).toEqual({ type: 'confirm', placement: turned })
+    expect(step(turned, 'acd', 'b')).toEqual({ type: 'replace', old: 'c', peer: 'b' })
+  })
+
+  it('ends a move although a wished node has lost its vote, if the old node has none either', () => {
+    expect(step(move, 'ad', 'b')).toEqual({ type: 'confirm', placement: { ...move, arriving: [] } })
+    expect(step({ ...move, arriving: [] }, 'ad', 'b')).toEqual({ type: 'promote', peer: 'b' })
   })
 
   it('makes a new group ready when all its nodes vote, or late at a majority', () => {
