@@ -90,6 +90,7 @@ describe('raftmesh', () => {
   it('works on a queue through a restart of its node, and ends a wait for a result in time while the node is away', async () => {
     const first = startNode('worked', '--bootstrap-mode', 'force')
     await first.until(settled)
+    expect((await first.run('queue', 'result', NS, 'q', '--item', '1')).err).toContain('run "raftmesh queue keep"')
     await first.run('queue', 'keep', NS, 'q', '--count', '5')
     await first.run('queue', 'push', NS, 'q', 'later', '--delay', '1h')
     const worker = launchCli(['queue', 'work', NS, 'q', '--data', first.dataDir, '--result', '--', 'cat'])

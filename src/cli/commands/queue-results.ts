@@ -1,3 +1,4 @@
+import { NoResultError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { parseNumber } from '../../base/values.js'
@@ -91,6 +92,9 @@ export const awaitResult: RecipeHandler = async (client, { positionals: [, name 
     else if (result !== undefined) printData(output, result, '')
     return 0
   } catch (error) {
+    if (error instanceof NoResultError && error.reason === 'not-kept') {
+      throw new NoResultError(`Queue ${name} keeps no results: run "raftmesh queue keep" before the push`, 'not-kept', { cause: error })
+    }
     if (signal.reason !== late) throw error
     return notDone('has no known result yet: the group did not respond in time')
   }

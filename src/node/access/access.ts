@@ -159,10 +159,13 @@ export class Access {
         const { role, key } = need
         const has = this.#at(peer, key)
         // Formatting the key for the error costs more than the rest of the check.
-        if (!atLeast(has, role)) this.#need(peer, role, has, `${role} ${showKey(key)}`, key)
+        if (!atLeast(has, role)) this.#need(peer, role, has, `${role} ${recipeFor(peer, key) ?? showKey(key)}`, key)
       } else if ('span' in need) {
         const { role, span } = need
-        this.#need(peer, role, this.#within(peer, span), `${role} all keys of the range from ${showKey(span.from)}`, span.from)
+        const has = this.#within(peer, span)
+        if (atLeast(has, role)) continue
+        const what = recipeFor(peer, span.from) ?? `all keys of the range from ${showKey(span.from)}`
+        this.#need(peer, role, has, `${role} ${what}`, span.from)
       } else if ('some' in need) this.#need(peer, need.role, this.#best(peer), need.some, ALL)
       else this.checkAdmin(peer, need.what)
     }
@@ -314,4 +317,13 @@ async function isAdmitted (
   } catch {
     return false
   }
+}
+
+/** Names the recipe that a key belongs to, if the caller is a token: its roles name recipes, where those of a peer name prefixes. */
+function recipeFor (peer: string, key: Uint8Array): string | undefined {
+  if (!isToken(peer)) return undefined
+  const text = new TextDecoder().decode(key)
+  if (text.startsWith('\0cron/')) return 'the cron jobs'
+  const [, kind, name] = /^\0(queue)\/([^\0]+)\/\0/.exec(text) ?? /^\0(lock|log|config)\/([^\0]+)\0/.exec(text) ?? []
+  return kind === undefined ? undefined : `the ${kind} ${JSON.stringify(name)}`
 }

@@ -89,6 +89,13 @@ describe('access', () => {
     expect(() => { a.checkAdmin(token, 'change the members') }).toThrow(NotAuthorizedError)
   })
 
+  it.each([
+    ['\0queue/a/b/\0meta', 'the queue "a/b"'], ['\0lock/deploy\0', 'the lock "deploy"'], ['\0cron/job', 'the cron jobs'], ['plain', '"plain"']
+  ])('of a token is refused with the name that its roles have for %j', (key, name) => {
+    const write = rightsForCommand(toSet(key, 'v'))
+    expect(() => { access(emptyPolicy).check(`token:ci.zzzzzz.${'a'.repeat(43)}`, write) }).toThrow(`may not write ${name} in`)
+  })
+
   it('changes with the configuration', () => {
     const a = access()
     a.check('guest', read)
