@@ -11,11 +11,12 @@ const QUIET = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}
 
 describe.each(['member', 'client'])('the shutdown of a %s', kind => {
   async function begin (nodes: LocalNodes): Promise<{ node: RaftNode, own: Cluster | Client, other: Cluster }> {
-    const other = await (await nodes.add('other')).join(NS, { bootstrap: { mode: 'force' } })
+    // A second voter would take the majority with it when it stops.
+    const other = await (await nodes.add('other')).join(NS, { bootstrap: { mode: 'force' }, maxVoters: 1 })
     await other.set('a', '1')
     const node = await nodes.add('own', { logger: QUIET, ...(kind === 'client' ? { dataDir: undefined } : {}) })
     expect(node.isReady()).toBe(kind === 'client')
-    const own = kind === 'client' ? node.client(NS) : await node.join(NS, { bootstrap: { mode: 'join' } })
+    const own = kind === 'client' ? node.client(NS) : await node.join(NS, { bootstrap: { mode: 'join' }, maxVoters: 1 })
     await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)
     return { node, own, other }
   }
