@@ -1,12 +1,13 @@
 import { connect } from 'node:net'
 import { peerIdFromString } from '@libp2p/peer-id'
+import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
 import { Deadlines } from '../base/async/deadlines.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
-import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import { ClosedError, InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { controlPath } from '../node/service/control-address.js'
 import { storeDirectory } from '../storage/directory/store-directory.js'
-import { SocketStream } from '../wire/index.js'
+import { RequestLostError, SocketStream } from '../wire/index.js'
 import { requestConnection } from '../node/client/request-connection.js'
 import { commandLogger } from './logger.js'
 import { oneNodeClient } from './one-node-client.js'
@@ -35,6 +36,7 @@ export class LocalNode implements ReachedNode, CommandPort {
   readonly #deadlines = new Deadlines(systemClock)
   /** The timers of the clock do not keep the process alive, and there is no socket while the node restarts. */
   readonly #keepAlive = setInterval(() => {}, 3_600_000)
+  readonly #closing = new AbortController()
   #connection: Promise<CommandConnection>
   #guest: RaftNode | undefined
 
@@ -83,27 +85,32 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   async request (_peer: PeerId, body: RequestBody, { timeoutMs, signal, keys }: SendOptions): Promise<Response> {
     using both = new LinkedSignal([this.#deadlines.signal(timeoutMs), signal])
-    const connection = await this.#open(both.signal)
+    const connection = await raceSignal(this.#open(), both.signal).catch((cause: unknown) => {
+      if (!both.signal.aborted) throw cause
+      throw new RequestLostError(`The node on ${this.dataDir} did not respond in time`, false, { cause })
+    })
     return await connection.request(body, { signal: both.signal, keys })
   }
 
   async [Symbol.asyncDispose] (): Promise<void> {
     clearInterval(this.#keepAlive)
+    this.#closing.abort(new ClosedError(`The connection to the node on ${this.dataDir} is closed`))
     this.#deadlines.close()
     await this.#guest?.stop()
     await this.#connection.then(async connection => { await connection.close() }, () => { /* there is none to close */ })
   }
 
-  async #open (signal: AbortSignal): Promise<CommandConnection> {
+  /** Requests share one attempt to connect, so it has none of their signals. */
+  async #open (): Promise<CommandConnection> {
     const current = this.#connection
     const connection = await current.catch(() => undefined)
     if (connection?.open === true) return connection
-    if (this.#connection === current) this.#connection = this.#connectAgain(signal)
+    if (this.#connection === current) this.#connection = this.#connectAgain()
     return await this.#connection
   }
 
-  async #connectAgain (signal: AbortSignal): Promise<CommandConnection> {
-    const { socket, greeting } = await openSocket(this.dataDir, { signal })
+  async #connectAgain (): Promise<CommandConnection> {
+    const { socket, greeting } = await openSocket(this.dataDir, { signal: this.#closing.signal })
     if (greeting.peer === this.greeting.peer) return this.#startRequests(socket)
     socket.destroy()
     throw new InvalidArgumentError(`Another node runs on ${this.dataDir} now, peer ${greeting.peer}: start this command again`)
